@@ -27,6 +27,7 @@ import { largerPvcSize } from "./pvc-size.ts";
 import { ownDefaults, refusedDefaults, staleServiceAccount } from "./stale-defaults.ts";
 import { storedVersions } from "./stored-versions.ts";
 import { takeOwnership } from "./take-ownership.ts";
+import { withUnpinnedImages } from "./unpinned-images.ts";
 
 type ApplyStep = Extract<Step, { do: "apply" }>;
 
@@ -71,8 +72,9 @@ export function restoresSameContent(step: Step, inventory: readonly InventoryRow
 /** Applies one object. Throws the error of the API server if no remedy is left to try. */
 export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<ApplyResult> {
   const needsLive = step.readFirst === true || step.restart?.is === "config" || mayAdoptForeignFields(step);
-  const live = needsLive || step.caBundles !== undefined ? await deps.kube.get(step.ref) : null;
-  const desired = await markedObject(step, live, deps.kube);
+  const live =
+    needsLive || (step.caBundles ?? step.overlooked?.digests) !== undefined ? await deps.kube.get(step.ref) : null;
+  const desired = withUnpinnedImages(await markedObject(step, live, deps.kube), live, step.overlooked);
   const differences = differencesBefore(step, desired, live);
   if (isHealing(step)) {
     const untouched = { object: live, differences, takenOver: [] };

@@ -17,6 +17,7 @@ import { safePropagation } from "./claim-guard.ts";
 import { areAllAccepted, describeDifferences, type FieldDifference, findDifferences } from "./differences.ts";
 import type { Failure } from "./retry-policy.ts";
 import { takeScaledReplicas } from "./take-ownership.ts";
+import { withUnpinnedImages } from "./unpinned-images.ts";
 
 /** More parallel requests gain nothing against one API server. */
 const PARALLEL_STEPS = 8;
@@ -153,7 +154,7 @@ async function executeStep(
     }
     case "look": {
       const object = await kube.get(step.ref);
-      const desired = step.opened?.reveal() ?? step.object;
+      const desired = withUnpinnedImages(step.opened?.reveal() ?? step.object, object, step.overlooked);
       const differences = findDifferences(desired, object, step.overlooked?.ignored ?? []);
       if (object !== null && (differences.length === 0 || areAllAccepted(differences))) {
         results.applied.push(rowOf(step, object, deps));

@@ -22,6 +22,7 @@ import { omitForeignFields, withChanges } from "../apply/omit-foreign-fields.ts"
 import { refusedDefaults } from "../apply/stale-defaults.ts";
 import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
+import { withUnpinnedImages } from "../apply/unpinned-images.ts";
 import { type Applied, type Kube, KubeError } from "../kube/kube.ts";
 import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
 import type { InventoryRow } from "../store/store.ts";
@@ -154,10 +155,12 @@ async function askServer(
   if (live?.metadata["deletionTimestamp"] !== undefined) {
     return { again: `${formatRef(ref)}: the old object is still being deleted` };
   }
-  const ignored = bundle.overlooked.get(formatRef(ref))?.ignored ?? [];
+  const overlooked = bundle.overlooked.get(formatRef(ref));
+  const ignored = overlooked?.ignored ?? [];
+  const sent = withUnpinnedImages(desired, live, overlooked);
   // The marks of changed configuration differ from site to site, so the diff only says that the
   // Pods restart.
-  const marked = live === null || wanted.restart === undefined ? desired : withLiveMarks(desired, live, wanted.restart);
+  const marked = live === null || wanted.restart === undefined ? sent : withLiveMarks(sent, live, wanted.restart);
   const answer =
     live === null
       ? (first ?? (await dryRun(desired)))

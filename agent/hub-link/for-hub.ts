@@ -1,6 +1,7 @@
 import { ERROR_CODES, type ErrorCode } from "../../shared/errors.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import { type EventKind, MAX_EVENT_TEXT, type SiteEvent } from "../../shared/messages/event.ts";
+import { type PreparedRevision } from "../../shared/messages/report.ts";
 import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { VERSION } from "../../shared/version.ts";
@@ -26,7 +27,14 @@ export function reportForHub(report: UnnumberedReport, hub: HubVersion): Unnumbe
 
 function before060(report: UnnumberedReport): UnnumberedReport {
   const { network, ...known } = report;
+  if (known.prepared?.some(({ harmless }) => harmless))
+    return { ...known, prepared: known.prepared.map(withoutHarmless) };
   return network === undefined ? report : known;
+}
+
+function withoutHarmless(revision: PreparedRevision): PreparedRevision {
+  const { harmless: _, ...known } = revision;
+  return known;
 }
 
 /**

@@ -10,6 +10,7 @@ import { type DryRunInput, type DryRunResult, dryRunBundle } from "../dry-run/dr
 import { missingDiskSpace, presentImages } from "../dry-run/images.ts";
 import { dryRunInputsHash } from "../dry-run/inputs-hash.ts";
 import { changeSummary } from "../dry-run/summary.ts";
+import { isHarmlessTakeover } from "../dry-run/takeover.ts";
 import { eventOf } from "../hub-link/events.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
@@ -87,7 +88,8 @@ export class Preparer {
       const desired = request.resolver.resolve(request.context);
       if (desired === null) return [];
       const result = this.prepare(request, desired, stored.get(request.bundle) ?? null);
-      return result !== null && isSameRequest(result, desired) ? [preparedRevision(result)] : [];
+      if (result === null || !isSameRequest(result, desired)) return [];
+      return [preparedRevision(result, this.deps.store.bundleState(request.bundle) === null)];
     });
   }
 
@@ -289,7 +291,10 @@ function isSameResult(a: Preparation, b: Preparation): boolean {
   return a.code === b.code && comparable(a) === comparable(b);
 }
 
-function preparedRevision({ bundle, digest, values, record, code, diff }: Preparation): PreparedRevision {
+function preparedRevision(
+  { bundle, digest, values, record, code, diff }: Preparation,
+  isFirst: boolean,
+): PreparedRevision {
   return {
     bundle,
     digest: shortenDigest(digest),
@@ -297,5 +302,6 @@ function preparedRevision({ bundle, digest, values, record, code, diff }: Prepar
     record,
     ...(code !== null && { code }),
     ...(diff !== null && { diff: diff.hash }),
+    ...(isFirst && diff !== null && isHarmlessTakeover(diff.changes) && { harmless: true }),
   };
 }

@@ -16,12 +16,13 @@ export function highestMinAgent(...required: (string | undefined)[]): Pick<Bundl
 /** Older agents refuse a manifest with one of these fields. */
 export function minAgentForKeys({
   actions,
+  drift,
   health,
   logs,
   repair,
   secretVariables,
-}: Pick<BundleManifest, "actions" | "health" | "logs" | "repair" | "secretVariables">): string | undefined {
-  if (actions !== undefined) return "0.6.0";
+}: Pick<BundleManifest, "actions" | "drift" | "health" | "logs" | "repair" | "secretVariables">): string | undefined {
+  if (actions !== undefined || drift.ignore?.some(({ only }) => only !== undefined)) return "0.6.0";
   if (secretVariables !== undefined || repair !== undefined) return "0.4.0";
   return health.checks === undefined && logs === undefined ? undefined : "0.3.0";
 }

@@ -1,5 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
+import { requireFileSize } from "../../shared/yaml/yaml-documents.ts";
 import { type GitOptions, gitText, gitTextOrNull, runGit, withoutCredentials } from "./run-git.ts";
 
 /** Describes the fleet repository, which is a Git work tree on the operator's machine. */
@@ -140,7 +141,12 @@ export async function readTexts(
   folder: string,
   files: readonly CommittedFile[],
 ): Promise<{ path: string; text: string }[]> {
-  return (await readFiles(folder, files)).map(({ path, bytes }) => ({ path, text: decodeText(bytes, path) }));
+  return (await readFiles(folder, files)).map(({ path, bytes }) => ({ path, text: boundedText(bytes, path) }));
+}
+
+function boundedText(bytes: Buffer, path: string): string {
+  requireFileSize(bytes.length, path);
+  return decodeText(bytes, path);
 }
 
 /**
@@ -149,7 +155,7 @@ export async function readTexts(
  */
 export async function readCommittedText({ folder, treeish }: BundleFolder, path: string): Promise<string | null> {
   const [bytes = null] = await findBlobs(folder, [`${treeish}:${path}`]);
-  return bytes === null ? null : decodeText(bytes, path);
+  return bytes === null ? null : boundedText(bytes, path);
 }
 
 export function missingPath(path: string, where: string): AppError {

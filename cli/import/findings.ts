@@ -9,6 +9,25 @@ export function finding(place: Place, message: string, fix: string): AppError {
   return new AppError("unsupported", message, { where: formatPlace(place), fix });
 }
 
+/** This note names something that was not compared, so no result may be called the same. */
+export class Gap extends AppError {
+  /** Follows the words "Not compared:". */
+  readonly subject: string;
+
+  constructor(subject: string, { code, message, where, fix }: AppError) {
+    super(code, message, { where, fix });
+    this.subject = subject;
+  }
+}
+
+export function gap(subject: string, place: Place, message: string, fix = "read the dry run before the takeover"): Gap {
+  return new Gap(subject, finding(place, message, fix));
+}
+
+export function gapsIn({ notes = [] }: Partial<Findings>): Gap[] {
+  return [...new Set(notes)].filter((each) => each instanceof Gap);
+}
+
 /** Returns null after an error, and keeps the error, so that it stops only one application. */
 export async function attempt<T>({ problems }: Findings, work: () => T | Promise<T>): Promise<T | null> {
   const errors = new ErrorList();
@@ -27,7 +46,14 @@ export function readSpec<T>(schema: z.ZodMiniType<T>, from: OldObject, harmless:
   if (!result.success) throw schemaError(validationIssues(result.error.issues, ["spec"]), () => formatPlace(from));
   for (const path of droppedPaths(spec, result.data).filter((each) => !harmless.test(each))) {
     const fix = "check whether the application needs it; docs/start/import.md lists the equivalents";
-    notes.push(finding(from, `the setting spec.${path} of the ${from.object.kind} is not converted`, fix));
+    notes.push(
+      gap(
+        `the setting spec.${path}`,
+        from,
+        `the setting spec.${path} of the ${from.object.kind} is not converted`,
+        fix,
+      ),
+    );
   }
   return result.data;
 }

@@ -2,8 +2,8 @@
 import type { AppError } from "../../shared/errors.ts";
 import { MAX_BUNDLES } from "../../shared/source/source.ts";
 import type { Application } from "./application.ts";
-import type { Comparison } from "./convert/compare.ts";
 import type { Converted } from "./convert/convert.ts";
+import { verdictOf } from "./convert/verdict.ts";
 import { NeedsDecision } from "./findings.ts";
 import { DRAFTS_FOLDER, SECRETS_FILE } from "./write-files.ts";
 
@@ -24,7 +24,7 @@ export function report(
   return [
     ...section(
       "Imported:",
-      done.flatMap(({ application, comparison }) => (comparison === null ? [] : proofOf(application, comparison))),
+      done.flatMap(({ application, comparison }) => (comparison === null ? [] : verdictOf(application, comparison))),
     ),
     ...section("Left out or changed:", listed(notes)),
     ...section("Values that need your decision:", decisions(failed.flatMap(({ problems }) => problems))),
@@ -44,16 +44,6 @@ function section(title: string, lines: readonly string[]): string[] {
 
 function count(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? "" : "s"}`;
-}
-
-function proofOf({ name, tool }: Application, { objects, differences, restarts, jobs }: Comparison): string[] {
-  const content =
-    differences.length === 0
-      ? `the same as with ${tool}`
-      : `of which ${differences.length} ${differences.length === 1 ? "differs" : "differ"} from ${tool}`;
-  const pods = restarts.length === 0 ? "No Pod restarts." : `The Pods of ${restarts.join(", ")} restart.`;
-  const details = [...differences.flat(), ...jobs.map((job) => `${job} runs again at the takeover.`)];
-  return [`${name}: ${count(objects, "object")}, ${content}. ${pods}`, ...details.map((line) => `  ${line}`)];
 }
 
 function problemsOf({ name, problems }: Application): string[] {

@@ -1,7 +1,8 @@
 import { posix } from "node:path";
 import { isJsonObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
-import { fileReferences, KUSTOMIZATION_NAMES, REMOTE } from "../build/content/kustomize.ts";
+import { fileReferences, REMOTE } from "../build/content/kustomize.ts";
+import { KUSTOMIZATION_NAMES } from "../build/content/kustomize-inputs.ts";
 import type { Selection } from "./selection.ts";
 
 const PLUGIN = /apiVersion"?:\s*["']?builtin\b/;

@@ -35,6 +35,7 @@ import {
   waitsAfterUpgrade,
 } from "./sites/evidence.ts";
 import { isReady, preparesFirst } from "./sites/readiness.ts";
+import { takeoverWait } from "./takeover.ts";
 import type { Wait } from "./wait.ts";
 
 /** Returns the revision that the run gives the site, or the first reason why it gives none. */
@@ -66,6 +67,10 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
   const isMoved = item !== undefined && !hasBegunIt && request === undefined;
   if (run.catchUpPause !== undefined && isMoved) return { reason: "failures" };
+
+  // This comes before the wave, so that people can approve all takeovers ahead of the first window.
+  const takeover = takeoverWait(run, progress, site, facts);
+  if (takeover !== null) return takeover;
 
   // A site that is still below the version of a return has to upgrade, and so waits for its wave.
   const skipsGates = run.back && compareRunning(site, target, facts) >= 0 && hasProved(run, site, facts.history);

@@ -1,4 +1,5 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { withApproval } from "./approvals.ts";
 import type { Blocker } from "./blockers.ts";
@@ -8,6 +9,7 @@ import { enterWave, hasPause, openWave, type Run, withoutPauses, withPause } fro
 import { nextRetry, siteState } from "./sites/evidence.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 import { withoutRestorePause } from "./start-run.ts";
+import { approvesTakeovers, unapprovedSites, withApprovedTakeovers } from "./takeover.ts";
 import { canRetry, type RunAction } from "./verb-rules.ts";
 
 export interface Applied {
@@ -41,6 +43,13 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
     case "resume":
       return { run: withoutFirstBlocker(run, blockers, facts, fleet), news: `${id} resumed` };
     case "approve": {
+      if (approvesTakeovers(run, action)) {
+        const sites = site === "" ? unapprovedSites(run) : [site];
+        return {
+          run: withApprovedTakeovers(run, sites, fleet),
+          news: `${id}: the takeover of ${listFirst(sites, 10)} approved`,
+        };
+      }
       const approved = withApproval(run, action, now);
       const wave = action.wave === undefined ? "the first wave" : `wave ${action.wave}`;
       return { run: approved, news: approved === run ? null : `${id}: ${wave} approved` };

@@ -18,7 +18,7 @@ export type OutcomeCounts = Partial<Record<SiteOutcome, number>>;
  * because the plan and the sites stay in the store. The hub loads the run again if a revert makes
  * its version the stable one.
  */
-export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites" | "given" | "ran" | "requests"> {
+export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites" | "given" | "ran" | "requests" | "takeovers"> {
   /** This is `sites` from the rollout file. Hubs before 0.5.0 did not keep it. */
   selector?: LabelSelector;
   phase: Extract<Phase, { kind: "aborted" | "superseded" }>;
@@ -54,7 +54,17 @@ function mayStillRollBack(run: Run, runs: readonly Run[], counts: SiteCounts | u
 }
 
 function summarize(run: Run): ArchivedRun | null {
-  const { spec, plan: _plan, given: _given, ran: _ran, requests: _requests, sites: _sites, phase, ...kept } = run;
+  const {
+    spec,
+    plan: _plan,
+    given: _given,
+    ran: _ran,
+    requests: _requests,
+    takeovers: _takeovers,
+    sites: _sites,
+    phase,
+    ...kept
+  } = run;
   if (phase.kind !== "aborted" && phase.kind !== "superseded") return null;
   return { ...kept, phase, selector: spec.sites, waves: countedWaves(run) };
 }

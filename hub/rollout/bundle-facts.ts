@@ -86,6 +86,7 @@ export function bundleFacts(
     run.stage,
     run.confirmedIn,
     run.provenFrom,
+    run.takeovers?.length,
     run.catchUp,
     run.catchUpPause?.kind,
     held.map(({ id }) => id),

@@ -1,4 +1,4 @@
-import { SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
+import { awaitsApproval, SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import { exceeds } from "../common/waves/percent.ts";
 import { versionKey } from "../fleet/commits.ts";
@@ -22,6 +22,7 @@ import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from
 import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
 import { UPDATING } from "./sites/site-progress.ts";
+import { guardsTakeovers } from "./takeover.ts";
 
 /**
  * Holds either the run with one more fact, such as the next open wave, or the status in which the
@@ -70,13 +71,22 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
   if (stage.kind === "preparing") return leavePreparing(run, counts, facts.now);
   const next = stage.kind === "rolling" ? stage.wave + 1 : 0;
   const status = verdict?.kind === "wait" ? verdict.because : missingApproval(run, next);
-  return status === null ? { run: enterWave(run, next, facts.now) } : { status };
+  const isStuck = status === null ? next === run.plan.waves.length : status.kind === "quorum";
+  const shown = (isStuck ? missingTakeovers(run, counts) : null) ?? status;
+  return shown === null ? { run: enterWave(run, next, facts.now) } : { status: shown };
+}
+
+/** Waves pass without the sites whose takeover lacks an approval, but the run does not complete. */
+function missingTakeovers(run: Run, counts: SiteCounts): RunStatus | null {
+  if (!guardsTakeovers(run) || !counts.list(null, ["deferred"]).some(awaitsApproval)) return null;
+  return { kind: "approval", wave: null, takeovers: true, given: [], needed: 1, notBy: run.startedBy ?? null };
 }
 
 function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
   const offline = tooManyOffline(run, counts);
   const verdict = offline === null ? readyGate(run, counts) : { kind: "pause" as const, because: offline };
-  if (verdict.kind === "wait") return { status: verdict.because };
+  if (verdict.kind === "wait")
+    return { status: (verdict.because.kind === "quorum" ? missingTakeovers(run, counts) : null) ?? verdict.because };
   return {
     run: verdict.kind === "pass" ? enterWave(run, 0, now) : withPause(run, { kind: "gate", because: verdict.because }),
   };

@@ -1,4 +1,4 @@
-import { downloadsImages } from "../../shared/documents/rollout.ts";
+import { downloadsImages, UNAPPROVED } from "../../shared/documents/rollout.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
@@ -52,8 +52,10 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
       : "too few sites are available";
     return [`${inWave(wave)}, ${cause}`, !partial && counts, ...notCounted(sites)];
   },
-  approval: ({ wave, given, needed, notBy }) => [
-    `${wave === null ? "The start of the run" : `Wave "${wave}"`} has ${given.length} of ${needed} approvals${given.length === 0 ? "" : `, from ${firstOf(given)}`}`,
+  approval: ({ wave, takeovers, given, needed, notBy }) => [
+    takeovers
+      ? "The run waits for an approval"
+      : `${wave === null ? "The start of the run" : `Wave "${wave}"`} has ${given.length} of ${needed} approvals${given.length === 0 ? "" : `, from ${firstOf(given)}`}`,
     notBy !== null && `${notBy} started the run and cannot approve it`,
   ],
   after: ({ rollout, forSeconds, soakSeconds }) => [
@@ -212,6 +214,7 @@ function withCode({ site, code }: Failure): string {
 }
 
 const AWAITED: Readonly<Record<string, string>> = {
+  [UNAPPROVED]: "an approval",
   assignment: "a person after the upgrade of the hub",
   busy: "another update",
   rushed: "its signed delay",

@@ -53,6 +53,8 @@ export interface Run {
   begunAt?: number;
   stage: Stage;
   approvals?: readonly Approval[];
+  /** Each approval of takeovers maps the approved sites to the hashes of their diffs. */
+  takeovers?: readonly Readonly<Record<string, string>>[];
   pauses?: readonly Pause[];
   /**
    * Lists the ids of the blockers, such as a freeze, that a person has allowed this run to pass.

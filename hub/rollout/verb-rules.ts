@@ -4,10 +4,11 @@ import type { Blocker } from "./blockers.ts";
 import { type Approval, hasPause, isAutomatic, openWave, type Run } from "./run.ts";
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
 import type { Standing } from "./standing.ts";
+import { approvesTakeovers, unapprovedSites } from "./takeover.ts";
 
 /**
  * Describes what a person asks of a run. `wave` is the wave that the person saw open, and the hub
- * refuses the action if that wave is not open. Only `skip` has a site.
+ * refuses the action if that wave is not open. `skip` has a site, and so may `approve`.
  */
 export interface RunAction extends Pick<Approval, "who" | "aliases" | "reason"> {
   verb: RunVerb;
@@ -26,11 +27,14 @@ export interface AvailableVerbs {
 /** With the `standing` of its rollout, the newest run also offers to resume the catching up. */
 export function availableVerbs(run: Run, blockers: readonly Blocker[], standing?: Standing): AvailableVerbs {
   const open = openWave(run);
-  const needsApproval = approvalsFor(run, (open ?? -1) + 1).needed > 0;
+  const hasTakeovers = unapprovedSites(run).length > 0;
+  const needsApproval = hasTakeovers || approvalsFor(run, (open ?? -1) + 1).needed > 0;
   const verbs = allowedVerbs(run.phase.kind).map((verb) => {
     const isIdle = verb === "approve" && !needsApproval;
     return { verb, blocker: isIdle ? "no approval is required now" : whyNotNow(verb, run, blockers) };
   });
+  // A site that was offline may need its approval after the run has completed.
+  if (hasTakeovers && !isVerbAllowed("approve", run.phase.kind)) verbs.unshift({ verb: "approve", blocker: null });
   if (run.superseded !== undefined || !standing || !waitsForResume(standing)) return { openWave: open, verbs };
   return {
     openWave: open,
@@ -46,7 +50,11 @@ function waitsForResume({ stable, behind }: Standing): boolean {
 export function refusalReason(run: Run, action: RunAction, blockers: readonly Blocker[]): string | null {
   const { id, phase } = run;
   const { verb, who, wave, site = "" } = action;
-  if (!isVerbAllowed(verb, phase.kind)) {
+  const isTakeover = approvesTakeovers(run, action);
+  if (isTakeover && site !== "" && !unapprovedSites(run).includes(site)) {
+    return `no takeover of ${site} waits for an approval in ${id}`;
+  }
+  if (!isTakeover && !isVerbAllowed(verb, phase.kind)) {
     return `${id} is ${phase.kind}; ${verb} is possible in these phases: ${VERBS[verb].join(", ")}`;
   }
   const index = openWave(run);
@@ -56,7 +64,7 @@ export function refusalReason(run: Run, action: RunAction, blockers: readonly Bl
     const fix = isNext ? `; to open ${wave}, ${verb} ${open === undefined ? "without a wave" : `wave ${open}`}` : "";
     return `wave ${wave} of ${id} is not open: ${open === undefined ? "no wave" : `wave ${open}`} is open now${fix}`;
   }
-  if (WAVE_VERBS.has(verb) && open !== undefined && wave === undefined) {
+  if (!isTakeover && WAVE_VERBS.has(verb) && open !== undefined && wave === undefined) {
     return `${verb} needs the name of the wave that is open: ${open}`;
   }
   if (verb === "approve" && run.startedBy !== undefined && isSamePerson(action, { who: run.startedBy })) {

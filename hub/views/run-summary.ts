@@ -11,6 +11,7 @@ import { hasPause, isFailure, isFinal, type Run } from "../rollout/run.ts";
 import { describeStatus, joinSentences, type StatusDetails } from "../rollout/run-status.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import { FAILURES } from "../rollout/sites/site-progress.ts";
+import { unapprovedSites } from "../rollout/takeover.ts";
 import { knownVersions } from "./known-versions.ts";
 import { conditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
@@ -21,7 +22,7 @@ import { nextOpening } from "./window-openings.ts";
  * People read these fields of a run first, in this order: how healthy its sites are, what happened
  * and why, and what to do next.
  */
-type RunSummary = Pick<RunView, "health" | "words" | "opensAt" | "next">;
+type RunSummary = Pick<RunView, "health" | "words" | "unapproved" | "opensAt" | "next">;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
 export interface FleetFacts extends Pick<Snapshot, "now" | "bundles" | "runs" | "rollouts"> {
@@ -60,9 +61,11 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const lacksValues = hasEnded && olderValues.length > 0;
   const health = runHealth(run, fleet);
   const opensAt = nextOpening(run, fleet.members, fleet.now);
+  const unapproved = unapprovedSites(run);
   const words = joinSentences([
     run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, detailsOf(run, health, fleet)),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
+    unapproved.length > 0 && `The takeover may change values or restart Pods at ${listFirst(unapproved, 3)}`,
     opensAt !== null && `The next window opens at ${opensAt}`,
     describeStepBack(run, fleet),
     run.keepsVersions && "This run only brings new site records, and each site keeps its version",
@@ -71,11 +74,18 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   ]);
   const next = joinSentences([
     nextStep(seen, fleet),
+    unapproved.length > 0 && !("takeovers" in status) && stepForTakeovers(run),
     status.kind === "paused" && adviceForFailure(status.why, run, fleet),
     lacksValues &&
       `To bring the newest values, run \`skerry rollout start ${run.rollout} --records-only --reason TEXT\``,
   ]);
-  return { health, words, ...(opensAt !== null && { opensAt }), ...(next !== "" && { next }) };
+  return {
+    health,
+    words,
+    ...(unapproved.length > 0 && { unapproved }),
+    ...(opensAt !== null && { opensAt }),
+    ...(next !== "" && { next }),
+  };
 }
 
 /**
@@ -134,6 +144,7 @@ export function nextStep(
   const { rollout } = run;
   switch (status.kind) {
     case "approval":
+      if (status.takeovers) return stepForTakeovers(run);
       return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`} --reason TEXT\``;
     case "reverted":
     case "aborted":
@@ -155,6 +166,10 @@ export function nextStep(
     default:
       return null;
   }
+}
+
+function stepForTakeovers({ rollout }: Run): string {
+  return `Read what the takeover would change. To allow it, an approver must run \`skerry rollout approve ${rollout} --reason TEXT\``;
 }
 
 /**

@@ -108,8 +108,12 @@ const manifestShape = z.strictObject({
   }),
   drift: z.strictObject({
     mode: z.enum(["correct", "report", "ignore"]),
-    /** Fields that others may change. */
-    ignore: z.optional(z.array(z.strictObject({ ...objectSelector.shape, paths: z.array(jsonPointer) }))),
+    /** Fields that others may change. With `only`, an image may merely lack the bundle's digest. */
+    ignore: z.optional(
+      z.array(
+        z.strictObject({ ...objectSelector.shape, paths: z.array(jsonPointer), only: z.optional(z.literal("digest")) }),
+      ),
+    ),
   }),
   recreate: z.optional(z.array(objectSelector)),
   /**

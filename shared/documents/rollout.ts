@@ -105,7 +105,7 @@ export const rolloutFile = z.strictObject({
   sites: labelSelector,
   /** Values for the variables that the hub may set. */
   values: z.optional(variableValues),
-  prepare: z.optional(z.strictObject({ ready: percent })),
+  prepare: z.optional(z.strictObject({ ready: percent, approveTakeover: z.optional(z.boolean()) })),
   waves: z.optional(waves),
   quorum: z.optional(percent),
   pace: z.optional(
@@ -181,4 +181,11 @@ export const DOWNLOADING = "image";
 
 export function downloadsImages({ outcome, code }: { outcome: SiteOutcome; code: string | null }): boolean {
   return code === DOWNLOADING && (outcome === "notified" || outcome === "preparing");
+}
+
+/** For the same reason, a site whose takeover lacks an approval is `deferred` with this code. */
+export const UNAPPROVED = "policy";
+
+export function awaitsApproval({ outcome, code }: { outcome: SiteOutcome; code: string | null }): boolean {
+  return outcome === "deferred" && code === UNAPPROVED;
 }

@@ -109,6 +109,11 @@ const preparedRevision = z.strictObject({
   code: z.optional(errorCode),
   /** The hash of the diff. Sites with the same changes have the same hash. */
   diff: z.optional(shortDigest),
+  /**
+   * The site does not run the bundle yet, and taking its objects over would change no value and
+   * restart no Pod. Only hubs from 0.6.0 on get this field.
+   */
+  harmless: z.optional(z.literal(true)),
 });
 
 export const IMAGE_STATES = ["downloading", "unprotected"] as const;

@@ -18,6 +18,8 @@ export interface IgnoredFields {
   ignored: readonly ObjectPath[];
   /** Maps and lists that were sent empty. Others may fill them, but not remove them. */
   empty: readonly ObjectPath[];
+  /** Images that stay without their digest while the cluster has the same name and tag. */
+  digests?: readonly ObjectPath[];
 }
 
 export const NOTHING_IGNORED: IgnoredFields = { ignored: [], empty: [] };
@@ -28,9 +30,13 @@ export function ignoredFieldsOf(
   ref: ObjectRef,
   rules: BundleManifest["drift"]["ignore"],
 ): IgnoredFields {
-  const pointers = (rules ?? []).flatMap((rule) => (matchesObject(rule, ref) ? rule.paths : []));
-  const ignored = [...pointers.map((pointer) => objectPathOf(object, pointer)), ...controllerOwnedPaths(object, ref)];
-  const empty = emptyPaths(object);
+  const pathsWith = (only: "digest" | undefined): ObjectPath[] =>
+    (rules ?? [])
+      .flatMap((rule) => (rule.only === only && matchesObject(rule, ref) ? rule.paths : []))
+      .map((pointer) => objectPathOf(object, pointer));
+  const ignored = [...pathsWith(undefined), ...controllerOwnedPaths(object, ref)];
+  const [empty, digests] = [emptyPaths(object), pathsWith("digest")];
+  if (digests.length > 0) return { ignored, empty, digests };
   return ignored.length === 0 && empty.length === 0 ? NOTHING_IGNORED : { ignored, empty };
 }
 

@@ -165,7 +165,7 @@ export function render(bundle: VerifiedBundle, inputs: RenderInputs): RenderedBu
       ...(shown !== null && !equalJson(shown, checked) && { shown: withClaimsRetained(shown, allow) }),
       ...(opened !== undefined && { opened }),
       recreate: mayRecreate(manifest.recreate, ref) && mayDelete(ref, allow),
-      hash: hashOf(object, ignored.ignored),
+      hash: hashOf(object, ignored),
     };
   });
   return {
@@ -192,7 +192,8 @@ function withPlaintexts(values: ReadonlyMap<string, Value>, secrets: DecryptedSe
  * The hash includes the ignored fields. When they change, the object must be applied again to
  * record its state without them.
  */
-function hashOf(object: KubeObject, ignored: IgnoredFields["ignored"]): string {
+function hashOf(object: KubeObject, { ignored, digests }: IgnoredFields): string {
+  if (digests !== undefined) return sha256Hex(stringifySorted([object, ignored, digests] as unknown as Json));
   return sha256Hex(stringifySorted(ignored.length === 0 ? object : [object, ignored as unknown as Json]));
 }
 

@@ -4,7 +4,7 @@ import { AppError } from "../errors.ts";
  * Limits how many characters all aliases in a file expand to. It is far more than any hand-written
  * file needs.
  */
-const MAX_EXPANSION = 4 * 1024 * 1024;
+export const MAX_EXPANSION: number = 4 * 1024 * 1024;
 export const YAML_MAX_DEPTH = 64;
 
 interface Anchor {
@@ -49,9 +49,13 @@ export class Anchors {
     }
     this.#left -= anchor.size;
     if (this.#left >= 0) return structuredClone(anchor.value);
-    const message = `the aliases of this file expand to more than ${MAX_EXPANSION} characters`;
-    throw new AppError("too-large", message, { where, fix: "write the values out, in several files" });
+    throw expansionError(where);
   }
+}
+
+export function expansionError(where: string): AppError {
+  const message = `the aliases of this file expand to more than ${MAX_EXPANSION} characters`;
+  return new AppError("too-large", message, { where, fix: "write the values out, in several files" });
 }
 
 function measure(value: unknown): { size: number; depth: number } {

@@ -7,8 +7,8 @@ import { type YamlDialect, type YamlDocument, YamlReader, type YamlWarning } fro
 /** The size limit for configuration files, rollout files and similar files. */
 const YAML_MAX_BYTES = 1024 * 1024;
 /** One Kubernetes object may take 1.5 MiB, and a file may hold many. */
-const MANIFEST_MAX_BYTES = 64 * 1024 * 1024;
-/** Limits the time that `parse` spends on parsing a text again. */
+export const MANIFEST_MAX_BYTES: number = 64 * 1024 * 1024;
+/** Limits the time that `parseYamlEvents` spends on parsing a text again. */
 const REPARSED_MAX_BYTES = 64 * 1024 * 1024;
 
 /**
@@ -31,13 +31,20 @@ export function readYamlAsKubectl(text: string, file: string): { documents: Yaml
   return { documents: documentsOf(reader), warnings: reader.warnings };
 }
 
+/** Throws `too-large` for a file that no build or import reads, whatever its format is. */
+export function requireFileSize(bytes: number, file: string): void {
+  if (bytes <= MANIFEST_MAX_BYTES) return;
+  const message = `the file has ${bytes} bytes, and the limit is ${MANIFEST_MAX_BYTES}`;
+  throw new AppError("too-large", message, { where: file, fix: "divide the file, or remove it" });
+}
+
 function read(text: string, file: string, dialect: YamlDialect): YamlReader {
   const size = Buffer.byteLength(text);
   const maxBytes = dialect === "strict" ? YAML_MAX_BYTES : MANIFEST_MAX_BYTES;
   if (size > maxBytes) {
     throw new AppError("too-large", `${size} bytes of YAML, the limit is ${maxBytes}`, { where: file });
   }
-  const parsed = parse(text, file, dialect);
+  const parsed = parseYamlEvents(text, file, dialect);
   return new YamlReader(parsed.text, file, parsed.events, dialect);
 }
 
@@ -46,7 +53,7 @@ function read(text: string, file: string, dialect: YamlDialect): YamlReader {
  * and, in manifests, before the lines of a list or mapping in brackets. If a line fails for this
  * reason, the space is inserted and the text is parsed again.
  */
-function parse(text: string, file: string, dialect: YamlDialect): { text: string; events: Event[] } {
+export function parseYamlEvents(text: string, file: string, dialect: YamlDialect): { text: string; events: Event[] } {
   const lines = text.split("\n");
   const deepestIndent = lines.reduce((most, line) => Math.max(most, line.length - line.trimStart().length), 0);
   for (let retries = Math.floor(REPARSED_MAX_BYTES / (text.length + 1)); ; retries--) {

@@ -48,7 +48,9 @@ examples:
           parameters: { PRINTER: { enum: [front, back], default: front }, COPIES: { pattern: "^[1-9]$" } }
       drift:
         mode: correct
-        ignore: [{ apiVersion: apps/v1, kind: Deployment, namespace: shop, name: till, paths: [/spec/replicas] }]
+        ignore:
+          - { apiVersion: apps/v1, kind: Deployment, namespace: shop, name: till, paths: [/spec/replicas] }
+          - { kind: Deployment, paths: [/spec/template/spec/containers/0/image], only: digest }
       requires: [{ bundle: base, atLeast: 2.1.0 }]
       restartOnChange: true
       rerunOnSecretChange: { make-user: true, migrate: false }
@@ -266,6 +268,9 @@ keys:
   drift.ignore[].kind: Only objects of this kind.
   drift.ignore[].namespace: Only objects in this namespace.
   drift.ignore[].name: Only objects with this name.
+  drift.ignore[].only: >-
+    The paths name images, and only their digest is ignored. An image that has the same name and tag in the cluster
+    stays without a digest, and any other image is replaced. Needs agents of 0.6.0.
   drift.ignore[].paths: Fields that others may change, as JSON pointers into the rendered object.
   object selector.apiVersion: Only objects of this API version.
   object selector.kind: Only objects of this kind.

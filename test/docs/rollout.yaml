@@ -12,7 +12,7 @@ examples:
       version: 1.4.2
       sites: { role: store }
       values: { REPLICAS: 2 }
-      prepare: { ready: 99% }
+      prepare: { ready: 99%, approveTakeover: true }
       waves:
         - { name: lab, sites: { ring: lab }, soak: 10m, success: 100% }
         - { name: canary, take: 2%, spread: [region, model], soak: 2h, success: 99%, approve: 1 }
@@ -43,6 +43,9 @@ keys:
   prepare.ready: >-
     Before the first wave, all sites fetch the version and try it in a dry run. The first wave starts when this
     share of them is ready.
+  prepare.approveTakeover: >-
+    A site that does not run the bundle yet [waits for an approval](rollout-rules.md#approve-a-takeover) if its dry
+    run shows that values would change or Pods would restart. Needs a hub of 0.6.0.
   quorum: The share of a wave's sites that must be online, not held, and in their window before the next wave starts.
   pace.concurrent: How many sites may be on their way to the version at once.
   pace.perMinute: How many sites are given the version in any minute.

@@ -86,7 +86,9 @@ async function build(recipe: Recipe, folder: string): Promise<void> {
   const unfinished = path.join(folder, `.${recipe.name}.${process.pid}`);
   // Inlining takes a third of the compiler's time. Only Kubernetes is busy enough to need it.
   const compiler = recipe.module.startsWith("kubernetes-") ? "all=-dwarf=false" : "all=-dwarf=false -l";
-  const flags = ["-trimpath", "-buildvcs=false", "-gcflags", compiler, "-ldflags", `-s -w ${recipe.stamp}`];
+  // Flux has the most code and the least work, so it is not optimized at all.
+  const gcflags = recipe.module === "flux" ? `${compiler} -N` : compiler;
+  const flags = ["-trimpath", "-buildvcs=false", "-gcflags", gcflags, "-ldflags", `-s -w ${recipe.stamp}`];
   await mkdir(folder, { recursive: true });
   progress(`building ${recipe.name} of ${recipe.module}, once`);
   const begin = performance.now();
@@ -103,15 +105,18 @@ async function build(recipe: Recipe, folder: string): Promise<void> {
 export async function cachedStages(kwok: string): Promise<string> {
   const file = path.join(path.dirname(kwok), STAGES_FILE);
   if (await exists(file)) return file;
-  const { stdout } = await run("go", ["list", "-m", "-f", "{{.Dir}}", "sigs.k8s.io/kwok"], {
-    cwd: path.join(GO_FOLDER, "kwok"),
-    env: goEnvironment(),
-  });
+  const sources = await sourcesOf("kwok", "sigs.k8s.io/kwok");
   const unfinished = `${file}.${process.pid}`;
-  const stages = STAGES.map((stage) => readFile(path.join(stdout.trim(), "kustomize/stage", stage), "utf8"));
+  const stages = STAGES.map((stage) => readFile(path.join(sources, "kustomize/stage", stage), "utf8"));
   await writeFile(unfinished, (await Promise.all(stages)).join("---\n"));
   await rename(unfinished, file);
   return file;
+}
+
+/** Returns the folder with the pinned sources of a dependency of a module under `go/`. */
+export async function sourcesOf(module: string, dependency: string): Promise<string> {
+  const options = { cwd: path.join(GO_FOLDER, module), env: goEnvironment() };
+  return JSON.parse((await run("go", ["mod", "download", "-json", dependency], options)).stdout).Dir;
 }
 
 /** Throws `AppError` "config" unless a Go that can build the newest Kubernetes is on the path. */

@@ -51,7 +51,7 @@ const TEMPLATES =
 const TAKEN_OVER = "deployment.apps/till\nsecret/db\nsecret/till\n";
 
 /** Installs an application in each cluster as Flux would, imports it, and starts the takeover. */
-async function startTakeover(sites: 1 | 2) {
+async function startTakeover(sites: 1 | 2, liveTag = "1") {
   const undo = new Undo();
   onTestFinished(() => undo.all());
   const registry = await startFakeRegistry();
@@ -97,7 +97,7 @@ async function startTakeover(sites: 1 | 2) {
   });
   await atEachSite(`kubectl create namespace skerry-system
     kubectl apply --server-side --field-manager kustomize-controller -f pos/namespace.yaml -f pos/secret.yaml
-    helm install till chart -n shop --set image=${registry.host}/till:1,host=till.shops.example,pin=Winter26
+    helm install till chart -n shop --set image=${registry.host}/till:${liveTag},host=till.shops.example,pin=Winter26
     kubectl rollout status deployment/till -n shop`);
   await sh(`${ENCRYPT_SECRET} cluster/secrets.yaml; ${ENCRYPT_SECRET} pos/secret.yaml`);
   const running = async () => {
@@ -124,7 +124,7 @@ async function startTakeover(sites: 1 | 2) {
   await sh(`sed -i /^windows/d ${fleet.clone}/rollouts/pos.yaml`);
   for (const line of output.match(/(?<=^ {2})skerry .*/gm) ?? []) await fleet.run(line);
   const owned = () => atEachSite("kubectl get deployments,secrets -n shop -l skerry.dev/bundle=pos -o name");
-  return { run: fleet.run, before, running, owned };
+  return { run: fleet.run, config: fleet.config, atEachSite, before, running, owned };
 }
 
 test.skipIf(LACKS_SSHD)("an imported application is taken over without a restart or a new UID", async () => {
@@ -146,4 +146,21 @@ test.skipIf(LACKS_SSHD)("a takeover that is paused and reverted half way deletes
   await expectHalfWay(/paused/i);
   await run("skerry rollout revert pos --reason doubts");
   await expectHalfWay(/reverted/i);
+});
+
+test.skipIf(LACKS_SSHD)("a site that runs another tag is taken over only after an approval", async () => {
+  const { run, config, atEachSite, before, running, owned } = await startTakeover(1, "hotfix");
+  await waitFor(async () => {
+    const status = await run("skerry rollout status pos").catch(String);
+    expect(status).toMatch(/image: "\S+till:hotfix" -> "\S+till:1@sha256:/);
+    expect(status).toContain("The takeover may change values or restart Pods at shop-1");
+  }, SLOWLY);
+  expect([await owned(), await running()]).toEqual([[""], before]);
+  const created = await run(`skerry-hub token create --config ${config} --name bob --role approver`);
+  await run("skerry rollout approve pos --site shop-1 --reason obsolete", {
+    SKERRY_TOKEN: /^\S+$/m.exec(created)?.[0] ?? "",
+  });
+  await waitFor(() => run("skerry rollout status pos"), SLOWLY);
+  const images = await atEachSite("kubectl get deployment till -n shop -o jsonpath={..image}");
+  expect(images).toEqual([expect.stringContaining(`till:1@${DIGEST}`)]);
 });

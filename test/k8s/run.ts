@@ -6,16 +6,21 @@ import { releaseNamed } from "./binaries.ts";
 import { startControlPlane } from "./cluster.ts";
 
 /**
- * `npm run test:k8s [-- --kubernetes oldest|newest] [--sites N] [FILTER...]`: the tests on a real
- * control plane. Exits 1 where a test failed, none ran, or there is no control plane.
+ * `npm run test:k8s [-- --kubernetes oldest|newest] [--sites N] [--long] [FILTER...]`: the tests on a
+ * real control plane. Exits 1 where a test failed, none ran, or there is no control plane.
  */
 
 async function main(): Promise<Counts> {
   const { values, positionals } = parseArgs({
-    options: { sites: { type: "string", default: "3" }, kubernetes: { type: "string", default: "prebuilt" } },
+    options: {
+      sites: { type: "string", default: "3" },
+      kubernetes: { type: "string", default: "prebuilt" },
+      long: { type: "boolean" },
+    },
     allowPositionals: true,
   });
   if (!/^[1-3]$/.test(values.sites)) throw new AppError("usage", `--sites ${values.sites}`, { fix: "1, 2 or 3" });
+  if (values.long) process.env["SKERRY_K8S_LONG"] = "1";
   // The tests take kubectl from there, too.
   process.env["SKERRY_KUBERNETES"] = releaseNamed(values.kubernetes);
   const plane = await startControlPlane({ sites: Number(values.sites) });

@@ -6,7 +6,10 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     root: path.join(import.meta.dirname, "../.."),
-    include: ["test/k8s/**/*.k8s.test.ts", "test/contract/kube/**/*.k8s.test.ts"],
+    include:
+      process.env["SKERRY_K8S_LONG"] === "1"
+        ? ["test/k8s/long/*.k8s.test.ts"]
+        : ["test/k8s/*.k8s.test.ts", "test/contract/kube/**/*.k8s.test.ts"],
     // The control planes need the processor, too.
     fileParallelism: false,
     testTimeout: 480_000,

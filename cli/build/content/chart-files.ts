@@ -6,7 +6,9 @@ import { posix } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { parseDocument } from "yaml";
 import { isJsonObject, type JsonObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { requireFileSize } from "../../../shared/yaml/yaml-documents.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
+import { requireBoundedYaml } from "./input-limits.ts";
 
 /** Maps paths in the repository to texts. In these paths, an archive stands for its top folder. */
 export type ChartFiles = ReadonlyMap<string, string>;
@@ -14,6 +16,7 @@ export type ChartFiles = ReadonlyMap<string, string>;
 const CHART_MAX_BYTES = 64 * 1024 * 1024;
 const MAX_NESTED_ARCHIVES = 8;
 const TAR_BLOCK = 512;
+const PARSED_BY_HELM = /\/(?:Chart|requirements|values|crds\/.*)\.(?:ya?ml|lock)$/;
 const WANTED = /\/templates\/|\.tgz$|\/(?:Chart|requirements)\.yaml$/;
 
 /** `path` is a folder or an archive, relative to the top of the repository. */
@@ -27,12 +30,23 @@ export async function readChartFiles(bundle: BundleFolder, path: string): Promis
 }
 
 export function textsIn(path: string, bytes: Buffer, depth: number): [string, string][] {
+  requireFileSize(bytes.length, path);
   if (!path.endsWith(".tgz")) return [[path, bytes.toString()]];
   if (depth === MAX_NESTED_ARCHIVES) return [];
   return unpack(bytes).flatMap((entry) => {
     const inside = entry.name?.replace(/^[^/]*/, "") ?? "";
     return WANTED.test(inside) ? textsIn(`${path}${inside}`, entry.bytes, depth + 1) : [];
   });
+}
+
+/** Throws `too-large` if a file of a chart, or one in its archive, is above the limits. */
+export function requireBoundedChartFile(path: string, bytes: Buffer, depth = 0): void {
+  requireFileSize(bytes.length, path);
+  // A template becomes YAML only when Helm has rendered it.
+  if (PARSED_BY_HELM.test(path) && !path.includes("/templates/")) requireBoundedYaml(bytes, path);
+  for (const entry of path.endsWith(".tgz") && depth < MAX_NESTED_ARCHIVES ? unpack(bytes) : []) {
+    requireBoundedChartFile(`${path}/${entry.name}`, entry.bytes, depth + 1);
+  }
 }
 
 /** Returns the same bytes if `change` changes no template in this file or archive. */

@@ -10,7 +10,13 @@ import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
 import { checkChartSecrets, withGuards } from "../secrets/chart-secrets.ts";
-import { type ChartFiles, readChartFiles, sourceOf, withChangedTemplates } from "./chart-files.ts";
+import {
+  type ChartFiles,
+  readChartFiles,
+  requireBoundedChartFile,
+  sourceOf,
+  withChangedTemplates,
+} from "./chart-files.ts";
 import type { HelmContent } from "./chart-source.ts";
 import type { ChartTrial } from "./chart-trial.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
@@ -23,6 +29,7 @@ import { type ConvertedHooks, convertHooks, hookOrderErrors, unusedSkipHookWarni
 import { inFixedOrder, mapActions, queriedApis, templateWarnings, usesTime } from "./helm-templates.ts";
 import { hasVariable, refuseEncryptedValues, type Values, valuesFileWith } from "./helm-values.ts";
 import { checkChartVariables } from "./helm-variables.ts";
+import { requireBoundedYaml } from "./input-limits.ts";
 import { findLockedChart } from "./locked-chart.ts";
 import type { ObjectFile } from "./manifests.ts";
 import { findTool, runTool, versionOf } from "./run-tool.ts";
@@ -153,9 +160,11 @@ function withChartWorkspace<T>(
 ): Promise<T> {
   const folder = posix.join(bundle.path, chart, "/");
   const change = (template: string): string => mapActions(template, withListedApisOnly);
-  return withWorkspace(bundle, work, (path, bytes) =>
-    `${path}/`.startsWith(folder) ? withChangedTemplates(path, bytes, change) : bytes,
-  );
+  return withWorkspace(bundle, work, (path, bytes) => {
+    if (!`${path}/`.startsWith(folder)) return bytes;
+    requireBoundedChartFile(path, bytes);
+    return withChangedTemplates(path, bytes, change);
+  });
 }
 
 export async function findHelm(where: string): Promise<string> {
@@ -319,8 +328,10 @@ async function readValuesFiles(
     if (splitDocuments(text).length > 0) continue;
     warnings.push(`${where}: ${bundle.path}/${file} has no values, only comments or nothing at all`);
   }
-  for (const [file, text] of texts)
+  for (const [file, text] of texts) {
+    requireBoundedYaml(text, `${bundle.path}/${file}`);
     await errors.attempt(() => refuseEncryptedValues(text, `${bundle.path}/${file}`), undefined);
+  }
   if (errors.sorted().length > 0) throw combineErrors(errors.sorted());
   return { texts, warnings };
 }

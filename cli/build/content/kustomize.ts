@@ -1,12 +1,14 @@
+import { readFileSync, statSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isJsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
-import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import { readYamlAsKubectl, requireFileSize } from "../../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../../shared/yaml/yaml-reader.ts";
 import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, type CommittedFile, filesAt, readTexts } from "../../git/repository.ts";
 import { copyFilesAbove, type Kustomization } from "./files-above.ts";
+import { boundedInputs } from "./kustomize-inputs.ts";
 import type { ObjectFile } from "./manifests.ts";
 import { findTool, runTool, versionOf } from "./run-tool.ts";
 import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
@@ -27,7 +29,6 @@ const FILE_KEYS = new Set([
   "files",
   "envs",
 ]);
-export const KUSTOMIZATION_NAMES: readonly string[] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 export const REMOTE: RegExp = /:\/\/|^git@|^git::|[?&]ref=|^(?:www\.)?(?:github|gitlab|bitbucket)\.(?:com|org)[/:]/i;
 
 /** Runs `kustomize build`, or `kubectl kustomize`, on a folder of the commit. */
@@ -46,6 +47,12 @@ export async function renderKustomize(
       ? await versionOf({ file, home, args: ["version", "--client"] }, /^Kustomize Version: (v\S+)$/m)
       : await versionOf({ file, home, args: ["version"] }, /(v\d+\.\d+\.\d+[^\s}]*)/);
     const paths = new Set(committed.map((each) => posix.relative(bundle.path, each.path)));
+    const bytes = (each: string): Buffer => {
+      const copy = join(content, posix.relative(bundle.path, each));
+      requireFileSize(statSync(copy).size, each);
+      return readFileSync(copy);
+    };
+    boundedInputs({ has: (each) => paths.has(posix.relative(bundle.path, each)), bytes }, path);
     for (const kustomization of kustomizations) await copyFilesAbove(content, kustomization, paths);
     const args = [isKubectl ? "kustomize" : "build", join(content, folder)];
     const { stdout, stderr } = await runTool({ file, args, home }).catch((error: unknown) => {

@@ -3,6 +3,7 @@ import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
+import { MANIFEST_MAX_BYTES } from "../../../shared/yaml/yaml-documents.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 
@@ -33,7 +34,10 @@ export async function checkCiphertext(
   mayBePublic: (file: ObjectFile) => boolean,
 ): Promise<CiphertextCheck> {
   const committed = await readFiles(bundle.folder, await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`));
-  const texts = committed.map(({ path, bytes }) => ({ path, text: bytes.toString("latin1") }));
+  // No object can come from a file above the limit.
+  const texts = committed
+    .filter(({ bytes }) => bytes.length <= MANIFEST_MAX_BYTES)
+    .map(({ path, bytes }) => ({ path, text: bytes.toString("latin1") }));
   const sources = texts.filter(({ text }) => MAC.test(text));
   const isSecretOfBundle = (text: string) =>
     encrypted.some(({ bytes }) => Buffer.from(bytes).includes(MAC.exec(text)?.[1] ?? text));

@@ -124,6 +124,7 @@ function planLines({ waves, left, doubly, own = [] }: Plan, spec: Rollout, isPub
     ...(isPublished ? [] : ["the hub has not read this version yet: the plan takes it as the newest"]),
     ...(isPublished || Object.keys(spec.values).length === 0 ? [] : ["its values are not checked yet"]),
     ...(spec.lane === "emergency" ? ["first 2 people must approve: this is an emergency"] : []),
+    ...(spec.prepare?.approveTakeover ? ["a person must approve each takeover that would change a site"] : []),
     ...waves.flatMap(({ name, sites }) => {
       const remark = namedWaves.has(name) ? "" : ", in no wave of the file";
       const approvals = approvalsAfter(spec, name);

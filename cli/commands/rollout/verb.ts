@@ -20,7 +20,8 @@ interface RunVerbOptions extends VerbOptions {
 const DESCRIPTIONS: Readonly<Record<Verb, string>> = {
   pause: "stop assigning the version to more sites",
   resume: "continue a paused run; it pauses again if the failures are still there",
-  approve: "approve the open wave; the next one opens when the gate passes, too",
+  approve:
+    "approve the open wave; the next one opens when the gate passes, too. Without --wave, approve the takeovers that wait",
   promote: "open the next wave now, without waiting for the gate",
   skip: "take one site out of the run",
   retry: "assign the version again to failed sites, and repeat the dry run where a site was not ready",
@@ -41,8 +42,9 @@ export function rolloutVerbCommands(context: CliContext): Command {
     else if (verb === "start") {
       command.option("--records-only", "roll out new site records on the version that each site runs; lifts no stop");
     } else {
-      command.option("--wave <name>", "fail unless this wave is open; required for approve and promote");
+      command.option("--wave <name>", "fail unless this wave is open; required to approve or promote a wave");
     }
+    if (verb === "approve") command.option("--site <id>", "approve only the takeover of this site");
     withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
       const { reason, wave, site, who, recordsOnly, output } = options;
       const client = new HubClient(context, options);

@@ -3,7 +3,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { withDetails } from "../../error-details.ts";
 import { problemOf } from "../../secrets/read-input.ts";
 import { type Application, formatPlace } from "../application.ts";
-import { finding, NeedsDecision } from "../findings.ts";
+import { finding, gap, NeedsDecision } from "../findings.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { STAND_IN_IN_BASE64 } from "../old/variables.ts";
 import type { Draft } from "./draft.ts";
@@ -20,14 +20,21 @@ export async function checkValues(
     if (value === undefined) {
       const message = `only the clusters have the value of ${name}, and sites refuse the bundle without it`;
       const command = `run \`skerry secret set ${bundle} ${name}\``;
-      notes.push(finding(variable, message, variable.isSecret ? command : "set it under `values` in the site records"));
+      notes.push(
+        gap(
+          `the value of ${name}`,
+          variable,
+          message,
+          variable.isSecret ? command : "set it under `values` in the site records",
+        ),
+      );
     } else if (!(value instanceof AppError)) {
       const why = variable.isSecret ? problemOf(value) : null;
       const fix = "keep this Secret as a file that SOPS encrypts, as docs/bundles/secrets.md shows";
       if (why !== null) problems.push(finding(variable, `${name} cannot be a secret variable, because ${why}`, fix));
     } else if (value.code === "key" || value.code === "config") {
       const message = "sops cannot decrypt a file here, so the import could not check that its values arrive unchanged";
-      notes.push(finding({ file: variable.file, line: 1 }, message, String(value.fix)));
+      notes.push(gap("encrypted values", { file: variable.file, line: 1 }, message, String(value.fix)));
     } else problems.push(withDetails(value, { where: formatPlace(variable) }));
   }
 }
@@ -53,7 +60,14 @@ export async function checkConditions(
       problems.push(new NeedsDecision(variable, release, "in values that can decide what the chart renders"));
     } else if (!shown.includes(variable)) {
       const message = `no object shows ${variable.name}, so the chart ignores it, encodes it or only decides by it`;
-      notes.push(finding(release, message, "if the chart decides by it, add --public for it"));
+      notes.push(
+        gap(
+          `what the chart does with ${variable.name}`,
+          release,
+          message,
+          "if the chart decides by it, add --public for it",
+        ),
+      );
     }
   }
 }

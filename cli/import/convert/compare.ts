@@ -58,18 +58,22 @@ export function compare(old: readonly Installed[], bundle: readonly KubeObject[]
     const real = all.filter((each) => !isPinning(each) && !isChecksum(each));
     changes.set(name, real);
     if (real.length > 0) result.differences.push([`~ ${name}`, ...real.map((each) => `    ${describe(each, object)}`)]);
-    const harmless = [
-      ...all.filter((each) => !real.includes(each)),
-      ...(before.chart?.release.hasDigestInVersion ? versionedFields(object) : []),
-    ];
-    if (groupKindOf(object) === "Job.batch") result.jobs.push(shortName(object));
-    else if (groupKindOf(object) !== "CronJob.batch")
-      result.takeover.push(
-        ...ignoreRule(
-          object,
-          harmless.map(({ path }) => jsonPointer(path)),
-        ),
+    const rulesFor = (fields: readonly Pick<Difference, "path">[]): IgnoreRule[] =>
+      ignoreRule(
+        object,
+        fields.map(({ path }) => jsonPointer(path)),
       );
+    if (groupKindOf(object) === "Job.batch") {
+      result.jobs.push(shortName(object));
+      continue;
+    }
+    result.takeover.push(
+      ...rulesFor(all.filter(isPinning)).map((rule) => ({ ...rule, only: "digest" as const })),
+      ...rulesFor([
+        ...all.filter(isChecksum),
+        ...(before.chart?.release.hasDigestInVersion ? versionedFields(object) : []),
+      ]),
+    );
   }
   result.differences.push(...[...installed.keys()].map((name) => [`- ${name}`]));
   result.restarts = bundle.filter((object) => restarts(object, changes)).map(shortName);

@@ -2,7 +2,7 @@ import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { definedScope } from "../../build/content/default-namespace.ts";
 import type { CliContext } from "../../context.ts";
 import { type Application, dnsName, newApplication } from "../application.ts";
-import { attempt } from "../findings.ts";
+import { attempt, gap } from "../findings.ts";
 import type { RenderedRelease } from "../old/charts.ts";
 import { writtenObjects } from "../old/entry-points.ts";
 import { mergeAll } from "../old/helm-values.ts";
@@ -66,7 +66,14 @@ function namespaceApplications(applications: readonly Application[], declared: R
       const merged = mergeAll([added.get(id)?.objects[0]?.object, object]) as KubeObject;
       const own =
         added.get(id) ?? newApplication(dnsName(`${object.metadata.name}-namespace`), application.tool, application);
-      added.set(id, { ...own, ids: [id], objects: [{ file: "namespace.yaml", line: 1, object: merged }] });
+      const notes = [
+        gap(
+          "the labels and annotations of the Namespace",
+          application,
+          `${application.tool} creates a Namespace that is in no file`,
+        ),
+      ];
+      added.set(id, { ...own, notes, ids: [id], objects: [{ file: "namespace.yaml", line: 1, object: merged }] });
       application.dependsOn = [...application.dependsOn, id];
     }
   }

@@ -5,7 +5,7 @@ import { checkMarksOfOtherTools } from "../../build/checks/other-tools.ts";
 import { withDetails } from "../../error-details.ts";
 import { type Application, formatPlace } from "../application.ts";
 import { phasesOf, withoutWaves } from "../argo/sync-waves.ts";
-import { attempt, finding } from "../findings.ts";
+import { attempt, finding, gap } from "../findings.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { checkConditions, checkCopies, checkValues } from "./check-values.ts";
 import { type Comparison, compare } from "./compare.ts";
@@ -91,7 +91,7 @@ export async function convert(
 function notesOnMarks(each: Installed): AppError[] {
   return checkMarksOfOtherTools([asFile(each.object)]).warnings.map((warning) => {
     const [, message = warning, fix = ""] = /(`.* has no effect): (.*)/.exec(warning) ?? [];
-    return finding(each, `the annotation ${message}`, fix);
+    return gap("the effect of annotations", each, `the annotation ${message}`, fix);
   });
 }
 

@@ -178,7 +178,7 @@ function withoutEmpty(settings: object): object {
 }
 
 const TAKEOVER_COMMENT = ` The rules from here on prevent a restart at the takeover. Remove them in the next version,
- because no version can change these fields until then.`;
+ which then pins the images and updates these fields.`;
 const REQUIRES_COMMENT = `## Uncomment these lines after the takeover. With them, a site would refuse the dry run until it
 ## has taken over the required bundles.
 # requires:

@@ -12,7 +12,7 @@ import { Validator } from "../../build/schema/validator.ts";
 import { type Application, formatPlace, type OldObject, type Place } from "../application.ts";
 import { isOfArgo } from "../argo/applications.ts";
 import { stageOf } from "../argo/sync-waves.ts";
-import { finding } from "../findings.ts";
+import { finding, gap } from "../findings.ts";
 import type { RenderedRelease } from "../old/charts.ts";
 import { entriesOf, withStringData } from "../old/encrypted.ts";
 import { MISSING_KIND } from "../old/kustomize.ts";
@@ -72,7 +72,8 @@ export async function installedBy(
     );
     for (const [name, message] of new Map(refused)) {
       notes.push(
-        finding(
+        gap(
+          `the hook ${name}`,
           release,
           `${name} is listed under skipHooks, because ${message}`,
           "if new sites need its work, add it as a manifest",
@@ -98,7 +99,7 @@ export async function installedBy(
     if (typeof release.chart !== "string" && !isOneVersion(release.chart)) {
       const message =
         "the chart's version is a range, so the proof is for the newest version, which a cluster may not run yet";
-      notes.push(finding(release, message, "read the dry run before the takeover"));
+      notes.push(gap("the version of the chart", release, message));
     }
   }
   const applied = appliedObjects(application, objects);
@@ -146,7 +147,9 @@ function withoutUnknownFields(each: Installed, validator: Validator, notes: AppE
   const unknown = validator.check(each.object).filter(({ what }) => what.startsWith("unknown field"));
   for (const { path } of unknown) {
     const message = `the field ${path} of the ${each.object.kind} is left out, because Kubernetes does not know it`;
-    notes.push(finding(each, message, "if it is misspelt or misplaced, correct it after the takeover"));
+    notes.push(
+      gap(`the field ${path}`, each, message, "if it is misspelt or misplaced, correct it after the takeover"),
+    );
   }
   const patch = unknown.map(({ path }) => ({ op: "remove", path }));
   return { ...each, object: applyJsonPatch(each.object, patch, formatPlace(each), "") as KubeObject };

@@ -13,7 +13,7 @@ export function rolloutYaml(bundle: string, sites: readonly SiteRecord[]): strin
 bundle: ${nameInYaml(bundle)}
 version: ${FIRST_VERSION}
 sites: {}
-prepare: { ready: 100% }
+prepare: { ready: 100%, approveTakeover: true } # a site that would change waits for a person
 windows: [{ cron: "0 2 * * *", for: 3h, zone: UTC }] # no takeover before the night
 waves:
   - { name: lab, ${labSites > 0 ? "sites: { ring: lab }" : "take: 1"}${approval} }

@@ -3,7 +3,7 @@ import * as z from "zod/mini";
 import type { AppError } from "../../../shared/errors.ts";
 import { objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { OldObject } from "../application.ts";
-import { finding } from "../findings.ts";
+import { finding, gap } from "../findings.ts";
 import { unsealObject } from "../old/encrypted.ts";
 import { isWithin, pathOf } from "../old/files.ts";
 import type { OldRepository } from "../old/repository.ts";
@@ -51,10 +51,10 @@ export class Cluster {
           idOf(from, { ...refOf(each.object), namespace: refOf(each.object).namespace || wanted.namespace }) === id,
       );
       if (found !== undefined) {
-        this.#objects.set(id, { ...found, object: await unsealObject(this.old, found.object, found) });
         const message = `no Kustomization applies this ${wanted.kind}, but Flux refers to it, so the import has used it`;
-        if (!wanted.kind.endsWith("Repository"))
-          this.old.notes.push(finding(found, message, "check that the clusters have the same one"));
+        const note = gap(`the ${id}`, found, message, "check that the clusters have the same one");
+        const notes = wanted.kind.endsWith("Repository") ? [] : [note];
+        this.#objects.set(id, { ...found, notes, object: await unsealObject(this.old, found.object, found) });
       }
     }
     this.readByFlux.add(id);
@@ -76,12 +76,17 @@ export class Cluster {
     notes: AppError[],
   ): Promise<{ top: string; folder: string; ignore: string }> {
     const { files, sources } = this.old;
-    if (source.kind === "ExternalArtifact") return this.folderOf(from, ...this.#copiedFrom(from, source, path), notes);
+    const unknown = (why: string): number =>
+      notes.push(gap(`the files of the ${idOf(from, source)}`, from, `the ${idOf(from, source)} ${why}`));
+    if (source.kind === "ExternalArtifact") {
+      unknown("may have other files than the folder that the import has read");
+      return this.folderOf(from, ...this.#copiedFrom(from, source, path), notes);
+    }
     const isHere = files.below(pathOf(path)).length > 0;
     const found = await (isHere || source.name === FLUX_NAMESPACE
       ? this.find(from, source)
       : this.require(from, source));
-    const { url, ref, ignore = "" } = objectAt(found?.object ?? {}, "spec");
+    const { url, ref, ignore = "", ...others } = objectAt(found?.object ?? {}, "spec");
     const { commit, name, semver, tag, branch } = objectAt({ ref: ref ?? null }, "ref");
     const git = { url: String(url), revision: String(commit ?? name ?? semver ?? tag ?? branch ?? ""), path };
     const isGit = found !== undefined && source.kind === "GitRepository";
@@ -89,6 +94,11 @@ export class Cluster {
       const fix = "save its files in the checkout, and let sourceRef name the checkout's GitRepository";
       throw finding(from, `the import does not read files from the ${idOf(from, source)}`, fix);
     }
+    // `flux bootstrap` gives this name to the repository that has the cluster's own files.
+    if (!isGit && (source.kind !== "GitRepository" || source.name !== FLUX_NAMESPACE))
+      unknown("may have other files than the checkout, which the import has read in its place");
+    for (const key of ["include", "sparseCheckout", "suspend"].filter((each) => others[each]))
+      unknown(`has the setting spec.${key}, which the import does not follow`);
     if (isGit && source.name === FLUX_NAMESPACE) {
       sources.recognize([git]);
       await sources.requireRevision(git.revision, found, notes);

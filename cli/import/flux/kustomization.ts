@@ -3,14 +3,16 @@ import { join, posix } from "node:path";
 import * as z from "zod/mini";
 import type { AppError } from "../../../shared/errors.ts";
 import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import type { OldObject } from "../application.ts";
-import { finding, readSpec } from "../findings.ts";
-import { type OldFiles, pathOf } from "../old/files.ts";
+import { finding, gap, gapsIn, readSpec } from "../findings.ts";
+import { isWithin, type OldFiles, pathOf } from "../old/files.ts";
 import { requireFolder } from "../old/git-sources.ts";
 import { mergeAll } from "../old/helm-values.ts";
 import { kustomize, listAt } from "../old/kustomize.ts";
 import { type Cluster, commonMetadata, dependsOn, idOf, reference } from "./cluster.ts";
-import { postBuild, readPostBuild, substituted } from "./post-build.ts";
+import { withFluxBuild } from "./flux-build.ts";
+import { inlineVariables, postBuild, readPostBuild, substituted } from "./post-build.ts";
 
 const objects = z.array(z.record(z.string(), z.json()));
 export const patchSettings = z.partial(
@@ -46,6 +48,7 @@ export async function renderKustomization(
 ): Promise<{ spec: z.infer<typeof schema>; objects: OldObject[] }> {
   const { old } = cluster;
   const spec = readSpec(schema, from, HARMLESS, notes);
+  const ofSettings = new Set(gapsIn({ notes }).filter((each) => !from.notes?.includes(each)));
   if (spec.suspend) notes.push(suspendedNote(from));
   if (spec.prune === false) {
     const message = "Flux does not prune here, but a site deletes the objects that you later remove from a bundle";
@@ -70,23 +73,28 @@ export async function renderKustomization(
   const built = await kustomize(old, folder, edit, from);
   if (built.releases[0] !== undefined)
     throw finding(built.releases[0], "Flux does not render helmCharts", "write a HelmRelease");
+  if (scanned) notes.push(...ignoredFiles(old.files, folder, scanned.resources, from));
   // A Kustomization may itself apply the ConfigMap or Secret that has its variables.
   const wanted = spec.postBuild?.substituteFrom?.map((each) => idOf(from, each)) ?? [];
   for (const each of built.objects.filter((one) => wanted.includes(idOf(one)))) {
-    cluster.apply([await substituted(old, each, { known: new Map(), missing: [] })]);
+    cluster.apply([await substituted(old, each, { known: new Map(), missing: [], isActive: false })]);
   }
-  const variables = await readPostBuild(cluster, from, spec.postBuild);
+  const variables = await readPostBuild(cluster, from, spec.postBuild ?? {}, built.objects, notes);
   const objects: OldObject[] = [];
   for (const each of built.objects) {
     const result = await substituted(old, each, variables);
     objects.push({ ...result, object: withMetadata(result.object, spec.commonMetadata) });
   }
-  return { spec, objects };
+  const substitute = inlineVariables(variables, built.objects);
+  const rendered = await withFluxBuild(old, { from, folder, inputs: built.inputs, substitute }, objects, notes);
+  // What is unknown here is also unknown for the Kustomizations and variables among the objects.
+  const inherited = gapsIn({ notes }).filter((each) => !ofSettings.has(each));
+  return { spec, objects: rendered.map((each) => ({ ...each, notes: [...(each.notes ?? []), ...inherited] })) };
 }
 
 export function suspendedNote(from: OldObject): AppError {
   const message = `the ${from.object.kind} is suspended, so the clusters may run something else than the checkout says`;
-  return finding(from, message, "read the dry run before the takeover");
+  return gap(`what the suspended ${from.object.kind} last applied`, from, message);
 }
 
 export function withMetadata(object: KubeObject, metadata: z.infer<typeof commonMetadata> | undefined): KubeObject {
@@ -127,4 +135,16 @@ async function scan(files: OldFiles, top: string, folder: string, ignore: string
     return paths.find((path) => files.kustomizationIn(pathOf(folder, path)) !== undefined) ?? paths.slice(-1);
   });
   return [...new Set(resources)];
+}
+
+/** The import lets Git apply the ignore patterns, and Flux reads some patterns differently. */
+function ignoredFiles(files: OldFiles, folder: string, resources: readonly string[], from: OldObject): AppError[] {
+  const paths = resources.map((each) => pathOf(folder, each));
+  const ignored = files
+    .below(folder)
+    .filter(
+      (file) => /\.ya?ml$/.test(file) && !paths.some((path) => isWithin(file, path)) && files.objects(file).length > 0,
+    );
+  const message = `the import has left out ${listFirst(ignored, 3)}, because of the patterns that Flux ignores`;
+  return ignored.length === 0 ? [] : [gap("ignored files", from, message, "check that no cluster has these objects")];
 }

@@ -3,11 +3,13 @@ import * as z from "zod/mini";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import { type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import { formatPlace, type OldObject, type Variable } from "../application.ts";
-import { attempt, finding, NeedsDecision } from "../findings.ts";
+import { attempt, finding, gap, gapsIn, NeedsDecision } from "../findings.ts";
 import { leavesOf } from "../json-leaves.ts";
 import { entriesOf, unsealObject } from "../old/encrypted.ts";
 import { parseObjects } from "../old/files.ts";
+import { type Built } from "../old/kustomize.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { type Cluster, idOf, reference } from "./cluster.ts";
 import { envsubst, type Use } from "./envsubst.ts";
@@ -15,6 +17,7 @@ import { envsubst, type Use } from "./envsubst.ts";
 export const postBuild = z.partial(
   z.object({
     substitute: z.record(z.string(), z.coerce.string()),
+    substituteStrategy: z.enum(["WithVariables", "Always"]),
     substituteFrom: z.array(z.extend(reference, { optional: z.optional(z.boolean()) })),
   }),
 );
@@ -24,15 +27,20 @@ export interface PostBuild {
   known: Map<string, Variable | string>;
   /** Lists the ids of the ConfigMaps and Secrets that only the clusters have. */
   missing: string[];
+  /** Without any variable, Flux leaves the text as it is, including `$$`. */
+  isActive: boolean;
 }
 
 export async function readPostBuild(
   cluster: Cluster,
   from: OldObject,
-  { substitute = {}, substituteFrom = [] }: z.infer<typeof postBuild> = {},
+  { substitute = {}, substituteFrom = [], substituteStrategy }: z.infer<typeof postBuild>,
+  objects: Built["objects"],
+  notes: AppError[],
 ): Promise<PostBuild> {
   const { variables } = cluster.old;
-  const result: PostBuild = { known: new Map(), missing: [] };
+  const result: PostBuild = { known: new Map(), missing: [], isActive: substituteStrategy === "Always" };
+  const used = new Set(objects.flatMap(usesIn).map(([name]) => name));
   const add = async (name: string, text: string, { file, line }: OldObject): Promise<void> => {
     const value = String(variables.resolve(text));
     const [inner] = variables.usedIn(value);
@@ -42,11 +50,32 @@ export async function readPostBuild(
   };
   for (const wanted of substituteFrom) {
     const found = await cluster.find(from, wanted);
-    if (found === undefined) result.missing.push(idOf(from, wanted));
-    else for (const [name, text] of entriesOf(found.object)) await add(name, text, found);
+    if (found !== undefined) {
+      notes.push(...gapsIn(found));
+      for (const [name, text] of entriesOf(found.object)) await add(name, text, found);
+      continue;
+    }
+    const id = idOf(from, wanted);
+    result.missing.push(id);
+    // If the objects use variables, the clusters presumably have an optional source, too.
+    result.isActive ||= wanted.optional !== true || used.size > 0;
+    const names = [...used].filter((name) => !Object.hasOwn(substitute, name));
+    const effect =
+      names.length > 0 ? `may set or override ${listFirst(names, 10)}` : "can make Flux replace `$$` with `$`";
+    const message = `the checkout does not have the ${id}, which ${effect}`;
+    notes.push(gap(`the ${id}`, from, message, "if the clusters have it, save it in the checkout, and import again"));
   }
   for (const [name, text] of Object.entries(substitute)) await add(name, text, from);
-  return result;
+  return { ...result, isActive: result.isActive || result.known.size > 0 };
+}
+
+function usesIn({ object, text }: Built["objects"][number]): [name: string, use: Use][] {
+  const uses: [string, Use][] = [];
+  envsubst(isExempt(object) ? "" : text, (name, use) => {
+    uses.push([name, use]);
+    return "";
+  });
+  return uses;
 }
 
 /**
@@ -60,7 +89,7 @@ export async function substituted(
 ): Promise<OldObject> {
   const { text, problems = [], notes = [], ...rest } = built;
   const result = { ...rest, problems: [...problems], notes: [...notes], fixed: [] as Variable[] };
-  if (given.known.size + given.missing.length === 0 || hasMark(built.object, "substitute", "disabled")) {
+  if (!given.isActive || isExempt(built.object)) {
     return { ...result, object: (await attempt(result, () => unsealObject(old, built.object, built))) ?? built.object };
   }
   const { known, computed } = await usedVariables(old, built, given, result.notes);
@@ -108,6 +137,23 @@ export async function substituted(
   return { ...result, object, fixed: [...values.keys()] };
 }
 
+/**
+ * Returns the variables for `flux build`, which reads no ConfigMap or Secret. Returns null if the
+ * objects use a variable that only the clusters may have.
+ */
+export function inlineVariables(
+  { known, missing, isActive }: PostBuild,
+  objects: Built["objects"],
+): Record<string, string> | null {
+  if (missing.length > 0 && objects.flatMap(usesIn).some(([name]) => !known.has(name))) return null;
+  const values = [...known].map(([name, each]) => [
+    name,
+    typeof each === "string" ? each : (each.value ?? each.standIn),
+  ]);
+  // Any variable turns the substitution on, also in a `flux` that knows no `substituteStrategy`.
+  return isActive ? { SKERRY_UNUSED: "", ...Object.fromEntries(values) } : {};
+}
+
 /** Returns the variables that a text uses, and the names of those that it computes with. */
 async function usedVariables(
   { files, variables }: OldRepository,
@@ -115,11 +161,7 @@ async function usedVariables(
   { known: all, missing }: PostBuild,
   notes: AppError[],
 ): Promise<{ known: PostBuild["known"]; computed: Set<string> }> {
-  const uses: [string, Use][] = [];
-  envsubst(built.text, (name, use) => {
-    uses.push([name, use]);
-    return "";
-  });
+  const uses = usesIn(built);
   const known: PostBuild["known"] = new Map();
   for (const [name, use] of uses) {
     const place = files.lineWith(built, `\${${name}`);
@@ -128,7 +170,7 @@ async function usedVariables(
       all.get(name) ??
       (missing.length === 0 ? undefined : await variables.addUnlessPublic({ ...place, name, isSecret }));
     if (variable === undefined) {
-      const message = `\${${name}} has no value, so Flux replaces it with nothing, and so does the bundle`;
+      const message = `\${${name}} has no value, so the bundle has nothing in its place, as with Flux unless its substitution is strict`;
       if (use !== "default") notes.push(finding(place, message, "correct the bundle if that is a mistake"));
     } else if (all.has(name) || use !== "default" || (variable as Variable).value !== undefined)
       known.set(name, variable);
@@ -167,7 +209,15 @@ async function hiddenUses({ variables }: OldRepository, sealed: KubeObject, obje
   return problems;
 }
 
-export function hasMark({ metadata }: KubeObject, name: string, value: string): boolean {
-  const marks = { ...objectAt(metadata, "labels"), ...objectAt(metadata, "annotations") };
-  return String(marks[`kustomize.toolkit.fluxcd.io/${name}`]).toLowerCase() === value;
+export function hasMark(object: KubeObject, name: string, value: string): boolean {
+  return marksOf(object, name).some((mark) => mark.toLowerCase() === value);
+}
+
+/** Unlike its other marks, Flux obeys this one only in lower case. */
+function isExempt(object: KubeObject): boolean {
+  return marksOf(object, "substitute").includes("disabled");
+}
+
+function marksOf({ metadata }: KubeObject, name: string): string[] {
+  return ["labels", "annotations"].map((key) => String(objectAt(metadata, key)[`kustomize.toolkit.fluxcd.io/${name}`]));
 }

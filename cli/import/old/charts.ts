@@ -8,7 +8,13 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { type AppError, messageOf } from "../../../shared/errors.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import { type ChartFiles, mappingIn, textsIn, withChangedTemplates } from "../../build/content/chart-files.ts";
+import {
+  type ChartFiles,
+  mappingIn,
+  requireBoundedChartFile,
+  textsIn,
+  withChangedTemplates,
+} from "../../build/content/chart-files.ts";
 import { type RepositoryChart, repositoryChart } from "../../build/content/chart-source.ts";
 import { findHelm, KUBE_VERSION } from "../../build/content/helm.ts";
 import { apiArguments, withListedApisOnly } from "../../build/content/helm-capabilities.ts";
@@ -24,7 +30,7 @@ import { CommitTree } from "../../repositories/commit-tree.ts";
 import { selectChart } from "../../repositories/select-chart.ts";
 import { Selection } from "../../repositories/selection.ts";
 import { formatPlace, type Place, type Release } from "../application.ts";
-import { finding } from "../findings.ts";
+import { gap } from "../findings.ts";
 import { mentionedApis, presentApis, usedApis } from "./cluster-apis.ts";
 import { isWithin, type OldFiles, OTHER_REPOSITORIES, parseObjects, pathOf } from "./files.ts";
 import type { Variables } from "./variables.ts";
@@ -70,6 +76,7 @@ export class Charts {
 
   async #render(release: Release): Promise<RenderedRelease> {
     const chart = await this.#read(release);
+    for (const [path, bytes] of chart.files) requireBoundedChartFile(path, bytes);
     const texts = new Map(chart.files.flatMap(([path, bytes]) => textsIn(path, bytes, 0)));
     const kubeVersion = lowestKubernetes(mappingIn(texts.get(`${chart.path}/Chart.yaml`)));
     const home = await mkdtemp(join(this.#files.home, "chart-"));
@@ -93,7 +100,13 @@ export class Charts {
     await rm(home, { recursive: true });
     const message = `the chart also renders ${listFirst(extra, 3)} in a cluster that has ${unknown.join(" or ")}`;
     const notes =
-      extra.length === 0 ? [] : [finding(release, message, "add your clusters' APIs to content.apiVersions")];
+      extra.length === 0
+        ? []
+        : [gap("the APIs of the clusters", release, message, "add your clusters' APIs to content.apiVersions")];
+    for (const input of clusterInputs(texts)) {
+      const why = `the chart uses ${input}, which may give another result in a cluster`;
+      notes.push(gap(`the chart's use of ${input}`, release, why));
+    }
     return { ...chart, release, templates: texts, rendered, wanted, kubeVersion, apiVersions, notes };
   }
 
@@ -193,6 +206,15 @@ export class Charts {
 export function chartAt(url: string, name: string, version: string | undefined, place: Place): RepositoryChart {
   const [, repository, last] = /^(.*[^/])\/+([^/]+)\/*$/.exec(`${url.replace(/\/+$/, "")}/${name}`) ?? [];
   return validate(repositoryChart, { repository, name: last, version: version || "*" }, formatPlace(place));
+}
+
+/** Returns what the templates ask about the cluster, or about the release that runs there. */
+function clusterInputs(templates: ChartFiles): Set<string> {
+  const rendered = [...templates].filter(([path]) => /\/templates\/(?!NOTES\.txt$|tests\/)/.test(path));
+  const actions = rendered.flatMap(([, text]) => text.match(/\{\{(?!-? *\/\*).*?\}\}/gs) ?? []);
+  return new Set(
+    actions.join().match(/\blookup(?=\s)|\.Capabilities\b|\.Release\.(?:IsInstall|IsUpgrade|Revision)\b/g),
+  );
 }
 
 function lowestKubernetes({ kubeVersion }: JsonObject): string {

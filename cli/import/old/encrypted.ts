@@ -25,7 +25,7 @@ type Found = Place & { source: SecretSource };
 /** Kustomize may have renamed and merged the Secrets, but each ciphertext is unique. */
 function sourceOf(files: OldFiles, ciphertext: string, near: Place): Found {
   const file = [near.file, ...files.below(".")].find(
-    (each) => files.has(each) && files.bytes(each).includes(ciphertext),
+    (each) => files.isReadable(each) && files.bytes(each).includes(ciphertext),
   );
   if (file === undefined || isWithin(file, OTHER_REPOSITORIES)) {
     throw finding(near, "an encrypted value is not in a file of this checkout", "save it there as a file of its own");

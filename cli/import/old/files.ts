@@ -1,11 +1,11 @@
-import { cpSync, existsSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
 import { decodeText } from "../../../shared/files/decode-text.ts";
 import { isJsonObject, type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
-import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import { MANIFEST_MAX_BYTES, readYamlAsKubectl, requireFileSize } from "../../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../../shared/yaml/yaml-reader.ts";
-import { KUSTOMIZATION_NAMES } from "../../build/content/kustomize.ts";
+import { KUSTOMIZATION_NAMES } from "../../build/content/kustomize-inputs.ts";
 import { MANIFEST } from "../../build/content/read-content.ts";
 import { runGit } from "../../git/run-git.ts";
 import { formatPlace, type OldObject, type Place } from "../application.ts";
@@ -25,6 +25,8 @@ export class OldFiles {
   readonly unread: string[] = [];
   /** Maps each path to the file that it was copied from. */
   readonly #originals = new Map<string, string>();
+  /** Holds the sizes of the files that are too large. Only an application that needs one fails. */
+  readonly #oversized = new Map<string, number>();
   readonly #documents = new Map<string, YamlDocument[]>();
 
   constructor(home: string) {
@@ -47,7 +49,7 @@ export class OldFiles {
         return;
       }
       if (statSync(file).isFile()) {
-        cpSync(file, join(this.top, as));
+        this.#copyFile(file, as);
         this.#originals.set(as, file);
         return;
       }
@@ -56,6 +58,15 @@ export class OldFiles {
       }
     };
     for (const name of listed.filter(Boolean).toSorted()) add(name, posix.join(to, name), 0);
+  }
+
+  /** In place of a file that is too large, the copy has a short text that is not valid YAML. */
+  #copyFile(file: string, as: string): void {
+    const { size } = statSync(file);
+    if (size <= MANIFEST_MAX_BYTES) return cpSync(file, join(this.top, as));
+    this.#oversized.set(as, size);
+    mkdirSync(join(this.top, posix.dirname(as)), { recursive: true });
+    writeFileSync(join(this.top, as), "@too-large");
   }
 
   /** Lists the files in any folder. The arguments are the exclusions of `git ls-files`. */
@@ -67,6 +78,10 @@ export class OldFiles {
 
   has(file: string): boolean {
     return this.#originals.has(file);
+  }
+
+  isReadable(file: string): boolean {
+    return this.has(file) && !this.#oversized.has(file);
   }
 
   below(folder: string): string[] {
@@ -82,6 +97,7 @@ export class OldFiles {
   }
 
   bytes(file: string, from?: Place): Buffer {
+    requireFileSize(this.#oversized.get(file) ?? 0, file);
     return readFileSync(this.original(file, from));
   }
 
@@ -110,12 +126,14 @@ export class OldFiles {
 
   /** Returns the YAML and JSON files of the old repository that match. */
   search(pattern: RegExp): string[] {
-    return this.below(".").filter((file) => MANIFEST.test(file) && pattern.test(String(this.bytes(file))));
+    return this.below(".").filter(
+      (file) => MANIFEST.test(file) && this.isReadable(file) && pattern.test(String(this.bytes(file))),
+    );
   }
 
   /** Returns the first line at or after `place` that has the text, or else `place`. */
   lineWith({ file, line }: Place, text: string): Place {
-    const lines = this.has(file) ? String(this.bytes(file)).split("\n") : [];
+    const lines = this.isReadable(file) ? String(this.bytes(file)).split("\n") : [];
     const index = lines.findIndex((each, at) => at >= line - 1 && each.includes(text) && !/^\s*#/.test(each));
     return { file, line: index === -1 ? line : index + 1 };
   }

@@ -7,7 +7,7 @@ import { withDetails } from "../../error-details.ts";
 import { repositoryName } from "../../git/repository.ts";
 import { gitText, gitTextOrNull, withoutCredentials } from "../../git/run-git.ts";
 import { dnsName, formatPlace, type Place, takeName } from "../application.ts";
-import { finding } from "../findings.ts";
+import { finding, gap } from "../findings.ts";
 import { isWithin, type OldFiles, OTHER_REPOSITORIES, pathOf } from "./files.ts";
 
 export interface GitReference {
@@ -78,7 +78,7 @@ export class GitSources {
     if (isCheckedOut) return;
     const message = `the clusters follow ${revision}, but the checkout is on ${branch || "another commit"}`;
     if (branch && commit !== null) throw finding(place, message, `run \`git checkout ${revision}\` there`);
-    notes.push(finding(place, message, "check that the checkout has what the clusters run"));
+    notes.push(gap(`the revision ${revision}`, place, message, "check that the checkout has what the clusters run"));
   }
 
   async #resolve(revision: string): Promise<{ branch: string | null; commit: string | null; isCheckedOut: boolean }> {
@@ -120,7 +120,7 @@ function nameOf(url: string): string {
 export function requireFolder(files: OldFiles, folder: string, place: Place, notes: AppError[]): string {
   for (const path of files.unread.filter((each) => isWithin(each, folder))) {
     const message = `${path} is left out, because it is a submodule, or a link that leads out of the checkout`;
-    notes.push(finding(place, message, "if it has manifests, copy them into the checkout"));
+    notes.push(gap(path, place, message, "if it has manifests, copy them into the checkout"));
   }
   if (files.below(folder).length > 0) return folder;
   const fix = "correct the path, or remove this object from the checkout";

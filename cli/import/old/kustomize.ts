@@ -11,6 +11,7 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 import { mappingIn } from "../../build/content/chart-files.ts";
 import { fileReferences, findKustomize, REMOTE } from "../../build/content/kustomize.ts";
+import { boundedInputs } from "../../build/content/kustomize-inputs.ts";
 import { runTool } from "../../build/content/run-tool.ts";
 import { splitDocuments } from "../../build/content/tool-output.ts";
 import { formatPlace, type OldObject, type Place, type Release } from "../application.ts";
@@ -33,6 +34,8 @@ export interface Built {
   objects: (OldObject & { text: string })[];
   /** Each entry of `helmCharts` becomes a release. */
   releases: Release[];
+  /** Lists the files of the checkout that kustomize has read. */
+  inputs: ReadonlySet<string>;
 }
 
 /** Maps each file that the import has added to a kustomization to what the file stands for. */
@@ -48,6 +51,7 @@ export async function kustomize(
   const { files } = old;
   const added: Added = new Map();
   const top = { ...edit(kustomizationOf(files, folder)), buildMetadata: ["originAnnotations"] };
+  const inputs = boundedInputs(files, folder, top);
   for (const [each, kustomization] of kustomizationsFrom(files, folder, top)) {
     const file = files.kustomizationIn(each) ?? pathOf(each, "kustomization.yaml");
     const local = await withLocalResources(old, file, kustomization, added);
@@ -71,7 +75,7 @@ export async function kustomize(
   for (const release of releases) {
     release.postRender = async () => all.flatMap((each) => (each.release === release ? [each.object] : []));
   }
-  return { objects: all.filter(({ release }) => release === undefined), releases };
+  return { objects: all.filter(({ release }) => release === undefined), releases, inputs };
 }
 
 /** Applies the patches and images of a kustomization to objects, as Flux's post renderer does. */
@@ -81,6 +85,7 @@ export async function transform(
   settings: JsonObject,
   place: Place,
 ): Promise<KubeObject[]> {
+  boundedInputs(old.files, formatPlace(place), settings);
   const folder = await mkdtemp(join(old.files.home, "transform-"));
   await writeFile(join(folder, "objects.yaml"), asDocuments(objects));
   await writeFile(join(folder, "kustomization.yaml"), JSON.stringify({ ...settings, resources: ["objects.yaml"] }));
@@ -181,6 +186,7 @@ async function withLocalResources(
       .flatMap(pluginsIn)
       .flatMap((each) => listAt(each, "files")),
   );
+  if (generators.some(isKsops)) boundedInputs(files, folder, { resources });
   return { ...rest, resources, generators: generators.filter((each) => !isKsops(each)) };
 }
 

@@ -316,6 +316,8 @@ export const runView = z.object({
   blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
   /** It is left out for archived runs, and by hubs before 0.6.0. */
   verdict: z.exactOptional(verdict),
+  /** Lists the sites whose takeover waits for an approval. It is left out if there are none. */
+  unapproved: z.exactOptional(z.array(siteId)),
   /** Says when the next window opens, if sites of the run wait for one. */
   opensAt: z.exactOptional(timestamp),
   /**

@@ -120,6 +120,8 @@ export const runStatus = z.discriminatedUnion("kind", [
     kind: z.literal("approval"),
     /** Names the wave that lacks only approvals to pass, or is null before the first wave. */
     wave: z.nullable(dnsLabel),
+    /** Is set if the approval is for the takeovers of some sites. `wave` is then null. */
+    takeovers: z.optional(z.literal(true)),
     given: ordered(z.string()),
     needed: count,
     notBy: z.nullable(z.string()),

@@ -40,10 +40,10 @@ export const verbRequest = z.strictObject({
   ...by,
   /**
    * Names the wave that the person saw open. The hub refuses the request if another wave is open by
-   * then. `approve` and `promote` require this field.
+   * then. `promote` requires this field, and so does `approve` unless it is for takeovers.
    */
   wave: z.optional(dnsLabel),
-  /** Names the site for `skip`. */
+  /** Names the site for `skip`, or the only site whose takeover `approve` is for. */
   site: z.optional(siteId),
   /**
    * Makes `start` roll out new site records only, so each site keeps its version. Hubs before 0.6.0

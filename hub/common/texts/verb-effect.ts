@@ -1,4 +1,5 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../../../shared/run-verbs.ts";
 import type { FleetView, ReturnView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
@@ -71,6 +72,8 @@ export function verbEffect(run: RunView, verb: Verb): string {
         return "The sites that are behind and wait for a person go on. The run stays as it is.";
       return `The run continues: ${without} can get this version. It pauses again if the failures are still there.`;
     case "approve":
+      if (run.unapproved !== undefined)
+        return `You approve the takeover of ${listFirst(run.unapproved, 10)}, with the changes that the dry run shows. This approves no wave.`;
       return next === undefined
         ? "You approve the end of the run. It completes when its gate passes, too."
         : `You approve ${run.wave === null ? "the start" : `wave ${run.wave}`}. Then wave ${next.name}${nextSites} opens, when the gate before it passes, too.`;

@@ -1,5 +1,6 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { type PreparedRevision } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { RunFacts } from "../bundle-facts.ts";
 import { isStopped, type Run, rulesOf } from "../run.ts";
@@ -68,13 +69,16 @@ function answerOf({ target }: Run, progress: SiteProgress, site: SiteState): Sit
   const digest = shortenDigest(target.digest);
   if (item?.digest === digest && item.values === target.values && item.state === "committed") return null;
   if (awaitsNewDryRun(progress, site)) return undefined;
-  const prepared = member.site.report?.body.prepared?.find(({ bundle }) => bundle === target.bundle);
+  const prepared = dryRunOf({ target }, member);
   const refused = refusalCode(member.site, target.bundle, target.digest);
-  // With an older site record, the site would render different objects.
-  if (prepared?.digest === digest && prepared.values === target.values && prepared.record >= member.record) {
-    return prepared.code ?? (refused === "image" ? refused : null);
-  }
-  return refused;
+  return prepared === undefined ? refused : (prepared.code ?? (refused === "image" ? refused : null));
+}
+
+/** A dry run with an older site record does not count, because it rendered different objects. */
+export function dryRunOf({ target }: Pick<Run, "target">, member: SiteState["member"]): PreparedRevision | undefined {
+  const prepared = member.site.report?.body.prepared?.find(({ bundle }) => bundle === target.bundle);
+  const isOfTarget = prepared?.digest === shortenDigest(target.digest) && prepared.values === target.values;
+  return isOfTarget && prepared.record >= member.record ? prepared : undefined;
 }
 
 /**

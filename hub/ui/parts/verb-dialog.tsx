@@ -155,10 +155,11 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
   const title = VERB[verb];
   const file = verb === "start" ? fleetView.value?.rollouts.find(({ name }) => name === run.rollout) : undefined;
   const version = file?.version ?? runVersion(run);
+  const wave = verb === "approve" && run.unapproved !== undefined ? null : run.wave;
   const request = (field: (name: string) => string) => ({
     path: `/api/v1/rollouts/${run.rollout}/runs/${run.id}/${verb}`,
     // The hub refuses the verb if another wave has opened in the meantime.
-    body: { ...(run.wave !== null && { wave: run.wave }), ...(verb === "skip" && { site: field("site") }) },
+    body: { ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
   });
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={title} title={`${title} ${run.bundle} ${version}`}>

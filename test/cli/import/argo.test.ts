@@ -112,7 +112,7 @@ test("a chart from a tag of another repository gets its values in Argo CD's orde
     ),
   });
   const output = await ada.ok(IMPORT);
-  expect(output).toContain("till: 2 objects, the same as with Argo CD.");
+  expect(output).toContain("till: 2 objects, compared only with an imitation of Argo CD.");
   await follow(output);
   expect((await atSite("till"))["ConfigMap front"]).toEqual(expected["ConfigMap front"]);
   expect(secretsAtSite("till")).toEqual({ FRONT_DB_PASSWORD: "hidden" });

@@ -79,7 +79,7 @@ test("Flux: what a chart does with its values is kept, or reported", async () =>
   sh(`${ENCRYPT_SECRET} cluster/secrets.yaml; ln -s ../../ada till/key.yaml`);
   const { out } = await ada.run(IMPORT);
   for (const text of [
-    "till: 2 objects, the same as with Flux",
+    "till: 2 objects, not fully compared with Flux",
     "branch: it needs your decision about MODE",
     "cluster/copy.yaml:2: a chart transforms a secret value",
     "target/name: must be a regular expression",

@@ -24,7 +24,7 @@ export interface SshFleet {
   config: string;
   git(...args: string[]): string;
   /** Runs a command of `skerry` or `skerry-hub` in the clone. Rejects with its output. */
-  run(line: string): Promise<string>;
+  run(line: string, env?: Record<string, string>): Promise<string>;
   start(program: string, config: string): Program;
   /** Replaces the repository's deploy key with the key in this output of `skerry init`. */
   grant(output: string): void;
@@ -63,11 +63,14 @@ KexAlgorithms ecdh-sha2-nistp256
     clone,
     config: join(home, ".config/skerry/fleets/shops/hub/hub.yaml"),
     git,
-    run: (line) =>
+    run: (line, env) =>
       new Promise((resolve, reject) => {
         const [program, ...args] = line.split(" ");
-        execFile(process.execPath, [join(programs, `${program}.js`), ...args], options, (error, out, err) =>
-          error === null ? resolve(out + err) : reject(new Error(`${line}\n${out}${err}`)),
+        execFile(
+          process.execPath,
+          [join(programs, `${program}.js`), ...args],
+          { ...options, env: { ...options.env, ...env } },
+          (error, out, err) => (error === null ? resolve(out + err) : reject(new Error(`${line}\n${out}${err}`))),
         );
       }),
     start: (name, config) => {

@@ -7,7 +7,7 @@ sites:
   matchExpressions:
     - { key: ring, operator: In, values: [lab, shop] }
 values: { GREETING: hello, TILLS: 4 }
-prepare: { ready: 95% }
+prepare: { approveTakeover: true, ready: 95% }
 waves:
   - name: canary
     sites: { ring: lab }

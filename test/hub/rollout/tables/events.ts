@@ -45,6 +45,8 @@ const OF_SITE: Events<TableSite> = {
   "is blocked by (.+)": (site, reason) => site.accept({ blocked: [{ bundle: "pos", reason: reason as BlockReason }] }),
   downloads: (site) => site.accept({ images: [{ ...site.wanted(), state: "downloading", message: "" }] }),
   "is ready": (site) => site.accept({ prepared: [site.wanted()] }),
+  "would change (\\d) values?": (site, count) =>
+    site.accept({ prepared: [{ ...site.wanted(), diff: count.repeat(16), ...(count === "0" && { harmless: true }) }] }),
   "is not ready": (site) => site.accept({ prepared: [{ ...site.wanted(), code: "kube" }] }),
   "installs (an unknown )?(\\S+) by USB": (site, unknown, name) => {
     const target = unknown ? lookUp(VERSIONS, name) : site.hub.version(name);

@@ -24,6 +24,7 @@ export const SETTINGS: Readonly<Record<string, object>> = {
   "one-a-minute": { pace: { perMinute: 1 } },
   ramped: { pace: { ramp: 2 } },
   prepared: { prepare: { ready: "100%" } },
+  guarded: { prepare: { ready: "100%", approveTakeover: true } },
   "half-prepared": { prepare: { ready: "50%" } },
   tolerant: { failure: { over: "50%" }, waves: [{ name: "rest", success: "50%" }] },
   revertAll: onFailure("revertAll"),

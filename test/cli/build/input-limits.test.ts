@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { requireBoundedYaml } from "../../../cli/build/content/input-limits.ts";
+import { bundleYaml, chartYaml, useChartFleet } from "./chart-fleet.ts";
+import { NESTED_ALIASES } from "./nested-aliases.ts";
+
+const { build } = useChartFleet({});
+const OBJECT = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a, namespace: shop }\n";
+const KUSTOMIZED = {
+  "bundle.yaml": bundleYaml("kustomize: app"),
+  "app/a.yaml": OBJECT,
+  "app/large.txt": NESTED_ALIASES,
+};
+
+test.each([
+  ["after a duplicate key and a tag", `b: 1\nb: !x 2\n${NESTED_ALIASES}`],
+  ["across documents", NESTED_ALIASES.replaceAll("\n", "\n---\n")],
+  ["in UTF-16", Buffer.from(`\uFEFF${NESTED_ALIASES}`, "utf16le")],
+  ["inside their own anchor", "a: &a [*a]"],
+])("finds aliases %s", (_, text) => {
+  expect(() => requireBoundedYaml(text, "a.yaml")).toThrow("the aliases of this file expand");
+});
+
+test("leaves a syntax error to the tool, unless the file has many aliases", () => {
+  expect(() => requireBoundedYaml("a: &a 1\nb: *a\n---\n[", "a.yaml")).not.toThrow();
+  expect(() => requireBoundedYaml(`${NESTED_ALIASES}---\n[`, "a.yaml")).toThrow("not YAML");
+});
+
+test.each([
+  ["resources: [large.txt]", "large.txt:5"],
+  ["patches: [{ path: large.txt }]", "large.txt:5"],
+  ["transformers: [plugin.yaml]", "large.txt:5"],
+  [`patches: [{ patch: ${JSON.stringify(NESTED_ALIASES)} }]`, "kustomization.yaml, in patch:5"],
+])("kustomize gets no file with too many aliases, case %#", async (settings, where) => {
+  const plugin = "{ apiVersion: builtin, kind: PatchTransformer, metadata: { name: a }, path: large.txt }";
+  const { err } = await build({ ...KUSTOMIZED, "app/plugin.yaml": plugin, "app/kustomization.yaml": settings });
+  expect(err[0]).toMatch(new RegExp(`^too-large: .*bundles/pos/app/${where}`));
+});
+
+test("a file that kustomize only copies may have any content", async () => {
+  const settings = "configMapGenerator: [{ name: b, namespace: shop, files: [large.txt] }]";
+  const { objects } = await build({ ...KUSTOMIZED, "app/kustomization.yaml": settings });
+  expect(objects).toMatchObject([{ data: { "large.txt": NESTED_ALIASES } }]);
+});
+
+test.each(["values.yaml", "chart/Chart.yaml", "chart/charts/db/values.yaml"])(
+  "Helm gets no %s with too many aliases",
+  async (file) => {
+    const { err } = await build({
+      "bundle.yaml": bundleYaml("helm: chart, values: values.yaml, namespace: shop"),
+      "values.yaml": "a: 1\n",
+      "chart/Chart.yaml": chartYaml("till"),
+      "chart/templates/a.yaml": OBJECT,
+      [file]: NESTED_ALIASES,
+    });
+    expect(err[0]).toMatch(new RegExp(`^too-large: .*bundles/pos/${file}:5`));
+  },
+);

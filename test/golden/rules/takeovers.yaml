@@ -1,0 +1,67 @@
+# With `prepare.approveTakeover`, a site whose first version would change it waits for a person.
+
+- given: a opens, b opens, north names v1 guarded, a would change 0 values, b would change 1 value
+  rules:
+    - rule: Only a site where nothing would change is taken over by itself
+      expect: { a gets: v1, b gets: nothing, b is: deferred, north allows: pause approve promote skip revert abort }
+    - rule: A site keeps its assignment when it stops reporting its dry run
+      when: a accepts
+      expect: { a gets: v1 }
+    - rule: The run does not complete while a takeover waits
+      when: a commits
+      expect: { north status: approval }
+    - rule: An approval allows the takeover
+      when: approve north as bob
+      expect: { b gets: v1 }
+    - rule: The approval of a wave allows no takeover
+      when: approve north --wave rest as bob
+      expect: { b gets: nothing }
+    - rule: Promoting the run allows no takeover
+      when: promote north --wave rest
+      expect: { b gets: nothing }
+    - rule: A corrected site needs no approval
+      when: b has a new record, b would change 0 values
+      expect: { b gets: v1#2 }
+    - rule: The run completes without a skipped site
+      when: a commits, skip north --site b
+      expect: { north is: completed, b gets: nothing }
+    - rule: An approval for a site that does not wait is refused
+      when: approve north --site a as bob
+      expect: { refusal: no takeover of a waits for an approval in north-1 }
+
+- given: a opens, b opens, north names v1 guarded nightly, a would change 1 value, b would change 1 value
+  rules:
+    - rule: The run asks for the approval before the window opens
+      expect: { north status: approval }
+    - rule: An approved site still waits for its window
+      when: approve north as bob
+      expect: { a gets: nothing, north status: quorum }
+    - rule: An approval can be for one site
+      when: approve north --site a as bob, 14h pass
+      expect: { a gets: v1, b gets: nothing }
+    - rule: An approval ends when the site would change in another way
+      when: approve north as bob, b would change 2 values, 14h pass
+      expect: { a gets: v1, b gets: nothing }
+
+- given: a opens, north names v1 guarded, a would change 1 value, approve north as bob, a commits
+  rules:
+    - rule: A late site needs an approval of its own
+      when: b opens, b would change 1 value
+      expect: { north is: completed, b gets: nothing, north allows: approve revert start }
+    - rule: A completed run takes that approval
+      when: b opens, b would change 1 value, approve north as bob
+      expect: { b gets: v1 }
+    - rule: A site that runs the bundle needs no approval for later versions
+      when: north names v2 guarded, a would change 1 value
+      expect: { a gets: v2 }
+    - rule: A late site does not catch up without a dry run while a candidate soaks
+      when: north names v2 guarded soaking, a is ready, a commits, b opens
+      expect: { b gets: nothing }
+    - rule: A late site does not get a stopped version without a dry run
+      when: revert north, b opens
+      expect: { b gets: nothing }
+
+- given: a opens, north names v1 prepared, a would change 1 value
+  rules:
+    - rule: A file without the key needs no approval
+      expect: { a gets: v1 }
