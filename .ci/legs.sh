@@ -1,5 +1,5 @@
 # For `run` and `release`: runs legs, and installs what the tests need.
-export SKERRY_MOSQUITTO=1 SKERRY_NGINX=1 SKERRY_PROMETHEUS=1 SKERRY_POSTGRES=1
+export SKERRY_MOSQUITTO=1 SKERRY_NGINX=1 SKERRY_HAPROXY=1 SKERRY_PROMETHEUS=1 SKERRY_POSTGRES=1
 export SKERRY_RABBITMQ=${SKERRY_CACHE:-$HOME/.cache/skerry}/rabbitmq-4.2.5
 
 durations=()
@@ -53,6 +53,7 @@ install_packages() {
   need bin/gpg-agent gnupg
   need bin/zsh zsh
   need bin/fish fish
+  need sbin/haproxy haproxy
   # They play the proxy and the slow line of a shop.
   need lib/squid/security_file_certgen squid-openssl
   need bin/vde_switch vde-switch
@@ -76,7 +77,7 @@ install_packages() {
     $sudo apt-get update -qq
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
     # Debian starts the servers that it has just installed. The tests start their own.
-    for service in mosquitto docker-registry nginx postgresql prometheus containerd squid; do
+    for service in mosquitto docker-registry nginx postgresql prometheus containerd squid haproxy; do
       [[ " ${missing[*]}" != *" $service"* ]] || $sudo service $service stop >/dev/null 2>&1 || true
     done
     if [[ " ${missing[*]}" = *" openssh-server"* ]]; then

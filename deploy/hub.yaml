@@ -50,14 +50,15 @@ spec:
         - name: hub
           image: registry.example.com/skerry-hub:0.6.0
           terminationMessagePolicy: FallbackToLogsOnError
-          ports: [{ name: https, containerPort: 8443 }]
-          startupProbe: # the port opens after an upgrade of the database, which can take long
-            httpGet: { path: /livez, port: https, scheme: HTTPS }
+          args: [run, --config, /etc/skerry/hub.yaml, --monitoring-port, "9090"]
+          ports: [{ name: https, containerPort: 8443 }, { name: monitoring, containerPort: 9090 }]
+          startupProbe: # an upgrade of the database can take long
+            httpGet: { path: /healthz, port: monitoring }
             periodSeconds: 2
             timeoutSeconds: 10
             failureThreshold: 900
-          livenessProbe:
-            httpGet: { path: /livez, port: https, scheme: HTTPS }
+          livenessProbe: # a standby opens only this port
+            httpGet: { path: /livez, port: monitoring }
             periodSeconds: 30
             timeoutSeconds: 10
             failureThreshold: 5

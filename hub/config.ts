@@ -178,6 +178,10 @@ const keys = z.strictObject({
     }),
     {},
   ),
+  /** Configures a port for probes and metrics, which a standby opens too. */
+  monitoring: z.optional(z.strictObject({ host: z._default(z.string(), "127.0.0.1"), port })),
+  /** A standby copies images from this address. By default, it tries the hubs in the root. */
+  leaderUrl: z.optional(webAddress),
   alerts: z.optional(alertsConfig),
   login: z.optional(loginConfig),
   /** Another hub can take over when the leader has not renewed its lease for this long. */

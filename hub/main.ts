@@ -13,9 +13,10 @@ import { tokenCommand } from "./admin/token-command.ts";
 import { alertsCommand } from "./alerts/test-command.ts";
 import { readConfig } from "./config.ts";
 import { limitMemory } from "./process/limit-memory.ts";
+import { monitoringOption } from "./process/monitoring-option.ts";
 import { openRepository } from "./process/open-repository.ts";
 import { moveHubStore, openHubStore, recordBackup, serverStore } from "./process/open-store.ts";
-import { runWithFailover } from "./process/run-hub.ts";
+import { runWithFailover } from "./process/run-with-failover.ts";
 import { sqliteStore } from "./store/sqlite.ts";
 
 const builtFile = (path: string) => fileURLToPath(new URL(path, import.meta.url));
@@ -26,6 +27,7 @@ if (import.meta.main) {
     description: "rolls out signed versions to a fleet of sites",
     version: VERSION,
     readConfig,
+    override: monitoringOption,
     commands: [
       (program) =>
         doctorCommand(program, serverStore, ({ repository }, dir) =>

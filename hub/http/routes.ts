@@ -65,8 +65,10 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   );
   if (siteLogin === undefined) addOpenMetrics(app, options);
   app.use(async (context, next) => {
-    if (isAllowedHost(context.req.header("host"), hosts)) return next();
-    return problemResponse("misdirected", `${context.req.header("host")} is not a name of this hub`, {
+    const host = context.req.header("host");
+    if (host === undefined) return problemResponse("bad-request", "the request has no Host header");
+    if (isAllowedHost(host, hosts)) return next();
+    return problemResponse("misdirected", `${host} is not a name of this hub`, {
       fix: `use one of: ${[...hosts].join(", ")}; or add it to \`${siteLogin ? "tls" : "http"}.names\` of the hub's configuration`,
     });
   });

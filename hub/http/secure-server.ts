@@ -25,7 +25,8 @@ export function secureServer(
   const pollingSites = new PollingSites(systemClock, onSite);
   // A callback chooses the protocol. With Node's list of protocols, each connection would have a
   // copy of the list that retains 64 KB of the Buffer pool.
-  const server = createServer({ ...certificate.current, ALPNCallback: chooseProtocol }, (request, response) => {
+  const options = { ...certificate.current, ALPNCallback: chooseProtocol, requireHostHeader: false };
+  const server = createServer(options, (request, response) => {
     if (!pollingSites.handle(request, response)) listener(request, response);
   });
   server.on("close", () => pollingSites.close());

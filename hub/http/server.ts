@@ -1,5 +1,6 @@
-import { createServer, type Server } from "node:http";
+import { createServer, type RequestListener, type Server } from "node:http";
 import { getRequestListener } from "@hono/node-server";
+import type { Hono } from "hono";
 import type { Log } from "../../shared/ports.ts";
 import { type ListenAddress, listen } from "../tls/listen.ts";
 import { currentFleet } from "../views/fleet-view.ts";
@@ -38,9 +39,9 @@ export async function apiServer(options: ApiOptions): Promise<Api> {
         log,
       }),
   );
-  const plain = createServer(getRequestListener(apiRoutes(options, pages, access).fetch));
+  const plain = createServer({ requireHostHeader: false }, listenerOf(apiRoutes(options, pages, access)));
   const secure =
-    https && secureServer(https, getRequestListener(apiRoutes({ ...options, ...https }, pages, access).fetch));
+    https && secureServer(https, listenerOf(apiRoutes({ ...options, ...https }, pages, access)));
   const stop = async () => {
     access.stop();
     // This is not awaited, because the server's WebSockets belong to the broker, which ends them
@@ -58,7 +59,15 @@ export async function apiServer(options: ApiOptions): Promise<Api> {
   }
 }
 
-function closed(server: Server): Promise<void> {
+/**
+ * The health checks of load balancers often have no Host header. The name here only completes the
+ * URL of such a request, so the routes that require the header still refuse it.
+ */
+export function listenerOf(app: Hono): RequestListener {
+  return getRequestListener(app.fetch, { hostname: "localhost" });
+}
+
+export function closed(server: Server): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
     server.closeAllConnections();
@@ -66,7 +75,7 @@ function closed(server: Server): Promise<void> {
 }
 
 /** Starts listening, and returns the address as `host:port`. */
-async function serve(server: Server, address: ListenAddress, log: Log): Promise<string> {
+export async function serve(server: Server, address: ListenAddress, log: Log): Promise<string> {
   const { host } = address;
   keepProxyConnections(server);
   return `${host.includes(":") ? `[${host}]` : host}:${await listen(server, address, log, "busy")}`;

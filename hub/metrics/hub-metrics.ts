@@ -34,7 +34,7 @@ export async function hubMetrics(sources: MetricsSources): Promise<string> {
   const backup = await backupAt();
   const snapshot = read();
   return [
-    metric("build_info", "gauge", "Version of the hub.", [[{ version: VERSION }, 1]]),
+    roleMetrics("leader"),
     problemMetric(snapshot),
     fleetMetrics(snapshot),
     deliveryMetrics(snapshot),
@@ -52,6 +52,18 @@ export async function hubMetrics(sources: MetricsSources): Promise<string> {
           [{}, endsAt / 1000],
         ]),
     await processMetrics(),
+  ].join("");
+}
+
+/** A standby reports nothing about the fleet, so that sums over all hubs count each site once. */
+export async function standbyMetrics(): Promise<string> {
+  return roleMetrics("standby") + (await processMetrics());
+}
+
+function roleMetrics(role: "leader" | "standby"): string {
+  return [
+    metric("build_info", "gauge", "Version of the hub.", [[{ version: VERSION }, 1]]),
+    metric("leader", "gauge", "1 for the leader, and 0 for a standby.", [[{}, role === "leader" ? 1 : 0]]),
   ].join("");
 }
 

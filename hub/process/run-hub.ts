@@ -43,6 +43,9 @@ export interface RunningHub {
   mqttUrl: string;
   /** Resolves when another hub has taken the lease, which means that this hub has to stop. */
   lost: Promise<void>;
+  /** This is false while the lease has expired. */
+  isLeading(): boolean;
+  metrics(): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -51,6 +54,7 @@ export async function runHub(
   config: HubConfig,
   environment: HubEnvironment,
   signal: AbortSignal,
+  onStandby = (): void => {},
 ): Promise<RunningHub | null> {
   const { journal, log, clock, random, gitChild, assets } = environment;
   const assignKey = readAssignKey(config.assignKey);
@@ -62,12 +66,12 @@ export async function runHub(
     for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
   };
   try {
-    const opened = await openStore(() => openHubStore(config, journal, log), { clock, log }, signal);
+    const opened = await openStore(() => openHubStore(config, journal, log), { clock, log, onStandby }, signal);
     if (opened === null) return null;
     const store = trackTokens(opened, { clock, log });
     cleanups.push(() => store.close());
     const leaderLease = await acquireLease(
-      { store, holder: processIdentity.self, ms: durationMs(config.lease), clock, log },
+      { store, holder: processIdentity.self, ms: durationMs(config.lease), clock, log, onStandby },
       signal,
     );
     if (leaderLease === null) {
@@ -169,6 +173,7 @@ export async function runHub(
       counters,
       ...hubHealth(config, { store, certificate, clock }),
     };
+    const metrics = () => hubMetrics(sources);
     const api = await apiServer({
       hub: engine,
       isLeading,
@@ -186,7 +191,7 @@ export async function runHub(
       mirror: mirrorFolder,
       onMirrorRequest: (path) => guard.onRequest(path),
       audit: (entry) => leaderLease.commit("images", { audit: [entry] }),
-      metrics: () => hubMetrics(sources),
+      metrics,
       ...(tls &&
         certificate && {
           https: {
@@ -217,32 +222,9 @@ export async function runHub(
     if (broker?.url.startsWith("mqtt:") && !isPrivateHost(new URL(broker.url).hostname))
       log.warn({}, `broker.url has no TLS: use mqtts://, else others can read the hub's password`);
     engine.start(leaderLease.fence(bus));
-    return { url: api.url, httpsUrl: api.httpsUrl, mqttUrl: bus.url, lost: leaderLease.lost, stop };
+    return { url: api.url, httpsUrl: api.httpsUrl, mqttUrl: bus.url, lost: leaderLease.lost, isLeading, metrics, stop };
   } catch (error) {
     await stop();
     throw error;
-  }
-}
-
-/** Runs a hub whenever this process holds the lease, until `signal` is aborted. */
-export async function runWithFailover(
-  config: HubConfig,
-  environment: HubEnvironment,
-  signal: AbortSignal,
-): Promise<void> {
-  const { log } = environment;
-  for (;;) {
-    const hub = await runHub(config, environment, signal);
-    if (hub === null) return;
-    const { url: http, httpsUrl: https, mqttUrl: mqtt } = hub;
-    log.info(
-      { ...(http !== https && { http }), ...(https && { https }), ...(mqtt && { mqtt }), pid: process.pid },
-      "ready",
-    );
-    const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
-    await (signal.aborted ? undefined : Promise.race([stopped, hub.lost]));
-    if (!signal.aborted) log.warn({}, "this hub no longer leads: it closes its ports and stands by");
-    await hub.stop();
-    if (signal.aborted) return;
   }
 }

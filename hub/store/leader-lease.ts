@@ -12,6 +12,8 @@ export interface LeaseOptions {
   ms: number;
   clock: Clock;
   log: Log;
+  /** This is called after each attempt that finds the store in use by another hub. */
+  onStandby?(): void;
 }
 
 export interface LeaseEvents {
@@ -33,7 +35,7 @@ const COMMIT_FAILURE_MS = 60_000;
  */
 export async function openStore(
   open: () => Store | Promise<Store>,
-  { clock, log }: Pick<LeaseOptions, "clock" | "log">,
+  { clock, log, onStandby }: Pick<LeaseOptions, "clock" | "log" | "onStandby">,
   signal: AbortSignal,
 ): Promise<Store | null> {
   let lastReason = "";
@@ -47,6 +49,7 @@ export async function openStore(
         log.info({}, "an older hub uses this database: standing by until it has stopped");
       else if (reason !== lastReason) log.warn({}, `waiting for the database: ${reason}`);
       lastReason = reason;
+      if (error.code === "busy") onStandby?.();
     }
     await sleep(clock, signal);
   }
@@ -69,6 +72,7 @@ export async function acquireLease(options: LeaseOptions, signal: AbortSignal): 
     });
     if (writer !== null) return new LeaderLease(options, writer, requestedAt + ms);
     if (!isStandingBy) log.info({}, "another hub has the lease of this store: standing by");
+    options.onStandby?.();
     await sleep(clock, signal);
   }
   return null;

@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, type Option, type OptionValues } from "commander";
 import { exitWithError } from "./exit-with-error.ts";
 import { maskPassword } from "./mask-password.ts";
 import { allowSlowLines } from "./slow-lines.ts";
@@ -9,6 +9,8 @@ export interface Daemon<Config> {
   description: string;
   version: string;
   readConfig(file: string): Config;
+  /** An option of `run` that overrides the configuration file. */
+  override?: { option: Option; apply(config: Config, options: OptionValues): Config };
   /** `ended` rejects if the program fails while it runs. */
   start(config: Config): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
   /** Each function adds a subcommand to the program. */
@@ -24,6 +26,7 @@ export async function runDaemon<Config>({
   description,
   version,
   readConfig,
+  override,
   start,
   commands = [],
 }: Daemon<Config>): Promise<void> {
@@ -36,7 +39,8 @@ export async function runDaemon<Config>({
     .requiredOption("--config <file>", "the configuration file (YAML)")
     .option("--print-config", "print the configuration with its defaults, and exit")
     .action(async (options: { config: string; printConfig?: boolean }) => {
-      const config = readConfig(options.config);
+      const written = readConfig(options.config);
+      const config = override?.apply(written, options) ?? written;
       if (options.printConfig === true) {
         const masked = (_key: string, value: unknown) => (typeof value === "string" ? maskPassword(value) : value);
         process.stdout.write(`${JSON.stringify(config, masked, 2)}\n`);
@@ -48,6 +52,7 @@ export async function runDaemon<Config>({
       process.once("SIGTERM", stop);
       running.ended?.catch(fail);
     });
+  if (override !== undefined) run.addOption(override.option);
   const subcommands = commands.map((addTo) => addTo(program));
   for (const command of [program, run, ...subcommands, ...subcommands.flatMap(({ commands: nested }) => nested)])
     command.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));

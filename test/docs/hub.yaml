@@ -164,6 +164,9 @@ keys:
   tls.https.port: Their port. `0` takes a free one.
   tls.mqtts.host: The address that MQTT with TLS listens on.
   tls.mqtts.port: Its port. `0` takes a free one.
+  monitoring.host: The address that the probes and the metrics listen on. `::` means all addresses.
+  monitoring.port: Their port. `0` takes a free one.
+  leaderUrl: The HTTP(S) address at which a standby reaches the leader, to copy images.
   lease: If the hub does not renew its lease for this long, another hub with the same store may take over.
   assignmentsExpire: How long a site may start the version that it was assigned without hearing from the hub again.
   log: The lowest level of messages in the log.
@@ -227,6 +230,7 @@ defaults:
   "login.groups[].sites": all sites
   alerts.page: no link
   login.provider.scopes: "`profile`, `email`, `groups` and `offline_access`, where the provider offers them"
+  leaderUrl: the hubs in the root
   http.port: no port without TLS
   http.tokenFile: no shared token
   http.hookSecretFile: no webhook
@@ -243,6 +247,7 @@ sections:
     The fleet repository, and where the hub reports the state of each rollout as a commit status (`status`).
   store: A database on a server. How to set it up, [production.md](../hub/production.md#postgresql).
   http: The web UI and the API. The token and the secret also count at `tls.https`.
+  monitoring: A port for probes and metrics, which a standby opens too. It has no TLS and no login, so keep it private.
   login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
   broker: |-
     An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. Without `mqtt`,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { readConfig as readAgentConfig } from "../../agent/config.ts";
 import { runAgent } from "../../agent/main.ts";
 import { readConfig as readHubConfig } from "../../hub/config.ts";
-import { runWithFailover } from "../../hub/process/run-hub.ts";
+import { runWithFailover } from "../../hub/process/run-with-failover.ts";
 import { formatError } from "../../shared/errors.ts";
 import { type Log, noJournal } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";

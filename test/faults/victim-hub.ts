@@ -1,7 +1,7 @@
 /** The hub with the killing journal: `victim-hub CONFIG`. */
 import { fileURLToPath } from "node:url";
 import { readConfig } from "../../hub/config.ts";
-import { runWithFailover } from "../../hub/process/run-hub.ts";
+import { runWithFailover } from "../../hub/process/run-with-failover.ts";
 import { stdoutLog } from "../../shared/process/stdout-log.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { endBy, killingJournal } from "./killing-journal.ts";

@@ -12,7 +12,7 @@ const PATH = "/metrics";
  * hub by its address and the metrics contain only counts. Add this route before those that identify
  * the caller.
  */
-export function addOpenMetrics(app: Hono, { metrics }: ApiOptions): void {
+export function addOpenMetrics(app: Hono, { metrics }: Pick<ApiOptions, "metrics">): void {
   if (metrics !== undefined) app.get(PATH, (context) => answer(context, metrics));
 }
 

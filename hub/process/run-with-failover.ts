@@ -1,0 +1,46 @@
+import type { HubConfig } from "../config.ts";
+import { monitoringServer } from "../http/monitoring-server.ts";
+import { standbyMetrics } from "../metrics/hub-metrics.ts";
+import type { HubEnvironment } from "./environment.ts";
+import { type RunningHub, runHub } from "./run-hub.ts";
+
+/** Runs a hub whenever this process holds the lease, until `signal` is aborted. */
+export async function runWithFailover(
+  config: HubConfig,
+  environment: HubEnvironment,
+  signal: AbortSignal,
+): Promise<void> {
+  const { log } = environment;
+  const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
+  let leader: RunningHub | null = null;
+  let hasStarted = false;
+  const monitoring =
+    config.monitoring &&
+    (await monitoringServer({
+      ...config.monitoring,
+      isLeading: () => leader?.isLeading() === true,
+      hasStarted: () => hasStarted,
+      metrics: () => leader?.metrics() ?? standbyMetrics(),
+      log,
+    }));
+  if (monitoring !== undefined) log.info({ monitoring: monitoring.url }, "serving probes and metrics");
+  try {
+    while (!signal.aborted) {
+      const hub = await runHub(config, environment, signal, () => void (hasStarted = true));
+      if (hub === null) return;
+      leader = hub;
+      hasStarted = true;
+      const { url: http, httpsUrl: https, mqttUrl: mqtt } = hub;
+      log.info(
+        { ...(http !== https && { http }), ...(https && { https }), ...(mqtt && { mqtt }), pid: process.pid },
+        "ready",
+      );
+      await Promise.race([stopped, hub.lost]);
+      leader = null;
+      if (!signal.aborted) log.warn({}, "this hub no longer leads: it closes its ports and stands by");
+      await hub.stop();
+    }
+  } finally {
+    await monitoring?.stop();
+  }
+}
