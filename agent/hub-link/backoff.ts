@@ -17,3 +17,19 @@ export function nextDelay(attempt: number, random: number, { firstSpreadMs, base
   if (attempt === 0) return Math.floor(random * firstSpreadMs);
   return Math.floor(backoffMs({ firstMs: baseMs, maxMs, jitter: "full" }, attempt - 1, random));
 }
+
+/** For this long after a site has lost its hub, a standby is likely to take over. */
+export const TAKEOVER_MS = 120_000;
+/** During that time, a site tries all its routes at least this often. */
+export const TAKEOVER_ROUND_MS = 10_000;
+
+/**
+ * Returns the longest delay in ms while a standby may be taking over. Only the first route of a
+ * round waits long, so more routes hardly make a round longer. A fleet with a wider `firstSpreadMs`
+ * reaches the new leader as slowly as it would reach a restarted hub.
+ */
+export function takeoverDelay(beginsRound: boolean, random: number, delays: ReconnectDelays): number {
+  if (!beginsRound) return Math.floor(random * delays.baseMs);
+  const roundMs = Math.max(delays.firstSpreadMs, TAKEOVER_ROUND_MS);
+  return Math.floor(backoffMs({ firstMs: roundMs, maxMs: roundMs, jitter: "half" }, 0, random));
+}

@@ -4,7 +4,7 @@ import { systemClock } from "../../shared/process/system-clock.ts";
 import { Keepalive, type KeepaliveOptions } from "./keepalive.ts";
 import type { Link, LinkEvents } from "./link.ts";
 import { MqttConnection } from "./mqtt-connection.ts";
-import { afterFailure, afterSuccess, firstSearch } from "./next-route.ts";
+import { afterFailure, afterSuccess, beginsRound, firstSearch } from "./next-route.ts";
 import { type ConnectionEvents, keepConnected, type ReconnectOptions } from "./reconnect.ts";
 import type { HubEndpoint } from "./transport.ts";
 import { WebSocketProbe } from "./web-socket-probe.ts";
@@ -84,7 +84,7 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
     return connection;
   }
 
-  return keepConnected(options, open, events);
+  return keepConnected({ ...options, beginsRound: () => beginsRound(search, hubs) }, open, events);
 }
 
 function urlOf(hub: string, transport: TransportName): string {

@@ -66,6 +66,12 @@ export function afterFailure(search: RouteSearch, progress: Progress, hubs: read
   return { route: firstRoute(hubs, hub), lastUp, rounds: rounds + (hub === (lastUp?.hub ?? 0) ? 1 : 0), webSocket };
 }
 
+/** A round over all routes begins at the hub that the site was last connected to. */
+export function beginsRound({ route, lastUp }: RouteSearch, hubs: readonly string[]): boolean {
+  const first = firstRoute(hubs, lastUp?.hub ?? 0);
+  return route.hub === first.hub && route.transport === first.transport;
+}
+
 /** Firewalls in shops usually let web traffic through, so the WebSocket is tried first. */
 function firstRoute(hubs: readonly string[], hub: number): Route {
   return { hub, transport: hubs[hub]?.startsWith("mqtts:") ? "websocket" : "mqtt" };

@@ -3,7 +3,7 @@ import { USE_HTTPS } from "../../shared/messages/mirror-file.ts";
 import { PACKET_MAX_BYTES, parseTopic, type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { SiteNetwork } from "../../shared/messages/site-network.ts";
 import type { Clock, Random } from "../../shared/ports.ts";
-import { nextDelay, type ReconnectDelays } from "./backoff.ts";
+import { nextDelay, type ReconnectDelays, TAKEOVER_MS, TAKEOVER_ROUND_MS, takeoverDelay } from "./backoff.ts";
 import { FileRequests } from "./file-requests.ts";
 import type { Link, LinkEvents } from "./link.ts";
 
@@ -41,6 +41,8 @@ export interface ReconnectOptions {
   clock: Clock;
   random: Random;
   backoff: ReconnectDelays;
+  /** Whether the next attempt is the first of a round over all routes. By default, each one is. */
+  beginsRound?(): boolean;
 }
 
 /**
@@ -66,10 +68,13 @@ export function keepConnected(
   let files: FileRequests | undefined;
   let upSince: number | undefined;
   let failures = 0;
+  let dialedAt = 0;
+  let lostAt: number | undefined;
   let closing: { promise: Promise<void>; resolve: () => void } | undefined;
   let cancelAttempt = clock.after(nextDelay(0, random(), options.backoff), dial);
 
   function dial(): void {
+    dialedAt = clock.monotonic();
     current = open({ onUp, onMessage, onEnd });
   }
 
@@ -109,20 +114,29 @@ export function keepConnected(
     current = undefined;
     files?.end();
     files = undefined;
-    const wasUp = upSince !== undefined;
+    const upMs = upSince === undefined ? undefined : clock.monotonic() - upSince;
     // A broker may accept connections and drop them at once, which must not reset the backoff.
-    const wasStable = upSince !== undefined && clock.monotonic() - upSince > nextDelay(failures, 1, options.backoff);
+    const wasStable = upMs !== undefined && upMs > nextDelay(failures, 1, options.backoff);
     failures = wasStable ? 0 : failures + 1;
+    if (upMs !== undefined && (lostAt === undefined || upMs > TAKEOVER_ROUND_MS)) lostAt = clock.monotonic();
     upSince = undefined;
-    if (closing === undefined) {
-      const chance = random();
-      // The whole fleet may have lost its hub, so the reconnects are spread again.
-      const spread = wasUp ? nextDelay(0, chance, options.backoff) : 0;
-      const delayMs = Math.max(spread, nextDelay(failures, chance, options.backoff));
-      cancelAttempt = clock.after(delayMs + (mustWait ? LONG_WAIT * options.backoff.maxMs : 0), dial);
-    }
+    if (closing === undefined)
+      cancelAttempt = clock.after(delayAfter(upMs) + (mustWait ? LONG_WAIT * options.backoff.maxMs : 0), dial);
     events.onDisconnect(reason);
     closing?.resolve();
+  }
+
+  /** `upMs` says how long the last connection lasted, and is undefined after a failed attempt. */
+  function delayAfter(upMs: number | undefined): number {
+    const { backoff, beginsRound = () => true } = options;
+    const [now, chance] = [clock.monotonic(), random()];
+    // A hub that lets an attempt wait, or drops a connection at once, does not need more attempts.
+    const isHubBusy = upMs === undefined ? now - dialedAt > TAKEOVER_ROUND_MS : upMs < backoff.baseMs;
+    const expectsStandby = lostAt !== undefined && now - lostAt < TAKEOVER_MS && !isHubBusy;
+    const longest = expectsStandby ? takeoverDelay(beginsRound(), chance, backoff) : backoff.maxMs;
+    // The whole fleet may have lost its hub, so the reconnects are spread again.
+    const spread = upMs === undefined ? 0 : nextDelay(0, chance, backoff);
+    return Math.max(spread, Math.min(longest, nextDelay(failures, chance, backoff)));
   }
 
   return {

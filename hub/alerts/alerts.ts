@@ -27,6 +27,8 @@ export interface AlertsOptions {
 
 const EVERY_MS = 15_000;
 const STORE_WAIT_MS = 5_000;
+/** A receiver that hangs must not delay a handover. The next leader sends its alerts again. */
+const LAST_ANSWER_MS = 1_000;
 
 /**
  * Notifies people of problems. An alert is stored first, and then sent to each receiver until the
@@ -68,9 +70,10 @@ export class Alerts {
   async stop(): Promise<void> {
     this.stopped = true;
     this.cancel();
-    await Promise.all(this.senders.map((sender) => sender.stop()));
-    await this.writes.finished();
+    const stopped = Promise.all(this.senders.map((sender) => sender.stop()));
+    await withTimeout<unknown>(stopped, { clock: this.options.clock, ms: LAST_ANSWER_MS, whenLate: () => {} });
     for (const receiver of this.options.receivers) receiver.close();
+    await this.writes.finished();
   }
 
   private senderFor(receiver: Receiver): RetryingSender<Alert> {

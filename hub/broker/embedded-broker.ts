@@ -60,6 +60,8 @@ const BAD_PASSWORD = 4;
 const NO_PASSWORD = "connects without a password; upgrade its agent";
 /** The CONNACK code "identifier rejected". Agents from 0.3.0 on wait longer after it. */
 const ID_REJECTED = 2;
+/** The CONNACK code "server unavailable". */
+const UNAVAILABLE = 3;
 /** The CONNACK code "not authorized". */
 const NOT_AUTHORIZED = 5;
 /** After this many messages, publishing yields to the event loop. */
@@ -73,6 +75,11 @@ const MAX_WAITING_FILES = 8;
 export interface Broker extends Bus {
   /** Ends the connections of all sites. */
   disconnect(): void;
+  /**
+   * Ends the connections of these sites, and refuses the next login of each. An agent then tries
+   * the next address in its root.
+   */
+  sendAway(sites: readonly string[]): void;
   /** Calls `begin` when the hub has time for the TLS handshake of a site. */
   admitHandshake(socket: Duplex, begin: () => void): void;
   /**
@@ -113,6 +120,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
   const { host, fleet, log, proofs } = options;
   const sessions = new WeakMap<object, Session>();
   const open = new Set<GuardedSocket>();
+  const sentAway = new Set<string>();
   const deliveries = new Deliveries();
   const subscriptions = new SiteSubscriptions(fleet, deliveries);
   const runInOrder = keyedQueue();
@@ -225,6 +233,10 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
         const error = new AppError("sender", "the site must wait");
         return done(Object.assign(error, { returnCode: ID_REJECTED }) satisfies AuthenticateError, false);
       }
+      if (session.refused === undefined && sentAway.delete(session.client)) {
+        const error = new AppError("unreachable", "the site should try its next address");
+        return done(Object.assign(error, { returnCode: UNAVAILABLE }) satisfies AuthenticateError, false);
+      }
       if (session.refused === undefined) {
         if (session.question === undefined) {
           session.connection = null;
@@ -325,6 +337,10 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     admitHandshake: (socket, begin) => admission.admitHandshake(socket, begin),
     disconnect() {
       for (const socket of open) socket.destroy();
+    },
+    sendAway(sites) {
+      for (const site of sites) sentAway.add(site);
+      for (const socket of open) if (sentAway.has(sessions.get(socket)?.client ?? "")) socket.destroy();
     },
     connections() {
       const found = new Map<string, SiteConnection | null>();

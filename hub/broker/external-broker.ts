@@ -34,6 +34,8 @@ export interface ExternalBroker extends Bus {
   connections(): ReadonlyMap<string, SiteConnection | null>;
   /** Says why the last attempt to connect failed, or returns null if it succeeded. */
   failure(): string | null;
+  /** Whether the hub has been connected to the broker for a while. */
+  isStable(): boolean;
 }
 
 const MAX_BACKOFF_MS = 30_000;
@@ -112,12 +114,15 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
     askForHello();
   }
 
+  function isStable(): boolean {
+    return upSince !== null && clock.monotonic() - upSince > STABLE_MS;
+  }
+
   function onEnd(reason: string): void {
     cancelQuestions();
     if (closing) return;
-    const isStable = upSince !== null && clock.monotonic() - upSince > STABLE_MS;
     if (upSince !== null || failures === 0) log.warn({ url }, `no connection to the broker, retrying: ${reason}`);
-    failures = isStable ? 0 : failures + 1;
+    failures = isStable() ? 0 : failures + 1;
     if (upSince === null) {
       failure = `${reason} (${new URL(url).host})`;
       silent = new Set(options.sites());
@@ -185,6 +190,7 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
     // connections.
     connections: () => (upSince === null || connections === undefined ? new Map() : connections.list(isConnected)),
     failure: () => failure,
+    isStable,
     async publish(topic, frame, { retain }) {
       if (frame.byteLength + topic.length + 4 > PACKET_MAX_BYTES) {
         throw new AppError("too-large", `a frame of ${frame.byteLength} bytes; a packet takes ${PACKET_MAX_BYTES}`, {

@@ -40,8 +40,7 @@ export async function apiServer(options: ApiOptions): Promise<Api> {
       }),
   );
   const plain = createServer({ requireHostHeader: false }, listenerOf(apiRoutes(options, pages, access)));
-  const secure =
-    https && secureServer(https, listenerOf(apiRoutes({ ...options, ...https }, pages, access)));
+  const secure = https && secureServer(https, listenerOf(apiRoutes({ ...options, ...https }, pages, access)));
   const stop = async () => {
     access.stop();
     // This is not awaited, because the server's WebSockets belong to the broker, which ends them

@@ -7,7 +7,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { type Log, noJournal, type SignedDocument } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { type MirrorIndex, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
-import type { Source } from "../../shared/source/source.ts";
+import type { Source, VersionRef } from "../../shared/source/source.ts";
 import { addChunk, finishFile, startFile } from "../../shared/verify/bundle-file.ts";
 import type { CompleteVersion } from "../common/mirror/deltas.ts";
 import type { TrustDocument } from "../common/mirror/document-files.ts";
@@ -87,6 +87,13 @@ export class RepositoryMirror {
         this.recordsWritten = null;
       });
     return this.versionsWritten;
+  }
+
+  /** Adds a version of another mirror, whose id is its digest. Call this between two updates. */
+  async copyVersion(source: Pick<Source, "manifest" | "blobs">, ref: VersionRef): Promise<void> {
+    const complete = await fetchVersion(source, { ref, digest: ref.id });
+    await this.withOwnFiles(() => writeVersion(this.folder, complete));
+    await this.updateIndex();
   }
 
   /** Makes the next update compare all files, and write those that are missing. */
@@ -234,7 +241,7 @@ export function withMirror(
 /** Throws `digest` for anything but the signed bytes. */
 async function fetchVersion(
   source: Pick<Source, "manifest" | "blobs">,
-  { ref, digest }: AcceptedVersion,
+  { ref, digest }: Pick<AcceptedVersion, "ref" | "digest">,
 ): Promise<CompleteVersion> {
   const where = `${ref.branch} ${ref.version}`;
   const document = await source.manifest(ref);

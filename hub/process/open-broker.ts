@@ -6,6 +6,7 @@ import type { BrokerQuestions, Bus, BusEvents, ConnectionProofs, SiteConnection 
 import { type Broker, embeddedBroker } from "../broker/embedded-broker.ts";
 import type { ExternalBroker } from "../broker/external-broker.ts";
 import { mqttsServer } from "../broker/mqtts-server.ts";
+import { namesClusterFirst, returnToCluster } from "../broker/return-to-cluster.ts";
 import { siteAccess } from "../broker/site-access.ts";
 import { type HubConfig, readToken } from "../config.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -43,6 +44,9 @@ export async function openBroker(config: HubConfig, parts: BrokerParts): Promise
   if (external === undefined && embedded !== undefined) return embedded;
   if (embedded === undefined) parts.environment.log.info({}, ONLY_EXTERNAL);
   const all = [embedded, external].filter((each) => each !== undefined);
+  const isClusterFirst = () => namesClusterFirst(parts.state.rootsForSites.at(-1)?.root.document.hubs ?? [], config);
+  const stopReturns =
+    embedded && external && returnToCluster({ ...parts.environment, embedded, cluster: external, isClusterFirst });
   return {
     url: all.map(({ url }) => url).join(" "),
     accept: embedded?.accept ?? ((stream) => stream.destroy()),
@@ -54,7 +58,10 @@ export async function openBroker(config: HubConfig, parts: BrokerParts): Promise
     },
     // While a fleet moves between the embedded and an external broker, a site may be at either.
     publish: async (...message) => void (await Promise.all(all.map((each) => each.publish(...message)))),
-    close: async () => void (await Promise.all(all.map((each) => each.close()))),
+    close: async () => {
+      stopReturns?.();
+      await Promise.all(all.map((each) => each.close()));
+    },
   };
 }
 

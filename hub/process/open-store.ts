@@ -14,7 +14,10 @@ import { postgresStore } from "../store/postgres.ts";
 import { recordPostgresBackup } from "../store/postgres-backups.ts";
 import type { PostgresAccess } from "../store/postgres-connection.ts";
 import { copyPostgresToFile, replacePostgres, requireNoLeader } from "../store/postgres-copy.ts";
+import { postgresRoster } from "../store/postgres-roster.ts";
 import { PostgresWitness } from "../store/postgres-witness.ts";
+import { folderRoster } from "../store/folder-roster.ts";
+import type { Roster } from "../store/roster.ts";
 import { sqliteStore } from "../store/sqlite.ts";
 import type { Store } from "../store/store.ts";
 
@@ -29,6 +32,12 @@ export async function openHubStore(config: StoreConfig, journal: Journal, log?: 
   if (config.store === undefined) return sqliteStore({ file: databaseFile(config), journal });
   const witness = log && new PostgresWitness(join(config.dataDir, "postgres-position.json"), log, systemClock);
   return postgresStore(readPostgresAccess(config.store), { journal, witness });
+}
+
+export async function openRoster(config: StoreConfig): Promise<Roster> {
+  createDataDir(config);
+  if (config.store === undefined) return folderRoster(join(config.dataDir, "hubs"));
+  return postgresRoster(readPostgresAccess(config.store));
 }
 
 /** Does the work of `skerry-hub migrate`. */

@@ -19,6 +19,8 @@ import { readSmallFile } from "../mirror/small-file.ts";
 import { RecordProofs } from "../repository/record-proof.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts";
+import type { HubGroup } from "../standby/hub-group.ts";
+import { STANDBY_LOGIN } from "./leader-mirror.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
 import { notice } from "../store/notice.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
@@ -54,7 +56,7 @@ export async function runHub(
   config: HubConfig,
   environment: HubEnvironment,
   signal: AbortSignal,
-  onStandby = (): void => {},
+  group?: Pick<HubGroup, "standBy" | "lead" | "standbys">,
 ): Promise<RunningHub | null> {
   const { journal, log, clock, random, gitChild, assets } = environment;
   const assignKey = readAssignKey(config.assignKey);
@@ -65,6 +67,7 @@ export async function runHub(
   const stop = async () => {
     for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
   };
+  const onStandby = () => group?.standBy();
   try {
     const opened = await openStore(() => openHubStore(config, journal, log), { clock, log, onStandby }, signal);
     if (opened === null) return null;
@@ -79,6 +82,7 @@ export async function runHub(
       return null;
     }
     cleanups.push(() => leaderLease.release());
+    await group?.lead();
     const stored = await store.load();
     const recordProofs = new RecordProofs(assignKey, config.root.digest);
     const { roots, records, unproven } = await verifyStoredDocuments(stored, config.root.digest, { recordProofs, log });
@@ -130,7 +134,10 @@ export async function runHub(
     const keysOf = (site: string) => state.keysOf(site);
     const siteLogin = new SiteLogin({
       fleet,
-      keysOf: (site) => (state.isRetired(site) ? undefined : keysOf(site)),
+      keysOf: (site) => {
+        if (site === STANDBY_LOGIN) return [assignKey.public];
+        return state.isRetired(site) ? undefined : keysOf(site);
+      },
       clock,
     });
     const proofs = new SiteProofs({
@@ -164,7 +171,8 @@ export async function runHub(
       },
     });
     cleanups.push(() => engine.stop());
-    const { host, port, names } = config.http;
+    const { host, port, names = [] } = config.http;
+    const leaderNames = config.leaderUrl === undefined ? [] : [new URL(config.leaderUrl).hostname];
     const joins = new SiteJoins({ fleet, stored, state, writer: leaderLease, clock, log });
     const questions = brokerQuestions(config, { engine, proofs });
     const sources = {
@@ -181,7 +189,7 @@ export async function runHub(
       connections: () => bus.connections(),
       host,
       port,
-      ...(names && { names }),
+      names: [...names, ...leaderNames],
       ...(token !== undefined && { token }),
       people: openPeople(config, { store, writer: leaderLease, stored, clock, log }),
       ...(config.login?.required && { siteLogin }),
@@ -196,7 +204,7 @@ export async function runHub(
         certificate && {
           https: {
             ...tls.https,
-            names: tls.names,
+            names: [...tls.names, ...leaderNames],
             certificate,
             siteLogin,
             admitHandshake: bus.admitHandshake,

@@ -2,6 +2,7 @@ import type { HubConfig } from "../config.ts";
 import { monitoringServer } from "../http/monitoring-server.ts";
 import { standbyMetrics } from "../metrics/hub-metrics.ts";
 import type { HubEnvironment } from "./environment.ts";
+import { openGroup } from "./open-group.ts";
 import { type RunningHub, runHub } from "./run-hub.ts";
 
 /** Runs a hub whenever this process holds the lease, until `signal` is aborted. */
@@ -13,23 +14,24 @@ export async function runWithFailover(
   const { log } = environment;
   const stopped = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
   let leader: RunningHub | null = null;
-  let hasStarted = false;
+  let hasLed = false;
+  const group = await openGroup(config, environment);
   const monitoring =
     config.monitoring &&
     (await monitoringServer({
       ...config.monitoring,
       isLeading: () => leader?.isLeading() === true,
-      hasStarted: () => hasStarted,
+      hasStarted: () => hasLed || group.isPrepared,
       metrics: () => leader?.metrics() ?? standbyMetrics(),
       log,
     }));
   if (monitoring !== undefined) log.info({ monitoring: monitoring.url }, "serving probes and metrics");
   try {
     while (!signal.aborted) {
-      const hub = await runHub(config, environment, signal, () => void (hasStarted = true));
+      const hub = await runHub(config, environment, signal, group);
       if (hub === null) return;
       leader = hub;
-      hasStarted = true;
+      hasLed = true;
       const { url: http, httpsUrl: https, mqttUrl: mqtt } = hub;
       log.info(
         { ...(http !== https && { http }), ...(https && { https }), ...(mqtt && { mqtt }), pid: process.pid },
@@ -41,6 +43,7 @@ export async function runWithFailover(
       await hub.stop();
     }
   } finally {
+    await group.stop({ isOnPurpose: signal.aborted });
     await monitoring?.stop();
   }
 }

@@ -187,7 +187,7 @@ const FIXES: Readonly<Record<string, string>> = {
   "3D000": "create the database: `createdb --owner <user> <database>`",
   "42501": "make the hub's user the owner of the database",
   "53100": "free some space on the disk of PostgreSQL",
-  "53300": "raise `max_connections` of the server, or end other programs; a hub needs 4",
+  "53300": "raise `max_connections` of the server, or end other programs; a hub needs 5",
 };
 
 /**

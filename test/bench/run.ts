@@ -28,6 +28,7 @@ import { secretHistory } from "./secret-history.ts";
 import { secretSet } from "./secret-set.ts";
 import { startup } from "./startup.ts";
 import { storeBench } from "./store.ts";
+import { takeover } from "./takeover.ts";
 import { testSuite } from "./test-suite.ts";
 import { TRANSPORTS_HELP, transports } from "./transports.ts";
 import { verify } from "./verify.ts";
@@ -46,6 +47,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "fuzz-verify": fuzzVerify,
   plan: planBench,
   "plan-waves": planWaves,
+  takeover,
   "rollout-step": rolloutStep,
   "wire-update": wireUpdate,
   "first-sync": firstSync,

@@ -93,6 +93,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "hub/store/fill-store.ts": "a new file, which is made again; its transactions have the journal of the database",
   "hub/store/move-store.ts": "test/hub/store/move-store.test.ts kills it around the mark of the old store",
   "hub/store/postgres-copy.ts": "passes a copy to fill-store.ts",
+  "hub/store/folder-roster.ts": "a heartbeat, which is written whole, and again a few seconds later",
   "hub/store/leader-lease.ts": "port bus: passes on what the hub publishes",
   "hub/sending/json-client.ts": "retrying-sender.ts",
   "hub/ui/state/person.ts": "a request to the hub, which stores it before it answers",

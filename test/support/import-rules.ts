@@ -46,13 +46,13 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ).split(" "),
   hub: (
     "tls broker fleet joins preview rollout audit people store sending admin repository " +
-    "mirror assignments views commit-status messages metrics engine alerts http process ui"
+    "mirror standby assignments views commit-status messages metrics engine alerts http process ui"
   ).split(" "),
 };
 
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
-  /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!(?:store|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
+  /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!(?:store|roster|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
 
 /** Files that connect ports with adapters. */
 const WIRING = /^(?:(?:agent|hub)\/main\.ts$|(?:agent\/)?cli\/|hub\/process\/|agent\/[^/]+\/open-[^/]+$)/;

@@ -1,6 +1,7 @@
 import { appendFileSync, mkdirSync, statSync } from "node:fs";
 import { rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { freeDiskSpace } from "../../../shared/files/free-disk-space.ts";
@@ -28,7 +29,8 @@ export async function listImageFiles(mirror: string): Promise<{ path: string; si
 export interface UploadPart {
   path: string;
   size: number;
-  sha256: string;
+  /** This is null for a delta whose hash is not known. Sites verify the layer that it produces. */
+  sha256: string | null;
   offset: number;
   bytes: Uint8Array;
 }
@@ -41,7 +43,7 @@ export interface UploadPart {
 export async function receivePart(mirror: string, { path, size, sha256, offset, bytes }: UploadPart): Promise<number> {
   if (!path.startsWith("images/deltas/") && path !== `images/blobs/sha256/${sha256}`)
     throw new AppError("digest", "a blob must have its hash as its name", { where: path });
-  const [upload, file] = [join(mirror, "images/uploads", sha256), join(mirror, path)];
+  const [upload, file] = [join(mirror, "images/uploads", sha256 ?? sha256Hex(`${path} ${size}`)), join(mirror, path)];
   // There must be no `await` until the part is written, because two senders may upload the same
   // file.
   const received = statSync(upload, { throwIfNoEntry: false })?.size ?? 0;
@@ -54,7 +56,7 @@ export async function receivePart(mirror: string, { path, size, sha256, offset, 
     if (received + bytes.length < size) return received + bytes.length;
   }
   try {
-    if ((await digestOfFile(upload)) !== `sha256:${sha256}`)
+    if (sha256 !== null && (await digestOfFile(upload)) !== `sha256:${sha256}`)
       throw new AppError("digest", "the uploaded file does not have its hash", { where: path, fix: "send it again" });
     await withFile(upload, "r", (handle) => handle.sync());
     await rename(upload, file);

@@ -72,7 +72,7 @@ export async function readVersion(mirror: MirrorFolder, name: string, entry: Nam
   return { manifest, files };
 }
 
-async function readDeltaBase(mirror: MirrorFolder, name: string, entry: NamedVersion): Promise<DeltaBase> {
+export async function readDeltaBase(mirror: MirrorFolder, name: string, entry: NamedVersion): Promise<DeltaBase> {
   const where = mirrorPath.manifest(name, entry.version);
   const packed = await mirror.read(where);
   const body = packed === null ? Buffer.alloc(0) : unpackSignedDocument(packed).body;

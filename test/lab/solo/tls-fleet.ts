@@ -5,8 +5,9 @@ import { readConfig as readAgentConfig } from "../../../agent/config.ts";
 import { runAgent } from "../../../agent/main.ts";
 import type { Agent } from "../../../agent/process/agent.ts";
 import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
-import { readConfig as readHubConfig } from "../../../hub/config.ts";
+import { type HubConfig, readConfig as readHubConfig } from "../../../hub/config.ts";
 import { type RunningHub, runHub } from "../../../hub/process/run-hub.ts";
+import { runWithFailover } from "../../../hub/process/run-with-failover.ts";
 import { formatAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
@@ -28,10 +29,19 @@ import { freePort } from "../../support/free-port.ts";
 import { GIT_CHILD } from "../../support/git-child.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { box } from "../../support/secrets.ts";
+import { waitUntil } from "../../support/wait.ts";
 import type { Undo } from "../demo/undo.ts";
 import { commitFiles, createRepository } from "../git/repository.ts";
 import { startGitServer } from "../git/server.ts";
 import { startLabCluster } from "../kube/cluster.ts";
+
+/** One of several hubs, with its ports. */
+export interface Replica {
+  https: number;
+  http: number;
+  monitoring: number;
+  stop(): Promise<void>;
+}
 
 /** A hub with TLS and one site, `s-1`, with a cluster of its own, in this process. */
 export interface TlsFleet {
@@ -46,6 +56,14 @@ export interface TlsFleet {
   rollOut(seq: number, greeting?: string): void;
   /** Starts the hub of this fleet, after the last one has stopped. */
   startHub(certificate: KeyAndCertificate, root: SignedDocument, dataDir?: string, port?: number): Promise<RunningHub>;
+  /** Starts a hub that leads or stands by, and waits until its Pod would be ready. */
+  startReplica(
+    certificate: KeyAndCertificate,
+    root: SignedDocument,
+    config: Partial<HubConfig> & { dataDir: string; port?: number },
+  ): Promise<Replica>;
+  /** Returns the file, for an agent in another process. */
+  writeAgentConfig(root: SignedDocument, options: { sources: string; more?: string; poll?: string }): string;
   /** `sources`: YAML. `now`: the site's wrong clock. */
   startAgent(
     root: SignedDocument,
@@ -96,8 +114,46 @@ export async function tlsFleet(
     const bundle: SignedBundle = signedBundle({ seq, version }, [configMap("till", { greeting })]);
     commitFiles(bare, "bundles/pos", filesOfBundle(bundle), version);
   };
+  const environment = { ...world, log: quiet, assets: join(dir, "ui") };
+  const hubConfig = ({ key, cert }: KeyAndCertificate, root: SignedDocument, dataDir: string, port: number) => {
+    writeFileSync(join(dir, "hub.pem"), key + cert);
+    const file = join(dir, "hub.yaml");
+    writeFileSync(
+      file,
+      `fleet: shops
+dataDir: ${dataDir}
+root: { digest: ${sha256Hex(root.body)} }
+repository: { git: "${git.url}/fleet.git" }
+poll: 1s
+lease: ${lease}
+assignKey: assign
+mqtt: { port: 0 }
+http: { port: 0 }
+tls: { names: [localhost], https: { host: 127.0.0.1, port: ${port} }, certFile: hub.pem, keyFile: hub.pem }
+`,
+    );
+    return readHubConfig(file);
+  };
+  const writeAgentConfig: TlsFleet["writeAgentConfig"] = (root, { sources, more = "", poll = "1s" }) => {
+    const file = join(dir, "agent.yaml");
+    writeFileSync(
+      file,
+      `fleet: shops
+site: s-1
+dataDir: site
+root: { digest: ${sha256Hex(root.body)} }
+sources: ${sources}
+poll: ${poll}
+kube: { server: "${cluster.server}", tokenFile: kube-token }
+reconnect: { within: 0s, atMost: 1s }
+page: none
+${more}`,
+    );
+    return file;
+  };
   return {
     dir,
+    writeAgentConfig,
     gitUrl: `${git.url}/fleet.git`,
     hubPort,
     api,
@@ -114,44 +170,26 @@ export async function tlsFleet(
       const rollout = `kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\nwaves: [{ name: all, soak: 1s }]\n`;
       commitFiles(bare, "main", { "rollouts/pos.yaml": rollout }, version);
     },
-    startHub: async ({ key, cert }, root, dataDir = "hub", port = hubPort) => {
-      writeFileSync(join(dir, "hub.pem"), key + cert);
-      const file = join(dir, "hub.yaml");
-      writeFileSync(
-        file,
-        `fleet: shops
-dataDir: ${dataDir}
-root: { digest: ${sha256Hex(root.body)} }
-repository: { git: "${git.url}/fleet.git" }
-poll: 1s
-lease: ${lease}
-assignKey: assign
-mqtt: { port: 0 }
-http: { port: 0 }
-tls: { names: [localhost], https: { host: 127.0.0.1, port: ${port} }, certFile: hub.pem, keyFile: hub.pem }
-`,
-      );
-      const environment = { ...world, log: quiet, assets: join(dir, "ui") };
-      const hub = await runHub(readHubConfig(file), environment, new AbortController().signal);
+    startHub: async (certificate, root, dataDir = "hub", port = hubPort) => {
+      const hub = await runHub(hubConfig(certificate, root, dataDir, port), environment, new AbortController().signal);
       if (hub === null) throw new Error("the hub did not start");
       return stoppedOnce(undo, hub);
     },
-    startAgent: async (root, { sources, more = "", now = clock.now, poll = "1s", log = quiet }) => {
-      const file = join(dir, "agent.yaml");
-      writeFileSync(
-        file,
-        `fleet: shops
-site: s-1
-dataDir: site
-root: { digest: ${sha256Hex(root.body)} }
-sources: ${sources}
-poll: ${poll}
-kube: { server: "${cluster.server}", tokenFile: kube-token }
-reconnect: { within: 0s, atMost: 1s }
-page: none
-${more}`,
-      );
-      const agent = await runAgent(readAgentConfig(file), {
+    startReplica: async (certificate, root, { dataDir, port, ...more }) => {
+      const [https, http, monitoring] = [port ?? (await freePort()), await freePort(), await freePort()];
+      const host = "127.0.0.1";
+      const ports = { http: { host, port: http }, monitoring: { host, port: monitoring } };
+      const end = new AbortController();
+      const config = { ...hubConfig(certificate, root, dataDir, https), ...ports, ...more };
+      const ended = runWithFailover(config, environment, end.signal);
+      const replica = stoppedOnce(undo, { https, http, monitoring, stop: () => (end.abort(), ended) });
+      const hasStarted = async () =>
+        (await fetch(`http://${host}:${monitoring}/healthz`).catch(() => null))?.ok === true;
+      await Promise.race([ended, waitUntil(hasStarted)]);
+      return replica;
+    },
+    startAgent: async (root, { now = clock.now, log = quiet, ...options }) => {
+      const agent = await runAgent(readAgentConfig(writeAgentConfig(root, options)), {
         ...world,
         clock: { ...clock, now },
         log,

@@ -1,0 +1,46 @@
+import { randomUUID } from "node:crypto";
+import { readFile, stat } from "node:fs/promises";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { durationMs } from "../../shared/documents/schema-types.ts";
+import { processIdentity } from "../../shared/process/process-identity.ts";
+import { VERSION } from "../../shared/version.ts";
+import { certificateFile } from "../admin/doctor-checks.ts";
+import { type HubConfig, readAssignKey } from "../config.ts";
+import { HubGroup } from "../standby/hub-group.ts";
+import { LeaderMirror } from "./leader-mirror.ts";
+import { HEARTBEAT_MS } from "../standby/peers.ts";
+import { StandbyMirror } from "../standby/standby-mirror.ts";
+import type { HubEnvironment } from "./environment.ts";
+import { openRepository } from "./open-repository.ts";
+import { openRoster } from "./open-store.ts";
+
+/** Connects this process to the other hubs of its store. */
+export async function openGroup(config: HubConfig, { clock, log, gitChild }: HubEnvironment): Promise<HubGroup> {
+  const { fleet, dataDir, leaderUrl, tls, http } = config;
+  const assignKey = readAssignKey(config.assignKey);
+  const roster = await openRoster(config);
+  const { dev, ino } = await stat(dataDir);
+  const self = {
+    id: randomUUID(),
+    name: `${hostname()}:${tls?.https.port ?? http.port}`,
+    version: VERSION,
+    // A path would not do, because containers can see one folder under different paths.
+    folderId: `${processIdentity.boot || hostname()} ${dev} ${ino}`,
+  };
+  const folder = join(dataDir, "mirror");
+  const pollMs = durationMs(config.poll);
+  const ownCertificate = () => readFile(certificateFile(config), "utf8").catch(() => "");
+  const openMirror = () =>
+    new StandbyMirror({
+      folder,
+      git: openRepository(config.repository, { dir: join(dataDir, "git"), child: gitChild }),
+      leader: new LeaderMirror({ fleet, assignKey, leaderUrl, ownCertificate }),
+      rootDigest: config.root.digest,
+      pollMs,
+      clock,
+      log,
+    });
+  const heartbeatMs = Math.min(pollMs, HEARTBEAT_MS);
+  return new HubGroup({ roster, self, mirror: folder, openMirror, heartbeatMs, clock, log });
+}

@@ -1,0 +1,35 @@
+import { isMissing, type Peer } from "./peers.ts";
+
+/** What the leader knows of another hub of its store. */
+export interface StandbyFacts {
+  name: string;
+  version: string;
+  /** The time of its last heartbeat, in ms on the leader's clock. */
+  seenAt: number;
+  /** A standby is `filling` while it copies what it lacks, and `lacking` if that has failed. */
+  state: "ready" | "filling" | "lacking" | "missing";
+  /** What sites could no longer download if this standby took over now. */
+  lacks: { count: number; examples: readonly string[] };
+  /** Says why the standby's last attempt to fill its mirror failed. */
+  failure: string | null;
+}
+
+const MAX_EXAMPLES = 10;
+
+export function standbyFacts(peer: Peer, lacks: readonly string[], now: number): StandbyFacts {
+  const { name, version, silentMs, failure } = peer;
+  return {
+    name,
+    version,
+    seenAt: now - silentMs,
+    state: stateOf(peer, lacks),
+    lacks: { count: lacks.length, examples: lacks.slice(0, MAX_EXAMPLES) },
+    failure,
+  };
+}
+
+function stateOf(peer: Peer, lacks: readonly string[]): StandbyFacts["state"] {
+  if (isMissing(peer)) return "missing";
+  if (lacks.length === 0) return "ready";
+  return peer.failure === null ? "filling" : "lacking";
+}
