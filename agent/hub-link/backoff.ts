@@ -18,8 +18,8 @@ export function nextDelay(attempt: number, random: number, { firstSpreadMs, base
   return Math.floor(backoffMs({ firstMs: baseMs, maxMs, jitter: "full" }, attempt - 1, random));
 }
 
-/** For this long after a site has lost its hub, a standby is likely to take over. */
-export const TAKEOVER_MS = 120_000;
+/** A standby takes over within two minutes, and a site then needs one more round to find it. */
+export const TAKEOVER_MS = 135_000;
 /** During that time, a site tries all its routes at least this often. */
 export const TAKEOVER_ROUND_MS = 10_000;
 

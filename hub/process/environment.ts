@@ -9,4 +9,6 @@ export interface HubEnvironment {
   gitChild: string;
   /** The folder that contains the built web UI. */
   assets: string;
+  /** Names this hub in the lease. The default is the identity of the process. */
+  holder?: string;
 }

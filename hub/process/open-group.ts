@@ -8,10 +8,10 @@ import { VERSION } from "../../shared/version.ts";
 import { certificateFile } from "../admin/doctor-checks.ts";
 import { type HubConfig, readAssignKey } from "../config.ts";
 import { HubGroup } from "../standby/hub-group.ts";
-import { LeaderMirror } from "./leader-mirror.ts";
 import { HEARTBEAT_MS } from "../standby/peers.ts";
 import { StandbyMirror } from "../standby/standby-mirror.ts";
 import type { HubEnvironment } from "./environment.ts";
+import { LeaderMirror } from "./leader-mirror.ts";
 import { openRepository } from "./open-repository.ts";
 import { openRoster } from "./open-store.ts";
 

@@ -20,13 +20,13 @@ import { RecordProofs } from "../repository/record-proof.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts";
 import type { HubGroup } from "../standby/hub-group.ts";
-import { STANDBY_LOGIN } from "./leader-mirror.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
 import { notice } from "../store/notice.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
 import { hubProblems } from "../views/hub-problems.ts";
 import type { HubEnvironment } from "./environment.ts";
 import { hubHealth } from "./hub-health.ts";
+import { STANDBY_LOGIN } from "./leader-mirror.ts";
 import { logAuditHead } from "./log-audit-head.ts";
 import { brokerQuestions, openBroker, serverCertificate } from "./open-broker.ts";
 import { openPeople } from "./open-people.ts";
@@ -58,7 +58,7 @@ export async function runHub(
   signal: AbortSignal,
   group?: Pick<HubGroup, "standBy" | "lead" | "standbys">,
 ): Promise<RunningHub | null> {
-  const { journal, log, clock, random, gitChild, assets } = environment;
+  const { journal, log, clock, random, gitChild, assets, holder = processIdentity.self } = environment;
   const assignKey = readAssignKey(config.assignKey);
   const { tokenFile, hookSecretFile } = config.http;
   const token = tokenFile === undefined ? undefined : followFile(tokenFile, readToken);
@@ -74,7 +74,7 @@ export async function runHub(
     const store = trackTokens(opened, { clock, log });
     cleanups.push(() => store.close());
     const leaderLease = await acquireLease(
-      { store, holder: processIdentity.self, ms: durationMs(config.lease), clock, log, onStandby },
+      { store, holder, ms: durationMs(config.lease), clock, log, onStandby },
       signal,
     );
     if (leaderLease === null) {

@@ -61,7 +61,7 @@ keys:
   page: "`none`: no site page and no metrics over HTTP."
   page.listen: The address and port of the site page and of `/metrics`.
   reconnect.within: After a lost connection, the agent waits a random time up to this long before it tries again.
-  reconnect.atMost: The longest wait between two further attempts.
+  reconnect.atMost: The longest wait between two further attempts. For two minutes after a lost connection, the agent also waits no longer than `within` or 10 s, whichever is longer.
   keepalive: >-
     The time between pings on an idle connection to the hub, up to 18 hours. With `60s`, a
     WebSocket gets 45 s, because many proxies cut it after a minute. The site uses a

@@ -4,7 +4,7 @@ import { playOutage } from "./outage.ts";
 
 test.each([1, 2])("with %i addresses, sites are back within 15 s after an outage of up to two minutes", (hubs) => {
   const random = seeded(1);
-  for (let ms = 0; ms <= 115_000; ms += 250) expect(playOutage({ hubs, ms }, random).lateMs).toBeLessThan(15_000);
+  for (let ms = 0; ms <= 120_000; ms += 250) expect(playOutage({ hubs, ms }, random).lateMs).toBeLessThan(15_000);
 });
 
 test("the second hour of an outage costs one attempt in half a minute", () => {

@@ -181,7 +181,7 @@ ${more}`,
       const ports = { http: { host, port: http }, monitoring: { host, port: monitoring } };
       const end = new AbortController();
       const config = { ...hubConfig(certificate, root, dataDir, https), ...ports, ...more };
-      const ended = runWithFailover(config, environment, end.signal);
+      const ended = runWithFailover(config, { ...environment, holder: `hub-${https}` }, end.signal);
       const replica = stoppedOnce(undo, { https, http, monitoring, stop: () => (end.abort(), ended) });
       const hasStarted = async () =>
         (await fetch(`http://${host}:${monitoring}/healthz`).catch(() => null))?.ok === true;
