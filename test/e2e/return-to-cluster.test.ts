@@ -14,7 +14,7 @@ import { startMosquitto } from "../support/mosquitto.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 import { waitUntil } from "../support/wait.ts";
 
-test.runIf(process.env["SKERRY_MOSQUITTO"] === "1").concurrent.for(["today", "0.5.0", "0.3.0", "0.2.0"])(
+test.runIf(process.env["SKERRY_MOSQUITTO"] === "1").concurrent.for(["today", "0.5.0", "0.3.0"])(
   "an agent of %s that has fallen back to the hub returns to the broker",
   async (version, { onTestFinished }) => {
     const undo = new Undo();

@@ -6,6 +6,7 @@ import { connect as connectTls } from "node:tls";
 import { afterEach, expect, test } from "vitest";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
+import { systemClock } from "../../shared/process/system-clock.ts";
 import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { commitFiles } from "../lab/git/repository.ts";
@@ -24,7 +25,7 @@ const IMAGE = imageOf([noise("till", 300_000)]);
 const LAYER = imagePath.blob(IMAGE.layers[0]!.digest);
 
 /** The lease outlasts each test, so a standby leads only if the leader has handed over. */
-async function openFleet(clock = new JumpingClock()) {
+async function openFleet(clock = systemClock) {
   const fleet = await tlsFleet(undo, { clock, lease: "20d" });
   const root = fleet.publishRoot(1, { url: `mqtts://localhost:${fleet.hubPort}`, ca: certificate.cert });
   const start = (config: Parameters<typeof fleet.startReplica>[2]) => fleet.startReplica(certificate, root, config);
