@@ -10,7 +10,7 @@ import type { Status } from "../status/status.ts";
 const OPEN_TIMEOUT_MS = 60_000;
 
 /**
- * It is enough that one hub answers, because a standby accepts no sites. `link` is the connection of
+ * It is enough that one hub answers, because standbys accept no sites. `link` is the connection of
  * the running agent.
  */
 export async function checkWayToHubs(
