@@ -43,6 +43,7 @@ export function simulated(count: number, bundles: number, runs: number): BenchRe
     compare("  messages of the broker", "for each site", (played, sites) => played[phase].messages / sites),
     compare("  rows written", "for each site", (played, sites) => played[phase].rows / sites),
   ]);
+  figures.push(compare("a start, until the first decision", "ms", ({ startMs }) => startMs));
   figures.push(compare("memory of the hub, for each site", "B", ({ memory }, sites) => (memory * 1e6) / sites, GOAL));
   return { name: `fleet --simulated (${count} sites, bundles at each: ${bundles})`, machine: before, runs, figures };
 }

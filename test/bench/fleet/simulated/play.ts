@@ -24,6 +24,8 @@ export interface Cost {
 export interface Played {
   rollout: Cost;
   back: Cost;
+  /** The hub needs this long to load its state and make its first decision. */
+  startMs: number;
   /** This is what the hub has in use after the rollout, in MB. */
   memory: number;
 }
@@ -45,11 +47,12 @@ async function play(fleet: SimulatedFleet, bundles: readonly string[]): Promise<
     await time.until(() => fleet.isCompleted("pos-2"));
   });
   const memory = await fleet.stopHub();
+  let startMs = 0;
   const back = await costOf("all sites reconnect", fleet, async () => {
-    await time.asHub(() => fleet.startHub());
+    startMs = await time.asHub(() => fleet.startHub());
     await time.until(() => sites.every(({ joined }) => joined > 1));
   });
-  return { rollout, back, memory };
+  return { rollout, back, startMs, memory };
 }
 
 /** Apart from `seconds`, the cost includes the work that follows until the fleet is at rest. */

@@ -63,8 +63,8 @@ export class SimTime {
     }
   }
 
-  /** Counts the work, and all that follows from it, as time of the hub. */
-  async asHub(work: () => Promise<void> | void): Promise<void> {
+  /** Counts the work, and all that follows from it, as time of the hub. Returns it in ms. */
+  async asHub(work: () => Promise<void> | void): Promise<number> {
     this.#workBegan = process.threadCpuUsage();
     await work();
     const asking = await this.#hubAtRest();
@@ -72,6 +72,7 @@ export class SimTime {
     this.#workBegan = null;
     this.hubMs += took;
     this.#queue.now += Math.round(took);
+    return took;
   }
 
   /** All that is due by now, or else the next event. */
