@@ -4,6 +4,8 @@ const MARK = /^\/metadata\/(?:labels|annotations)\/(.+)$/;
 /** These labels and annotations only say which tool manages an object. `~1` stands for `/`. */
 const OF_TOOLS =
   /^(?:(?:skerry\.dev|(?:kustomize|helm)\.toolkit\.fluxcd\.io|(?:meta\.)?helm\.sh|argocd\.argoproj\.io)~1.+|config\.kubernetes\.io~1origin|app\.kubernetes\.io~1(?:instance|managed-by))$/;
+/** The API server sets this label again if an apply removes it. */
+const NAME_OF_NAMESPACE = "/metadata/labels/kubernetes.io~1metadata.name";
 
 /**
  * Returns true if a first version would change no value and restart no Pod. That is so if it only
@@ -23,5 +25,5 @@ function changesOnlyMarks({ action, fields = [], left }: DiffEntry): boolean {
 }
 
 function isMark({ path }: FieldChange): boolean {
-  return OF_TOOLS.test(MARK.exec(path)?.[1] ?? "");
+  return path === NAME_OF_NAMESPACE || OF_TOOLS.test(MARK.exec(path)?.[1] ?? "");
 }

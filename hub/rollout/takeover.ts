@@ -4,6 +4,7 @@
  */
 import { awaitsApproval, UNAPPROVED } from "../../shared/documents/rollout.ts";
 import { ownValue } from "../../shared/own-value.ts";
+import { UNAPPROVED_TEXT } from "../common/texts/code-text.ts";
 import type { Fleet } from "../fleet/site.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { lastGoodCommit } from "./rollback-plan.ts";
@@ -14,11 +15,7 @@ import type { SiteProgress } from "./sites/site-progress.ts";
 import type { Wait } from "./wait.ts";
 
 const NO_DRY_RUN: Wait = { reason: "not-ready", why: "its takeover needs a dry run" };
-const NOT_APPROVED: Wait = {
-  reason: "deferred",
-  code: UNAPPROVED,
-  why: "its takeover may change values or restart Pods, and needs an approval",
-};
+const NOT_APPROVED: Wait = { reason: "deferred", code: UNAPPROVED, why: UNAPPROVED_TEXT };
 
 /** Unlike `prepare`, this also holds for a site that catches up during a later run. */
 export function guardsTakeovers(run: Run): boolean {

@@ -74,7 +74,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   ]);
   const next = joinSentences([
     nextStep(seen, fleet),
-    unapproved.length > 0 && !("takeovers" in status) && stepForTakeovers(run),
+    unapproved.length > 0 && status.kind !== "approval" && stepForTakeovers(run),
     status.kind === "paused" && adviceForFailure(status.why, run, fleet),
     lacksValues &&
       `To bring the newest values, run \`skerry rollout start ${run.rollout} --records-only --reason TEXT\``,

@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { type Check, counts, REFUSED } from "./check.ts";
-import { DIFF, paused, prepared, rolling, soaking } from "./scenes.ts";
+import { DIFF, paused, prepared, rolling, soaking, unapproved } from "./scenes.ts";
 import { TOKEN } from "./stage.ts";
 
 const RUN = "rollouts/pos/pos-2f81c0";
@@ -47,6 +47,17 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
         await page.getByText("188 sites").click();
         await page.getByText("Not available yet").waitFor();
       });
+    },
+  },
+  {
+    what: "takeovers that wait are explained, and their approval names the sites",
+    run: async (stage) => {
+      stage.hub.show(unapproved(Date.now()));
+      const page = await stage.open({}, RUN);
+      await counts(page.getByRole("cell", { name: "needs an approval" }), 6);
+      await page.getByRole("button", { name: "Approve" }).click();
+      await page.getByText("You approve the takeover of s-0003").waitFor();
+      await stage.shot(page, "takeover-dialog-light");
     },
   },
   {

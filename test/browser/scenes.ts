@@ -196,6 +196,18 @@ export function rolling(now: number): Snapshot {
   return scene(doing, [seen(run, because)], now);
 }
 
+/** The takeover would change the sites of the canary wave. */
+export function unapproved(now: number): Snapshot {
+  const run = runFor(DONE, { kind: "rolling", wave: 1, step: "gating", since: now - 42_000 }, now);
+  const waiting = { outcome: "deferred", code: "policy" } as const;
+  const sites = ProgressMap.of(
+    [...run.sites].map(([id, site]) => [id, site.wave === 1 ? { ...site, ...waiting } : site]),
+  );
+  const spec = { ...run.spec, prepare: { ready: "100%", approveTakeover: true } };
+  const because: RunStatus = { kind: "approval", wave: null, takeovers: true, given: [], needed: 1, notBy: "ada" };
+  return scene(RUN2, [seen({ ...run, spec, sites }, because)], now);
+}
+
 /** All online sites are healthy, and the gate waits for the soak time. */
 export function soaking(now: number): Snapshot {
   const before = rolling(now);

@@ -40,3 +40,5 @@ export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   fenced: "another hub has taken over",
   internal: "the program has a bug",
 };
+
+export const UNAPPROVED_TEXT = "its takeover may change values or restart Pods, and needs an approval";

@@ -72,8 +72,8 @@ export function verbEffect(run: RunView, verb: Verb): string {
         return "The sites that are behind and wait for a person go on. The run stays as it is.";
       return `The run continues: ${without} can get this version. It pauses again if the failures are still there.`;
     case "approve":
-      if (run.unapproved !== undefined)
-        return `You approve the takeover of ${listFirst(run.unapproved, 10)}, with the changes that the dry run shows. This approves no wave.`;
+      if (takeoversToApprove(run).length > 0)
+        return `You approve the takeover of ${listFirst(takeoversToApprove(run), 10)}, with the changes that the dry run shows. This approves no wave.`;
       return next === undefined
         ? "You approve the end of the run. It completes when its gate passes, too."
         : `You approve ${run.wave === null ? "the start" : `wave ${run.wave}`}. Then wave ${next.name}${nextSites} opens, when the gate before it passes, too.`;
@@ -92,4 +92,9 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "start":
       return `A new run assigns the version in the rollout file to ${formatCount(all, "site")}, with their current site records.`;
   }
+}
+
+/** A wave that waits comes first, so that nobody has to approve a takeover to get past it. */
+export function takeoversToApprove({ because, unapproved = [] }: RunView): readonly string[] {
+  return because.kind === "approval" && !because.takeovers ? [] : unapproved;
 }

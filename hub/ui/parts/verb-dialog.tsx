@@ -10,6 +10,7 @@ import {
   migrationWarning,
   resumesLateSites,
   revertEffect,
+  takeoversToApprove,
   verbEffect,
 } from "../../common/texts/verb-effect.ts";
 import { type Answer, askHub } from "../state/hub-answer.ts";
@@ -155,7 +156,7 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
   const title = VERB[verb];
   const file = verb === "start" ? fleetView.value?.rollouts.find(({ name }) => name === run.rollout) : undefined;
   const version = file?.version ?? runVersion(run);
-  const wave = verb === "approve" && run.unapproved !== undefined ? null : run.wave;
+  const wave = verb === "approve" && takeoversToApprove(run).length > 0 ? null : run.wave;
   const request = (field: (name: string) => string) => ({
     path: `/api/v1/rollouts/${run.rollout}/runs/${run.id}/${verb}`,
     // The hub refuses the verb if another wave has opened in the meantime.

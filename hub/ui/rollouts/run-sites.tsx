@@ -1,6 +1,6 @@
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { awaitsApproval, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { RunView } from "../../common/contract/fleet.ts";
-import { CODE_TEXT } from "../../common/texts/code-text.ts";
+import { CODE_TEXT, UNAPPROVED_TEXT } from "../../common/texts/code-text.ts";
 import { formatCount, outcomeLabel } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
@@ -59,7 +59,7 @@ export function RunSites({ run }: { run: RunView }) {
               <TimeAgo at={since} />
             </td>
             <td class="reason">
-              <WithCode text={withoutTold(whyOf(run, site) ?? (code ? CODE_TEXT[code] : ""), told)} />{" "}
+              <WithCode text={withoutTold(whyOf(run, site) ?? textOfCode({ outcome, code }), told)} />{" "}
               {FAILED.has(outcome) && (
                 <a href={`${siteHref(site)}#bundle-${run.bundle}`} aria-label={`Logs of ${site}`}>
                   Logs
@@ -85,4 +85,9 @@ function whyOf(run: RunView, id: string): string | null {
   if (site === undefined) return null;
   const reasons = reasonsOf(site).map(({ text }) => text);
   return reasons.find((text) => text.startsWith(`${run.bundle}: `))?.slice(run.bundle.length + 2) ?? reasons[0] ?? null;
+}
+
+function textOfCode(progress: { outcome: SiteOutcome; code: keyof typeof CODE_TEXT | null }): string {
+  if (awaitsApproval(progress)) return UNAPPROVED_TEXT;
+  return progress.code === null ? "" : CODE_TEXT[progress.code];
 }

@@ -19,6 +19,7 @@ test.each<[string, DiffEntry[], boolean]>([
     ],
     true,
   ],
+  ["the name label of a Namespace", [changed("/metadata/labels/kubernetes.io~1metadata.name")], true],
   ["a value", [MARKED, changed("/data/currency")], false],
   ["an annotation of the application", [changed("/metadata/annotations/cert-manager.io~1issuer")], false],
   ["a mark of the Pods", [changed("/spec/template/metadata/labels/helm.sh~1chart")], false],
