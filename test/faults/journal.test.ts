@@ -80,6 +80,8 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/repositories/remote-repositories.ts": "temporary files",
   "cli/release/pull-chart.ts": "temporary files",
   "cli/import/old/charts.ts": "temporary files",
+  "cli/import/old/files.ts": "temporary files",
+  "cli/import/flux/flux-build.ts": "temporary files",
   "cli/import/old/kustomize.ts": "temporary files",
   "cli/import/run-import.ts": "temporary files",
   "cli/policies/policy-tool.ts": "temporary files",
