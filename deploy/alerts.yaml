@@ -73,12 +73,13 @@ groups:
 
   - name: skerry-hub
     rules:
+      # A standby answers too, but serves no site.
       - alert: SkerryHubDown
-        expr: absent(skerry_hub_build_info)
+        expr: absent(skerry_hub_build_info unless ignoring (version) skerry_hub_leader == 0)
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "No hub answers"
+          summary: "No leading hub answers"
       - alert: SkerryRepositoryUnreachable
         expr: skerry_hub_problem{of="repository"} == 1
         for: 5m
@@ -107,6 +108,36 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The hub cannot write to its database"
+      - alert: SkerryBrokerUnreachable
+        expr: skerry_hub_problem{of="broker"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The hub cannot connect to the MQTT broker"
+      - alert: SkerryMirrorFails
+        expr: skerry_hub_problem{of="mirror"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The hub's mirror cannot be written, or lacks a version"
+      - alert: SkerryMirrorNearlyFull
+        expr: skerry_hub_dependency_state{of="mirror", state="warning"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of the hub's mirror is nearly full"
+      - alert: SkerryCertificateUnusable
+        expr: skerry_hub_problem{of="certificate"} == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The hub's certificate has ended, or its files cannot be used"
+      - alert: SkerryStandbyNotReady
+        expr: sum without (state) (skerry_hub_dependency_state{of="standby", state=~"warning|failed"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A standby hub is not ready to take over"
       - alert: SkerryHubFull
         expr: rate(skerry_hub_event_loop_busy_seconds_total[5m]) > 0.9
         for: 15m

@@ -188,6 +188,8 @@ const keys = z.strictObject({
   lease: z._default(positiveDuration, "15s"),
   /** Says how long a site may start an assignment without hearing from the hub again. */
   assignmentsExpire: z._default(positiveDuration, "30d"),
+  /** Older runs and versions are deleted unless sites need them. By default, all are kept. */
+  retention: z.optional(positiveDuration),
   log: z._default(z.enum(LOG_LEVELS), "info"),
 });
 
@@ -213,6 +215,16 @@ interface Listener {
 /** Returns the ports without TLS, by their configuration keys. */
 export function plainPorts({ mqtt, http }: HubConfig): { mqtt?: Listener; http?: Listener } {
   return { ...(mqtt && { mqtt }), ...(http.port !== undefined && { http: { host: http.host, port: http.port } }) };
+}
+
+/** Says how long before the end of its certificate the hub sends an alert. */
+export function certificateAlertMs({ alerts }: HubConfig): number {
+  return durationMs(alerts?.certificate ?? "0");
+}
+
+/** Returns the retention in ms, or undefined if the hub keeps everything. */
+export function retentionOf({ retention }: HubConfig): number | undefined {
+  return retention === undefined ? undefined : durationMs(retention);
 }
 
 export function databaseFile({ dataDir }: Pick<HubConfig, "dataDir">): string {

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
 import { meView } from "../../hub/common/contract/verb.ts";
+import { dependencyFinding, usedDependencies } from "../../hub/common/texts/dependency-text.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, findingLines, ok } from "../../shared/finding.ts";
@@ -100,16 +101,23 @@ async function checkHubAccess(context: CliContext, options: PersonOptions): Prom
     const findings = await checkHub({ ...address, path: "/livez", answer: "ok" }, connectorOf(context.env));
     if (findings.some(({ isOk }) => !isOk)) return findings;
     const token = await checkToken(client);
+    const ofHub = [token, ...(token.isOk ? await checkDependencies(client) : [])];
     const until = client.certificateEndsAt;
-    if (until === null || until - context.now >= SOON_MS) return [...findings, token];
+    if (until === null || until - context.now >= SOON_MS) return [...findings, ...ofHub];
     const end = `the certificate at this address ${until > context.now ? "ends" : "ended"} ${formatTimestamp(until)}`;
-    return [...findings.map((finding) => (finding.check === "TLS" ? bad("TLS", end, RENEW) : finding)), token];
+    return [...findings.map((finding) => (finding.check === "TLS" ? bad("TLS", end, RENEW) : finding)), ...ofHub];
   } catch (error) {
     const fix = "set --hub or SKERRY_HUB to the address of the hub";
     return [bad("hub", formatError(error), error instanceof AppError ? (error.fix ?? fix) : fix)];
   } finally {
     await client.close();
   }
+}
+
+async function checkDependencies(client: HubClient): Promise<Finding[]> {
+  return usedDependencies(await client.sites()).map((dependency) =>
+    dependencyFinding("hub", { ...dependency, message: `${dependency.name}: ${dependency.message}` }),
+  );
 }
 
 async function checkToken(client: HubClient): Promise<Finding> {

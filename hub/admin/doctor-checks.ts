@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { webAddressOf } from "../../shared/documents/root.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
@@ -14,14 +13,14 @@ import { readDeployKey } from "../../shared/source/ssh-access.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { allParts, findDamage, isLayer } from "../common/mirror/find-damage.ts";
-import { databaseFile, type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
+import { dependencyFinding } from "../common/texts/dependency-text.ts";
+import { certificateAlertMs, databaseFile, type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
+import { freeSpaceOf } from "../mirror/mirror-watch.ts";
 import { addressText, listenHost } from "../tls/listen.ts";
 import { OWN_CERTIFICATE } from "../tls/server-certificate.ts";
+import { certificateState, mirrorState } from "../views/dependency-states.ts";
 import { checkDatabase } from "./check-database.ts";
 import { type ServerStore } from "./server-store.ts";
-
-const DAY_MS = 86_400_000;
-const ENDS_SOON_MS = 21 * DAY_MS;
 
 /** Checks that the key and credential files in the configuration can be read. */
 export function checkCredentials({ assignKey, http, repository }: HubConfig): Finding {
@@ -53,7 +52,8 @@ export async function checkStore(config: HubConfig, server: ServerStore, folder:
 /** Reads all versions and image layers in the mirror. */
 export async function checkMirror({ dataDir }: HubConfig): Promise<Finding[]> {
   const mirror = join(dataDir, "mirror");
-  const findings: Finding[] = [];
+  const disk = dependencyFinding("mirror", mirrorState({ failure: null, lacks: [], free: freeSpaceOf(mirror) }));
+  const findings = disk.isOk ? [] : [disk];
   try {
     for (const part of await allParts(mirror)) {
       if ((await findDamage(mirror, part)).length === 0) continue;
@@ -120,18 +120,15 @@ export function checkCertificate(config: HubConfig, root: TrustedRoot | null, no
     const [certificate] = chain;
     if (certificate === undefined)
       return [bad("TLS", `${file} has no certificate`, "name a PEM file in `tls.certFile`")];
-    const until = Date.parse(certificate.validTo);
-    const message = `the certificate ends ${formatTimestamp(until)}`;
+    const facts = { endsAt: Date.parse(certificate.validTo), failure: null, alertMs: certificateAlertMs(config) };
+    const expiry = dependencyFinding("TLS", certificateState(facts, now));
     // If the hub listens on loopback, sites see a proxy's certificate instead. With an external
     // `broker`, the root does not have to name the hub's certificate.
     const isSeenBySites = !isLoopback(tls.https.host) || tls.names.some(isLoopback);
     const problems = root !== null && isSeenBySites ? pinProblems(chain, tls, root, broker === undefined) : [];
     const fix = `write it to a file with \`openssl x509 -in ${shellLine(file)} -out hub.crt\`, and publish a root with \`hubs: [{ url: "mqtts://${tls.names[0]}:${tls.https.port}", ca: hub.crt }]\``;
     const findings = problems.map((problem) => bad("TLS", problem, fix));
-    if (until - now <= ENDS_SOON_MS) {
-      findings.push(bad("TLS", message, "renew it; if the root pins it, publish a root with the new one first"));
-    }
-    return findings.length > 0 ? findings : [ok("TLS", message)];
+    return findings.length > 0 && expiry.isOk ? findings : [...findings, expiry];
   } catch (error) {
     return [badBy("TLS", error, "name the PEM files of one certificate in `tls`")];
   }

@@ -1,18 +1,16 @@
 import { mkdtempSync, rmSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Command } from "commander";
-import { type Finding, findingLines } from "../../shared/finding.ts";
-import { checkHub } from "../../shared/http/check-server.ts";
-import { connectorOf } from "../../shared/http/connect.ts";
+import { formatError } from "../../shared/errors.ts";
+import { bad, type Finding, findingLines } from "../../shared/finding.ts";
 import { OUTPUT_FORMATS } from "../../shared/output/formats.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { Source } from "../../shared/source/source.ts";
-import { type HubConfig, plainPorts, readConfig } from "../config.ts";
+import { dependencyFinding, usedDependencies } from "../common/texts/dependency-text.ts";
+import { type HubConfig, readConfig } from "../config.ts";
 import {
-  certificateFile,
   checkAssignKey,
   checkCertificate,
   checkCredentials,
@@ -21,6 +19,7 @@ import {
   checkRepository,
   checkStore,
 } from "./doctor-checks.ts";
+import { askForDependencies, isRunning } from "./local-hub.ts";
 import { type ServerStore } from "./server-store.ts";
 
 /** Opens the fleet repository. It may write into `folder`. */
@@ -62,22 +61,33 @@ async function examine(
   ];
   const source = openSource(config, join(folder, "git"));
   const { findings, root } = await checkRepository(source, config).finally(() => source.close());
-  return [
+  const isAnswering = await isRunning(config);
+  const own = [
     ...machine,
     ...findings,
     ...(root === null ? [] : [checkAssignKey(config, root)]),
     ...checkCertificate(config, root, Date.now()),
-    ...(await checkPorts(config, await isRunning(config))),
+    ...(await checkPorts(config, isAnswering)),
   ];
+  return isAnswering ? combined(own, await findingsOfHub(config)) : own;
 }
 
-/** Whether a hub with this configuration answers on this machine. */
-export async function isRunning(config: HubConfig): Promise<boolean> {
-  const plain = plainPorts(config).http;
-  const { host = "", port } = plain ?? config.tls?.https ?? {};
-  const local = host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
-  const url = `${plain ? "http" : "https"}://${local.includes(":") ? `[${local}]` : local}:${port}`;
-  const pins = plain ? "" : await readFile(certificateFile(config), "utf8").catch(() => "");
-  const findings = await checkHub({ url, pins, path: "/livez", answer: "ok" }, connectorOf({}));
-  return findings.every(({ isOk }) => isOk);
+/** These checks had their names before the hub had states for its dependencies. */
+const CHECK_NAMES: Readonly<Record<string, string>> = { repository: "source", certificate: "TLS" };
+
+async function findingsOfHub(config: HubConfig): Promise<Finding[]> {
+  try {
+    const dependencies = usedDependencies({ dependencies: await askForDependencies(config) });
+    return dependencies.map((each) => dependencyFinding(CHECK_NAMES[each.name] ?? each.name, each));
+  } catch (error) {
+    return [bad("hub", `the running hub does not tell its state: ${formatError(error)}`, "read the log of the hub")];
+  }
+}
+
+/** A check passes only if this command and the running hub both find nothing wrong. */
+function combined(own: readonly Finding[], ofHub: readonly Finding[]): Finding[] {
+  const isReplaced = ({ check, isOk, message }: Finding): boolean =>
+    ofHub.some((other) => other.check === check && !other.isOk && (isOk || other.message.startsWith(message)));
+  const kept = own.filter((finding) => !isReplaced(finding));
+  return [...kept, ...ofHub.filter(({ check, isOk }) => !isOk || kept.every((other) => other.check !== check))];
 }

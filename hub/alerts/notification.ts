@@ -1,6 +1,8 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import type { DependencyName } from "../common/contract/dependencies.ts";
 import type { HealthCounts } from "../common/contract/fleet.ts";
+import { DEPENDENCY_TEXT, type DependencyText } from "../common/texts/dependency-text.ts";
 import { RESTORED_ADVICE, RESTORED_TITLE } from "../common/texts/freeze-text.ts";
 import { describeHealth } from "../common/texts/site-health.ts";
 import type { Alert, AlertKind, AlertPhase } from "../store/alert-state.ts";
@@ -48,14 +50,17 @@ const TITLES: Readonly<Record<AlertKind, (first: string, total: number) => [open
   offline: (first, total) => about(first, total, "sites", "offline"),
   stuck: (first, total) => about(first, total, "sites", "stuck"),
   backup: () => ["The hub has no recent backup", "The hub has a recent backup again"],
-  certificate: () => ["The hub's certificate ends soon", "The hub has a new certificate"],
-  database: () => ["The hub cannot write to its database", "The hub writes to its database again"],
-  repository: () => ["The hub cannot read the fleet repository", "The hub reads the fleet repository again"],
+  ...forDependencies(({ title, recovered }) => (): [string, string] => [title, recovered]),
   node: (first, total) => sitesWith(first, total, "a node that is not ready or under pressure"),
   disk: (first, total) => sitesWith(first, total, "a nearly full disk"),
   clock: (first, total) => sitesWith(first, total, "a wrong clock"),
   kubeCertificate: (first, total) => sitesWith(first, total, "a certificate of Kubernetes that ends soon"),
 };
+
+function forDependencies<T>(pick: (text: DependencyText) => T): Record<DependencyName, T> {
+  const entries = Object.entries(DEPENDENCY_TEXT).map(([name, text]) => [name, pick(text)]);
+  return Object.fromEntries(entries) as Record<DependencyName, T>;
+}
 
 function sitesWith(first: string, total: number, problem: string): [string, string] {
   const [what, has] = total === 1 ? [first, "has"] : [`${total} sites`, "have"];
@@ -76,9 +81,7 @@ const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
   offline: "Offline sites keep running what they have. To see since when, run `skerry site ls -o wide`.",
   stuck: "To see what each site waits for, run `skerry site ls`.",
   backup: "Run `skerry-hub backup` at the hub.",
-  certificate: "Give the hub a new certificate.",
-  database: "Check the disk or the database server of the hub. Sites keep running what they have.",
-  repository: "Check the Git server and the hub's token for it. Sites keep running what they have.",
+  ...forDependencies(({ next }) => next),
   node: "To see the nodes of a site, run `skerry site show SITE`.",
   disk: "To see the disks of a site, run `skerry site show SITE`.",
   clock: "Check the time synchronization at the site.",

@@ -46,6 +46,8 @@ export class EngineState {
   mainCommits: RepositoryState["mainCommits"] = [];
   /** Lists the sites that disconnected since the last transaction. A crash loses these entries. */
   unstoredConnections: NonNullable<Batch["connections"]> = [];
+  /** Holds the digests of the versions that the mirror lacks. It is read from the mirror's disk. */
+  unavailable: ReadonlySet<string> = new Set();
   readonly runs = new Map<string, Run>();
   readonly archive = new Map<string, ArchivedRun>();
   readonly assignments = new Map<string, SiteAssignment>();
@@ -183,6 +185,7 @@ export class EngineState {
       this.runs.delete(run.id);
       this.runStatuses.delete(run.id);
     }
+    for (const id of batch.expiredRuns ?? []) this.archive.delete(id);
     for (const seen of rollouts) this.rollouts.set(seen.name, seen);
     for (const status of statuses) this.sentStatuses.set(status.rollout, status);
     for (const site of sites) {
@@ -231,8 +234,8 @@ export class EngineState {
 
   /** The caller can pass the metadata that will be stored with the decision. */
   hubFacts({ term, restored, paused } = this.meta): HubFacts {
-    const { members, runs, archive, rollouts: files, published } = this;
-    return { term, members, restored, fleetPauses: paused?.by ?? [], files, published, runs, archive };
+    const { members, runs, archive, rollouts: files, published, unavailable } = this;
+    return { term, members, restored, fleetPauses: paused?.by ?? [], files, published, unavailable, runs, archive };
   }
 
   /**

@@ -20,7 +20,7 @@ import type { RollbackPreview } from "../rollout/revert.ts";
 import { isFinal, type Run } from "../rollout/run.ts";
 import { connectionOf } from "../rollout/sites/connection.ts";
 import { notice } from "../store/notice.ts";
-import type { Batch, CommitStatus, Notice, Store, Writer } from "../store/store.ts";
+import type { Batch, CommitStatus, ExpiredRows, Notice, Store, Writer } from "../store/store.ts";
 import type { HubPort, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, recordAuditEntries, repairAuditEntry, rootAuditEntries } from "./audit-entries.ts";
@@ -278,6 +278,20 @@ export class Engine implements HubPort, BusEvents {
     if (refusal !== null) throw forbidden(refusal);
   }
 
+  /** Call this whenever the mirror lacks other versions than before, and also before `start`. */
+  setUnavailable(digests: ReadonlySet<string>): void {
+    this.state.unavailable = digests;
+    if (Number.isFinite(this.startedAt)) this.queueDecision();
+  }
+
+  /** A run that has left the archive in the meantime is not deleted. */
+  deleteExpired({ expiredRuns = [], ...logs }: ExpiredRows): Promise<void> {
+    return this.queue.run(async () => {
+      if (!this.stopped)
+        await this.commit("decide", { ...logs, expiredRuns: expiredRuns.filter((id) => this.state.archive.has(id)) });
+    });
+  }
+
   recordSentStatus(status: CommitStatus): Promise<void> {
     return this.queue.run(() => this.commit("status", { statuses: [status] }));
   }
@@ -531,7 +545,7 @@ interface EngineOptions {
   state: EngineState;
   repository: PolledRepository;
   /** Returns the part of a snapshot that describes only this moment and is never stored. */
-  observe?(): Pick<Snapshot, "connected" | "problems">;
+  observe?(): Pick<Snapshot, "connected" | "dependencies">;
   assignKey: PrivateKey;
   /** Says how long an assignment set is valid. */
   lifetimeMs: number;

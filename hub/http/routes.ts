@@ -20,6 +20,7 @@ import { limitBody } from "./request-body.ts";
 import { allowedHosts, isAllowedHost, SECURITY_HEADERS } from "./request-guard.ts";
 import { API_ROUTES } from "./route-table.ts";
 import { addBundleRoutes } from "./routes/bundle-routes.ts";
+import { addDoctorRoute } from "./routes/doctor-route.ts";
 import { addEventRoutes } from "./routes/event-routes.ts";
 import { handleFleetVerb } from "./routes/fleet-verb.ts";
 import { GitHook, HOOK_MAX_BYTES } from "./routes/git-hook.ts";
@@ -73,6 +74,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     });
   });
 
+  addDoctorRoute(app, options);
   addBrokerAuthRoutes(app, options);
   if (siteLogin !== undefined) addMetricsWithoutDatabase(app, options);
   app.use(identify(options, access));

@@ -1,6 +1,11 @@
 import { histogramText, type Sample } from "../../shared/prometheus-text.ts";
 import { VERSION } from "../../shared/version.ts";
-import { HUB_CAUSES } from "../common/contract/fleet.ts";
+import {
+  DEPENDENCIES,
+  DEPENDENCY_STATES,
+  type DependencyName,
+  type DependencyState,
+} from "../common/contract/dependencies.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import type { HubCounters } from "./counters.ts";
 import { deliveryMetrics } from "./delivery-metrics.ts";
@@ -35,7 +40,7 @@ export async function hubMetrics(sources: MetricsSources): Promise<string> {
   const snapshot = read();
   return [
     roleMetrics("leader"),
-    problemMetric(snapshot),
+    dependencyMetrics(snapshot),
     fleetMetrics(snapshot),
     deliveryMetrics(snapshot),
     metric("restored", "gauge", "1 while the hub may have lost decisions, and waits for a person.", [
@@ -67,9 +72,15 @@ function roleMetrics(role: "leader" | "standby"): string {
   ].join("");
 }
 
-function problemMetric({ problems = [] }: Snapshot): string {
-  const samples = HUB_CAUSES.map((of): Sample => [{ of }, problems.some(({ code }) => code === of) ? 1 : 0]);
-  return metric("problem", "gauge", "1 while the hub cannot use its database, repository or broker.", samples);
+function dependencyMetrics({ dependencies = [] }: Snapshot): string {
+  const is = (of: DependencyName, state: DependencyState): number =>
+    dependencies.some((each) => each.name === of && each.state === state) ? 1 : 0;
+  const states = DEPENDENCIES.flatMap((of) => DEPENDENCY_STATES.map((state): Sample => [{ of, state }, is(of, state)]));
+  const failed = DEPENDENCIES.map((of): Sample => [{ of }, is(of, "failed")]);
+  return [
+    metric("dependency_state", "gauge", "1 for the state of each dependency of the hub.", states),
+    metric("problem", "gauge", "1 while a dependency of the hub has failed.", failed),
+  ].join("");
 }
 
 function counterMetrics({ messages, unstored, ingest, commits, failedCommits, refusals }: HubCounters) {

@@ -1,9 +1,8 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { BUNDLE_MAX_BYTES, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { validate } from "../../shared/documents/validate.ts";
-import { AppError, formatError } from "../../shared/errors.ts";
+import { AppError, formatError, messageOf } from "../../shared/errors.ts";
 import { type Log, noJournal, type SignedDocument } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { type MirrorIndex, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
@@ -22,10 +21,9 @@ import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
 import { listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
 import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
-import type { BundleVersion, RepositoryState } from "../repository/repository-state.ts";
+import type { AcceptedVersion, RepositoryState } from "../repository/repository-state.ts";
 import type { MirrorGuard } from "./mirror-guard.ts";
-
-type AcceptedVersion = Extract<BundleVersion, { kind: "accepted" }>;
+import { type KeepRule, keepRule, keptVersions, type MirrorRetention, pruneMirror } from "./prune-mirror.ts";
 
 const DAMAGED: ReadonlySet<string> = new Set(["digest", "malformed", "schema"]);
 /**
@@ -38,6 +36,7 @@ const RECORDS_AT_ONCE = 100;
 
 /** Keeps a mirror of the fleet repository, so that sites need no other address than the hub's. */
 export class RepositoryMirror {
+  readonly path: string;
   private readonly folder: MirrorFolder;
   private readonly source: Pick<Source, "manifest" | "blobs">;
   private readonly log: Log;
@@ -55,11 +54,13 @@ export class RepositoryMirror {
   private recordsWritten: Promise<void> | null = null;
   private readonly indexWrites = new SerialQueue();
   private readonly lastErrors = new Map<"versions" | "records", string>();
+  private retention: MirrorRetention | null = null;
   private isStopped = false;
 
   constructor({ folder, source, log }: { folder: string; source: Pick<Source, "manifest" | "blobs">; log: Log }) {
     // No journal is needed, because each step is idempotent and the next start compares everything.
     this.folder = new MirrorFolder(folder, noJournal, PARALLEL_WRITES);
+    this.path = folder;
     this.source = source;
     this.log = log;
   }
@@ -67,7 +68,7 @@ export class RepositoryMirror {
   /**
    * Resolves when the mirror has all roots and versions. Site records are written afterwards,
    * because sites also get them over MQTT. `polled` is null if nothing has changed since the last
-   * call. An error is only logged, and the next call continues the work.
+   * call. An error is kept for `failure`, and the next call continues the work.
    */
   update(polled: RepositoryState | null): Promise<void> {
     this.newest = polled ?? this.newest;
@@ -96,6 +97,26 @@ export class RepositoryMirror {
     await this.updateIndex();
   }
 
+  /** Says why the mirror is not complete, or returns null if the last writes have succeeded. */
+  failure(): string | null {
+    return this.lastErrors.get("versions") ?? this.lastErrors.get("records") ?? null;
+  }
+
+  /**
+   * Deletes what has expired, and keeps later updates from writing it again. Call this only between
+   * updates. Nothing is deleted until an update has brought the rollout files.
+   */
+  async retain(retention: MirrorRetention): Promise<void> {
+    this.retention = retention;
+    // A version that had expired may be in use again.
+    this.pending = this.newest;
+    if (this.newest?.rollouts == null || this.isStopped) return;
+    const pruned = pruneMirror(this.path, retention, this.newest);
+    // `stop` waits for this, because the next hub may write to the same folder.
+    this.versionsWritten = pruned.catch(() => {});
+    await pruned;
+  }
+
   /** Makes the next update compare all files, and write those that are missing. */
   forget(): void {
     this.written.clear();
@@ -115,14 +136,16 @@ export class RepositoryMirror {
       await write();
       this.lastErrors.delete(what);
     } catch (error) {
-      const message = formatError(error);
+      // The advice in an error of the folder is meant for people who run a command.
+      const message = messageOf(error);
       if (!this.isStopped && message !== this.lastErrors.get(what))
         this.log.warn({}, `the hub's mirror is not complete: ${message}`);
       this.lastErrors.set(what, message);
     }
   }
 
-  private async writeContent({ earlierRoots, roots, head, bundles }: RepositoryState): Promise<void> {
+  private async writeContent(state: RepositoryState): Promise<void> {
+    const { earlierRoots, roots, head, bundles } = state;
     const index = await this.folder.read(mirrorPath.index);
     if (index === null) this.written.clear();
     this.groups ??= index === null ? {} : await this.withOwnFiles(async () => readIndex(index).sites);
@@ -137,7 +160,8 @@ export class RepositoryMirror {
     for (const { path, signed } of documents) this.written.set(path, signed);
     // The index is written early, because sites already poll while a new mirror is being filled.
     if (index === null) await this.updateIndex();
-    for (const [name, versions] of bundles) await this.writeVersions(name, [...versions.values()]);
+    const isKept: KeepRule = this.retention === null ? () => true : keepRule(this.retention, state);
+    for (const [name, versions] of bundles) await this.writeVersions(name, keptVersions(versions.values(), isKept));
     await this.updateIndex();
   }
 
@@ -177,12 +201,12 @@ export class RepositoryMirror {
     return this.indexWrites.run(write);
   }
 
-  private async writeVersions(name: string, versions: readonly BundleVersion[]): Promise<void> {
+  private async writeVersions(name: string, versions: readonly AcceptedVersion[]): Promise<void> {
     const list = await this.withOwnFiles(() => listVersions(this.folder, name));
     const listed = new Set(list.map(({ digest }) => digest));
-    const missing = versions.filter((version) => version.kind === "accepted" && !listed.has(version.digest));
+    const missing = versions.filter(({ digest }) => !listed.has(digest));
     // The oldest version is written first, because deltas are built from earlier versions.
-    for (const version of (missing as AcceptedVersion[]).toSorted((a, b) => compareVersionOrder(a.pair, b.pair))) {
+    for (const version of missing.toReversed()) {
       if (this.damaged.has(version.digest)) continue;
       if (this.isStopped) throw new AppError("unreachable", "the hub stops");
       const complete = await this.fetch(version);
@@ -218,10 +242,7 @@ export class RepositoryMirror {
   }
 }
 
-/**
- * Makes each poll wait for the mirror, so that the hub assigns a version only when sites can
- * download it.
- */
+/** Makes each poll wait until the mirror has been written, or until that has failed. */
 export function withMirror(
   repository: Pick<RepositoryReader, "poll">,
   mirror: RepositoryMirror,

@@ -1,4 +1,3 @@
-import { X509Certificate } from "node:crypto";
 import { stat } from "node:fs/promises";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
@@ -33,8 +32,7 @@ export function hubHealth(config: HubConfig, { store, certificate, clock }: Heal
   return {
     databaseSize: async () => (isServer ? null : (await size(file)) + (await size(`${file}-wal`))),
     backupAt: config.store?.externalBackups === true ? async () => undefined : lastKnownBackup(store, clock),
-    certificateEndsAt: () =>
-      certificate === undefined ? null : new X509Certificate(certificate.current.cert).validToDate.getTime(),
+    certificateEndsAt: () => certificate?.facts.endsAt ?? null,
   };
 }
 

@@ -6,7 +6,7 @@ import { durationMs } from "../../shared/documents/schema-types.ts";
 import { processIdentity } from "../../shared/process/process-identity.ts";
 import { VERSION } from "../../shared/version.ts";
 import { certificateFile } from "../admin/doctor-checks.ts";
-import { type HubConfig, readAssignKey } from "../config.ts";
+import { type HubConfig, readAssignKey, retentionOf } from "../config.ts";
 import { HubGroup } from "../standby/hub-group.ts";
 import { HEARTBEAT_MS } from "../standby/peers.ts";
 import { StandbyMirror } from "../standby/standby-mirror.ts";
@@ -38,6 +38,7 @@ export async function openGroup(config: HubConfig, { clock, log, gitChild }: Hub
       leader: new LeaderMirror({ fleet, assignKey, leaderUrl, ownCertificate }),
       rootDigest: config.root.digest,
       pollMs,
+      retentionMs: retentionOf(config),
       clock,
       log,
     });

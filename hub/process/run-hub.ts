@@ -3,7 +3,8 @@ import { durationMs } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import { followFile } from "../../shared/files/follow-files.ts";
 import { processIdentity } from "../../shared/process/process-identity.ts";
-import { type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
+import { doctorToken } from "../admin/local-hub.ts";
+import { certificateAlertMs, type HubConfig, plainPorts, readAssignKey, readToken, retentionOf } from "../config.ts";
 import { Engine } from "../engine/engine.ts";
 import { EngineState } from "../engine/engine-state.ts";
 import { SiteJoins } from "../engine/site-joins.ts";
@@ -13,8 +14,7 @@ import { apiServer } from "../http/server.ts";
 import { SiteProofs } from "../messages/site-proofs.ts";
 import { HubCounters } from "../metrics/counters.ts";
 import { hubMetrics } from "../metrics/hub-metrics.ts";
-import { MirrorGuard } from "../mirror/mirror-guard.ts";
-import { RepositoryMirror, withMirror } from "../mirror/repository-mirror.ts";
+import { RepositoryMirror } from "../mirror/repository-mirror.ts";
 import { readSmallFile } from "../mirror/small-file.ts";
 import { RecordProofs } from "../repository/record-proof.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
@@ -23,7 +23,7 @@ import type { HubGroup } from "../standby/hub-group.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
 import { notice } from "../store/notice.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
-import { hubProblems } from "../views/hub-problems.ts";
+import { type DependencyFacts, dependencyStates } from "../views/dependency-states.ts";
 import type { HubEnvironment } from "./environment.ts";
 import { hubHealth } from "./hub-health.ts";
 import { STANDBY_LOGIN } from "./leader-mirror.ts";
@@ -32,6 +32,7 @@ import { brokerQuestions, openBroker, serverCertificate } from "./open-broker.ts
 import { openPeople } from "./open-people.ts";
 import { openRepository } from "./open-repository.ts";
 import { openHubStore } from "./open-store.ts";
+import { servedMirror } from "./served-mirror.ts";
 import { startAlerts } from "./start-alerts.ts";
 import { startStatusSender } from "./start-status-sender.ts";
 import { trackTokens } from "./track-tokens.ts";
@@ -92,7 +93,6 @@ export async function runHub(
     const mirror = new RepositoryMirror({ folder: mirrorFolder, source, log });
     const report = (message: string) =>
       leaderLease.commit("mirror", { notices: [notice(clock.now(), "source", message)] });
-    const guard = new MirrorGuard({ folder: mirrorFolder, clock, log, report });
     // Cleanups run in reverse order. The source closes first, which aborts a download that the
     // mirror would wait for.
     cleanups.push(() => mirror.stop());
@@ -107,20 +107,25 @@ export async function runHub(
         log.warn({}, `the next start verifies all site records again: ${formatError(error)}`);
       await writer.commit("record-proofs", { records: unproven }).catch(onError);
     }
+    const retentionMs = retentionOf(config);
+    const served = servedMirror({ repository, mirror, retentionMs, state, engine: () => engine, report, clock, log });
+    const dependencyFacts = (): DependencyFacts => ({
+      database: { failure: leaderLease.writeFailure(), isLeaseValid: leaderLease.isValid() },
+      repository: { failure: counters.pollFailure },
+      broker: { failure: bus.failure?.() ?? null },
+      mirror: served.facts(),
+      certificate: certificate && { ...certificate.facts, alertMs: certificateAlertMs(config) },
+      standbys: group?.standbys() ?? [],
+    });
     const engine: Engine = new Engine({
       fleet: config.fleet,
       store,
       writer,
       state,
-      repository: counters.countPolls(withMirror(repository, mirror, guard)),
+      repository: counters.countPolls(served),
       observe: () => ({
         connected: bus.connections(),
-        problems: hubProblems({
-          pollFailure: counters.pollFailure,
-          writeFailure: leaderLease.writeFailure(),
-          brokerFailure: bus.failure?.() ?? null,
-          isLeaseValid: leaderLease.isValid(),
-        }),
+        dependencies: dependencyStates(dependencyFacts(), clock.now()),
       }),
       assignKey,
       lifetimeMs: durationMs(config.assignmentsExpire),
@@ -130,6 +135,7 @@ export async function runHub(
       journal,
       log,
     });
+    await served.check();
     const { fleet, broker, tls } = config;
     const keysOf = (site: string) => state.keysOf(site);
     const siteLogin = new SiteLogin({
@@ -156,7 +162,7 @@ export async function runHub(
       proofs,
       certificate,
       readFile: (request) => {
-        void guard.onRequest(request.path);
+        void served.onRequest(request.path);
         return readSmallFile(mirrorFolder, request);
       },
       environment,
@@ -195,9 +201,10 @@ export async function runHub(
       ...(config.login?.required && { siteLogin }),
       ...(hookSecret !== undefined && { hookSecret }),
       ...(questions && { brokerQuestions: questions }),
+      doctorToken: doctorToken(assignKey),
       assets,
       mirror: mirrorFolder,
-      onMirrorRequest: (path) => guard.onRequest(path),
+      onMirrorRequest: (path) => served.onRequest(path),
       audit: (entry) => leaderLease.commit("images", { audit: [entry] }),
       metrics,
       ...(tls &&

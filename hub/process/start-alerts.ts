@@ -22,12 +22,11 @@ export async function startAlerts(
   config: AlertsConfig,
   { sources, stored, writer, environment }: AlertParts,
 ): Promise<() => Promise<void>> {
-  const { read, counters, backupAt, certificateEndsAt } = sources;
+  const { read, counters, backupAt } = sources;
   const times = {
     offline: durationMs(config.offline),
     stuck: durationMs(config.stuck),
     backup: durationMs(config.backup),
-    certificate: durationMs(config.certificate),
   };
   const alerts = new Alerts({
     ...environment,
@@ -36,8 +35,8 @@ export async function startAlerts(
     stored,
     receivers: await receiversOf(config, { clock: environment.clock, proxy: process.env }),
     problems: async () => {
-      const health = { backupAt: await backupAt(), certificateEndsAt: certificateEndsAt() };
-      return problemsOf(read(), { ...health, refusals: counters.lastRefusals }, times);
+      const health = { backupAt: await backupAt(), refusals: counters.lastRefusals };
+      return problemsOf(read(), health, times);
     },
     health: () => {
       const { members, healthOf } = fleetFacts(read());

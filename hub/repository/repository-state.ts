@@ -106,6 +106,21 @@ export type BundleVersion =
     }
   | { kind: "refused"; error: AppError };
 
+export type AcceptedVersion = Extract<BundleVersion, { kind: "accepted" }>;
+
+/** Returns the accepted versions that rollout files name. */
+export function namedVersions({
+  rollouts,
+  bundles,
+}: RepositoryState): { bundle: string; version: string; digest: string }[] {
+  return [...(rollouts?.values() ?? [])].flatMap((file) => {
+    if (file.kind === "refused") return [];
+    const { bundle, version } = file.spec;
+    const found = bundles.get(bundle)?.get(version);
+    return found?.kind === "accepted" ? { bundle, version, digest: found.digest } : [];
+  });
+}
+
 /** Returns the names of the bundles that have an accepted version that `before` lacks. */
 export function bundlesWithNews(before: RepositoryState["bundles"], after: RepositoryState["bundles"]): string[] {
   const digestOf = (version: BundleVersion | undefined) => (version?.kind === "accepted" ? version.digest : null);

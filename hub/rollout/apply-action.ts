@@ -2,7 +2,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { withApproval } from "./approvals.ts";
-import type { Blocker } from "./blockers.ts";
+import { type Blocker, isResumable } from "./blockers.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { scopeOfPerson, withRevert } from "./revert.ts";
 import { enterWave, hasPause, openWave, type Run, withoutPauses, withPause } from "./run.ts";
@@ -92,7 +92,7 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
  * Ends all blockers of the first kind that pauses the run. Other kinds must be ended separately.
  */
 function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: BundleFacts, fleet: Fleet): Run {
-  const kind = blockers.find((blocker) => "because" in blocker && blocker.kind !== "stopped")?.kind;
+  const kind = blockers.find(isResumable)?.kind;
   if (kind === undefined) return run;
   if (kind === "restore") return withoutRestorePause(run, facts, fleet);
   if (kind === "person" || kind === "gate") return withoutPauses(run, kind);

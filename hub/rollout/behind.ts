@@ -1,6 +1,6 @@
 import { isAllowedByRecord, isOutOfScope } from "../common/waves/eligibility.ts";
 import { isSameVersion, versionKey } from "../fleet/commits.ts";
-import { type Blocker, isOfFleet, isStop } from "./blockers.ts";
+import { type Blocker, isOfFleet, isOfMirror, isStop } from "./blockers.ts";
 import { type BundleFacts, type RunFacts, runOfFile } from "./bundle-facts.ts";
 import type { Desired } from "./desired-version.ts";
 import { stopsOf } from "./history.ts";
@@ -103,5 +103,6 @@ function behindRun({ run, blockers }: RunFacts, waits: Wait | null, site: SiteSt
 function blockedBy(blockers: readonly Blocker[], { item }: SiteState): BehindReason {
   if (item !== undefined && blockers.some(isStop)) return "stopped";
   if (blockers.some(({ kind }) => kind === "restore")) return "restore";
+  if (blockers.some(isOfMirror)) return "mirror";
   return blockers.some(isOfFleet) ? "paused" : "stopped";
 }

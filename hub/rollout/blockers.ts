@@ -14,10 +14,10 @@ export type Blocker = PausingBlocker | WaitingBlocker;
 
 /**
  * These blockers show the run as paused. `resume` ends the blockers of the first kind that the run
- * has, but never `stopped`.
+ * has, but never `stopped` or `mirror`.
  */
 export interface PausingBlocker {
-  kind: Pause["kind"] | "fleet" | "freeze" | "file" | "staging" | "stopped";
+  kind: Pause["kind"] | "fleet" | "freeze" | "file" | "staging" | "stopped" | "mirror";
   /** The id stays the same for as long as the blocker lasts. */
   id: string;
   because: PauseReason;
@@ -40,6 +40,7 @@ export interface BlockerFacts {
   files: ReadonlyMap<string, SeenRollout>;
   /** Says why a restored hub starts nothing yet, or is null. */
   restored: string | null;
+  unavailable?: ReadonlySet<string>;
   now: number;
 }
 
@@ -65,6 +66,7 @@ function blockersOfCatchUp(run: Run, facts: BlockerFacts): Blocker[] {
     ...pausesOfFleet(run, facts.fleetPauses),
     ...precedingRollouts(run, facts).filter(({ id }) => run.passes?.includes(id) !== true),
     ...stoppedVersion(run, facts),
+    ...unavailableVersion(run, facts),
   ];
 }
 
@@ -83,6 +85,15 @@ export function isOfFleet({ kind }: Blocker): boolean {
   return kind === "fleet" || kind === "freeze";
 }
 
+export function isOfMirror({ kind }: Blocker): boolean {
+  return kind === "mirror";
+}
+
+/** Returns true if `resume` can end the blocker. */
+export function isResumable(blocker: Blocker): boolean {
+  return "because" in blocker && blocker.kind !== "stopped" && !isOfMirror(blocker);
+}
+
 function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
   const all = [
     ...storedPauses(run, "person"),
@@ -92,6 +103,7 @@ function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
     ...invalidFile(run, facts),
     ...precedingRollouts(run, facts),
     ...stoppedVersion(run, facts),
+    ...unavailableVersion(run, facts),
   ];
   return all.filter(({ id }) => run.passes?.includes(id) !== true);
 }
@@ -172,6 +184,13 @@ function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
   const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;
   return [{ kind: "stopped", id: `stopped ${stopped.id}`, because }];
+}
+
+/** A return never waits for the mirror, because sites keep their previous version on disk. */
+function unavailableVersion({ target, back, keepsVersions }: Run, { unavailable }: BlockerFacts): Blocker[] {
+  if (back || keepsVersions || unavailable?.has(target.digest) !== true) return [];
+  const reason = `sites cannot download ${target.bundle} ${target.version} from the hub's mirror`;
+  return [{ kind: "mirror", id: "mirror", because: { kind: "person", who: "hub", reason } }];
 }
 
 /** Two rollouts never update the same bundle at a site at the same time, so one of them waits. */

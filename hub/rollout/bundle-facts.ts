@@ -20,6 +20,8 @@ export interface HubFacts {
   files: ReadonlyMap<string, SeenRollout>;
   /** Maps short digests to the versions in the fleet repository. These targets have no values. */
   published: ReadonlyMap<string, Target>;
+  /** Holds the digests of the versions that sites cannot download from the hub's mirror. */
+  unavailable?: ReadonlySet<string>;
   /** The oldest run comes first. */
   runs: ReadonlyMap<string, Run>;
   archive: ReadonlyMap<string, ArchivedRun>;

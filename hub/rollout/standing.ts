@@ -45,6 +45,7 @@ export type BehindReason =
   | "held"
   | "not-ready" // the site prepares the version, or its dry run has failed
   | "paused" // the fleet is paused or frozen
+  | "mirror" // the hub's mirror lacks the version
   | "restore" // the site would catch up, but the hub was restored
   | "upgrade" // only the rules of a newer hub would move the site
   | "failures" // failures at other sites have paused the catching up

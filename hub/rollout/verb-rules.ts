@@ -1,6 +1,6 @@
 import { allowedVerbs, isVerbAllowed, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../shared/run-verbs.ts";
 import { approvalsFor, isSamePerson, missingApproval } from "./approvals.ts";
-import type { Blocker } from "./blockers.ts";
+import { type Blocker, isOfMirror, isResumable } from "./blockers.ts";
 import { type Approval, hasPause, isAutomatic, openWave, type Run } from "./run.ts";
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
 import type { Standing } from "./standing.ts";
@@ -91,24 +91,26 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
   const stop = blockers.find((blocker) => blocker.kind === "stopped");
   const start = `to give it to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
   const stopped = stop === undefined ? null : `${run.target.version} was reverted or aborted; ${start}`;
+  const waits = `${id} waits for the hub's mirror, and then continues by itself; see \`skerry fleet status\``;
+  const blocked = stopped ?? (blockers.some(isOfMirror) ? waits : null);
   switch (verb) {
     case "start":
       return phase.kind === "paused" && stopped === null
         ? "start is for a paused run only if its version was stopped"
         : null;
     case "resume":
-      return blockers.some((blocker) => "because" in blocker && blocker !== stop) ? null : stopped;
+      return blockers.some(isResumable) ? null : blocked;
     case "promote": {
       // A queued run cannot be promoted, or two rollouts would update a site at the same time.
       const isQueued = blockers.some((each) => "status" in each && each.status.kind === "queued");
       if (isQueued) return "another rollout updates some of the same sites and goes first";
       const approval = missingApproval(run, (openWave(run) ?? -1) + 1);
       const missing = approval === null ? 0 : approval.needed - approval.given.length;
-      return missing === 0 ? stopped : `${missing} more ${missing === 1 ? "approval" : "approvals"} required`;
+      return missing === 0 ? blocked : `${missing} more ${missing === 1 ? "approval" : "approvals"} required`;
     }
     case "retry":
-      if (phase.kind === "completed" && blockers.length > 0) return stopped ?? "the fleet is paused";
-      return hasSiteToRetry(run) ? stopped : "no site to retry: none has failed";
+      if (phase.kind === "completed" && blockers.length > 0) return blocked ?? "the fleet is paused";
+      return hasSiteToRetry(run) ? blocked : "no site to retry: none has failed";
     case "revert":
       return whyNoRevert(run);
     default:

@@ -1,6 +1,6 @@
 import { imagePath } from "../../shared/images/image-layout.ts";
-import { partsOf } from "../../shared/images/oci.ts";
 import { noJournal } from "../../shared/ports.ts";
+import { imageParts, readImageDocument } from "../common/mirror/image-parts.ts";
 import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
 import { readDeltaBase } from "../common/mirror/mirror-version.ts";
 import type { Inventory } from "./inventory.ts";
@@ -23,10 +23,8 @@ export async function nameContent(folder: string, part: Inventory, whole: Invent
 async function imagesByFile(mirror: MirrorFolder, { versions }: Inventory): Promise<Map<string, string>> {
   const names = new Map<string, string>();
   const add = async (digest: string, name: string): Promise<void> => {
-    const bytes = await mirror.read(imagePath.blob(digest));
-    const { manifests = [], blobs = [] } = bytes === null ? {} : partsOf(bytes, digest);
-    for (const part of [digest, ...blobs]) names.set(imagePath.blob(part), name);
-    for (const manifest of manifests) await add(manifest, name);
+    const { documents, blobs } = await imageParts([digest], (part) => readImageDocument(mirror, part));
+    for (const part of [...documents, ...blobs]) names.set(imagePath.blob(part), name);
   };
   const bundles = [...Map.groupBy(versions, ({ bundle }) => bundle).values()];
   for (const version of bundles.flatMap((list) => list.slice(-NEWEST_VERSIONS))) {

@@ -17,6 +17,7 @@ interface StandbyMirrorOptions {
   /** The SHA-256 of the pinned root. */
   rootDigest: string;
   pollMs: number;
+  retentionMs?: number | undefined;
   clock: Clock;
   log: Log;
 }
@@ -41,6 +42,8 @@ export class StandbyMirror {
   private last: { leader: Leader; at: number } | null = null;
   /** When the leader deleted each image file, in monotonic ms. */
   private readonly droppedAt = new Map<string, number>();
+  /** Holds the digests of all versions that this leader has had since a monotonic time. */
+  private watched: { leader: string; since: number; digests: Set<string> } | null = null;
   private filling: Promise<void> | null = null;
   private isStopped = false;
   /** Says why the last pass failed. */
@@ -64,7 +67,7 @@ export class StandbyMirror {
       for (const { path } of missingFrom(leader.holds, last.leader.holds).images) this.droppedAt.set(path, now);
     for (const { path } of leader.holds.images) this.droppedAt.delete(path);
     this.last = { leader, at: now };
-    this.filling = this.fill(leader.holds).then(() => {
+    this.filling = this.fill(leader).then(() => {
       this.filling = null;
       if (!this.isStopped) onDone();
     });
@@ -77,9 +80,11 @@ export class StandbyMirror {
   }
 
   /** Each step runs even if an earlier step has failed. Never throws. */
-  private async fill(wanted: Inventory): Promise<void> {
+  private async fill(leader: Leader): Promise<void> {
+    const wanted = leader.holds;
     const errors: unknown[] = [];
     const onError = (error: unknown): void => void errors.push(error);
+    await this.applyRetention(leader).catch(onError);
     await this.readRepository(wanted).catch(onError);
     await this.copyFromLeader(wanted, onError).catch(onError);
     const isFull = errors.some((error) => error instanceof AppError && error.code === "storage");
@@ -88,6 +93,27 @@ export class StandbyMirror {
     if (failure !== null && failure !== this.failure && !this.isStopped)
       this.options.log.warn({}, `this standby cannot fill its mirror: ${failure}`);
     this.failure = failure;
+  }
+
+  /**
+   * Only the leader knows which versions the sites need. It may have lost one by accident, or still
+   * be filling its mirror, so a version must be missing there for some time.
+   */
+  private async applyRetention({ id, holds }: Leader): Promise<void> {
+    const { retentionMs, clock } = this.options;
+    if (retentionMs === undefined) return;
+    const present = {
+      leader: id,
+      since: clock.monotonic(),
+      digests: new Set(holds.versions.map(({ digest }) => digest)),
+    };
+    if (this.watched?.leader !== id) this.watched = present;
+    const { since, digests } = this.watched;
+    for (const digest of present.digests) digests.add(digest);
+    // Before the first poll, the mirror only learns which versions it need not write.
+    if (this.state !== null && present.since - since < Math.min(KEEP_DROPPED_MS, retentionMs)) return;
+    this.watched = present;
+    await this.mirror.retain({ before: clock.now() - retentionMs, isInUse: (digest) => digests.has(digest) });
   }
 
   private async readRepository(wanted: Inventory): Promise<void> {

@@ -1,3 +1,4 @@
+import { DEPENDENCIES } from "../common/contract/dependencies.ts";
 export const ALERT_KINDS = [
   "paused",
   "restored",
@@ -6,9 +7,7 @@ export const ALERT_KINDS = [
   "offline",
   "stuck",
   "backup",
-  "certificate",
-  "database",
-  "repository",
+  ...DEPENDENCIES,
   "node",
   "disk",
   "clock",

@@ -80,7 +80,7 @@ function readStored({ get }: Database, { runs = [], notices = [], audit = [] }: 
 
 export function writeChanges(
   database: Database,
-  { name, table, changes: { rows = [], deleted = {} } }: { name: string; table: Table; changes: Changes },
+  { name, table, changes: { rows = [], deleted = {}, expired } }: { name: string; table: Table; changes: Changes },
 ): void {
   if (rows.length > 0) {
     const columns = Object.keys(table.columns);
@@ -91,7 +91,7 @@ export function writeChanges(
     for (const value of values) database.run(`DELETE FROM ${name} WHERE "${column}" = ?`, value);
   }
   if (table.log === undefined) return;
-  const { sites, before } = expiry(rows, table.log);
+  const { sites, before } = expired ?? expiry(rows, table.log);
   const expire = `DELETE FROM ${name} WHERE site = ? AND at < min(?, (${keptSince(name, "?", table.log)}))`;
   for (const site of sites) database.run(expire, site, before, site);
 }

@@ -134,7 +134,14 @@ export interface StoredState {
   sessions: Session[];
 }
 
-export interface Batch {
+export interface ExpiredRows {
+  /** The ids of archived runs that are deleted with their summaries and sites. */
+  expiredRuns?: readonly string[];
+  /** These sites lose their events and connections before this time, except for the newest. */
+  expiredLogs?: { sites: readonly string[]; before: number };
+}
+
+export interface Batch extends ExpiredRows {
   meta?: Meta;
   sites?: readonly Site[];
   events?: readonly { site: string; at: number; event: SiteEvent }[];

@@ -38,6 +38,8 @@ export interface Changes<Column extends string = string> {
   rows?: readonly Readonly<Record<Column, Value>>[] | undefined;
   /** For each column, the values whose rows are deleted. */
   deleted?: { readonly [name in Column]?: readonly Value[] | undefined };
+  /** In a log, this replaces the expiry that follows from the new rows. */
+  expired?: Batch["expiredLogs"];
 }
 
 /** A batch, or the change of a person's token. */

@@ -70,32 +70,34 @@ export const TABLES = {
     // The plan of a large run takes megabytes and never changes, so it is written only once.
     fixed: ["plan"],
     byArrival: true,
-    changes: ({ runs }, stored) => ({
+    changes: ({ runs, expiredRuns }, stored) => ({
       rows: runs?.map(({ run: { plan, ...rest } }) => ({
         id: rest.id,
         started_at: rest.startedAt,
         body: JSON.stringify(rest),
         plan: stored.runs.has(rest.id) ? "" : JSON.stringify(plan),
       })),
+      deleted: { id: expiredRuns },
     }),
   }),
   run_sites: table({
     columns: { run: "text", site: "text", body: "text" },
     key: ["run", "site"],
     byArrival: true,
-    changes: ({ runs }) => ({
+    changes: ({ runs, expiredRuns }) => ({
       rows: runs?.flatMap(({ run, sites }) =>
         sites.map(([site, progress]) => ({ run: run.id, site, body: JSON.stringify(progress) })),
       ),
+      deleted: { run: expiredRuns },
     }),
   }),
   archive: table({
     columns: { id: "text", body: "text" },
     key: ["id"],
     byArrival: true,
-    changes: ({ archive, unarchived }) => ({
+    changes: ({ archive, unarchived = [], expiredRuns = [] }) => ({
       rows: archive?.map((run) => ({ id: run.id, body: JSON.stringify(run) })),
-      deleted: { id: unarchived },
+      deleted: { id: [...unarchived, ...expiredRuns] },
     }),
   }),
   assignments: table({
@@ -135,7 +137,7 @@ export const TABLES = {
     columns: { site: "text", number: "integer", at: "integer", body: "text" },
     key: ["site", "number"],
     log: { days: 90, newest: 100 },
-    changes: ({ events = [], notices = [] }, { lastNotice }) => {
+    changes: ({ events = [], notices = [], expiredLogs }, { lastNotice }) => {
       const numbered = notices.map(({ at, event }, index) => ({
         site: "",
         at,
@@ -148,6 +150,7 @@ export const TABLES = {
           at,
           body: JSON.stringify(event),
         })),
+        expired: expiredLogs,
       };
     },
   }),
@@ -156,8 +159,9 @@ export const TABLES = {
     key: ["site", "at"],
     // The web UI shows 30 days of a site's connections.
     log: { days: 45, newest: 20 },
-    changes: ({ connections }) => ({
+    changes: ({ connections, expiredLogs }) => ({
       rows: connections?.map(({ site, at, isOnline }) => ({ site, at, online: isOnline ? 1 : 0 })),
+      expired: expiredLogs,
     }),
   }),
   sessions: documents("id", ({ sessions, endedSessions }) => ({

@@ -30,7 +30,7 @@ async function readStored(query: PostgresQuery, { runs = [], notices = [], audit
 
 export async function writeChanges(
   query: PostgresQuery,
-  { name, table, changes: { rows = [], deleted = {} } }: { name: string; table: Table; changes: Changes },
+  { name, table, changes: { rows = [], deleted = {}, expired } }: { name: string; table: Table; changes: Changes },
 ): Promise<void> {
   const sent: Promise<unknown>[] = [];
   if (rows.length > 0) {
@@ -41,8 +41,8 @@ export async function writeChanges(
   for (const [column, values = []] of Object.entries(deleted)) {
     if (values.length > 0) sent.push(query(`DELETE FROM ${name} WHERE "${column}" = ANY(?)`, values));
   }
-  if (table.log !== undefined && rows.length > 0) {
-    const { sites, before } = expiry(rows, table.log);
+  if (table.log !== undefined && (rows.length > 0 || expired !== undefined)) {
+    const { sites, before } = expired ?? expiry(rows, table.log);
     const expire = `DELETE FROM ${name} AS expired
       USING unnest(?::text[]) AS changed (id), LATERAL (${keptSince(name, "changed.id", table.log)}) AS kept
       WHERE expired.site = changed.id AND expired.at < least(?::bigint, kept.at)`;

@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext, type Server } from "node:tls";
@@ -31,6 +32,8 @@ const READ_AGAIN_MS = 60_000;
 /** The hub's TLS certificate. Its files are read again regularly, to pick up a renewal. */
 export class ServerCertificate {
   current: KeyAndCertificate;
+  /** Says when the current certificate ends, and why its files could not be read again. */
+  facts: { endsAt: number; failure: string | null };
   readonly #options: CertificateOptions;
   readonly #files: CertificateFiles;
   readonly #servers: Pick<Server, "setSecureContext">[] = [];
@@ -41,6 +44,7 @@ export class ServerCertificate {
     this.#options = options;
     this.#files = options.files ?? ownFiles(options);
     this.current = readPair(this.#files);
+    this.facts = factsOf(this.current);
     this.#readLater();
   }
 
@@ -64,14 +68,20 @@ export class ServerCertificate {
     const { log } = this.#options;
     try {
       const pair = readPair(this.#files);
+      this.facts = factsOf(pair);
       if (pair.cert === this.current.cert && pair.key === this.current.key) return;
       this.current = pair;
       log.info({ file: this.#files.certFile }, "using the new certificate");
       for (const server of this.#servers) server.setSecureContext(pair);
     } catch (error) {
+      this.facts = { ...this.facts, failure: formatError(error) };
       log.warn({}, `still using the old certificate: ${formatError(error)}`);
     }
   }
+}
+
+function factsOf({ cert }: KeyAndCertificate): ServerCertificate["facts"] {
+  return { endsAt: new X509Certificate(cert).validToDate.getTime(), failure: null };
 }
 
 /** The key and the certificate share one file, so that they can never get out of step. */

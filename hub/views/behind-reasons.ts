@@ -49,6 +49,7 @@ export const BEHIND_TEXT: Readonly<Record<BehindReason, BehindText>> = {
   },
   "not-ready": { cause: () => "it has not passed the dry run" },
   paused: { cause: () => "the fleet is paused" },
+  mirror: { cause: () => "the hub's mirror lacks that version" },
   restore: {
     cause: () => "the hub was restored, and may have lost a revert",
     next: () => `To continue, run ${command("fleet resume")}.`,

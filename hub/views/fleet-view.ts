@@ -1,5 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteConnection } from "../broker/bus.ts";
+import type { DependencyView } from "../common/contract/dependencies.ts";
 import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "../common/contract/fleet.ts";
 import { healthOf } from "../common/texts/site-health.ts";
 import type { JoinPort } from "../joins/join-port.ts";
@@ -39,7 +40,8 @@ export function fleetView(
     viewOf = siteView,
   }: Partial<Pick<SiteContext, "connections">> & { viewOf?: typeof siteView } = {},
 ): FleetView {
-  const { fleet, now, root, members, runs, problems = [] } = snapshot;
+  const { fleet, now, root, members, runs } = snapshot;
+  const dependencies = dependencyViews(snapshot);
   const context = siteContext(snapshot, connections);
   const rollouts = rolloutViews(snapshot);
   const removed = new Set(rollouts.flatMap((rollout) => (rollout.removed ? rollout.name : [])));
@@ -58,10 +60,15 @@ export function fleetView(
     ),
     rollouts: rollouts.filter(({ name }) => !removed.has(name)),
     ...(Object.keys(images).length > 0 && { images }),
-    problems: [...problems],
+    dependencies,
+    problems: dependencies.flatMap(({ name, state, message }) => (state === "failed" ? { code: name, message } : [])),
     ...fleetPauseView(snapshot),
     ...(snapshot.restored !== undefined && { restored: snapshot.restored }),
   };
+}
+
+export function dependencyViews({ dependencies = [] }: Snapshot): DependencyView[] {
+  return dependencies.map(({ name, state, message }) => ({ name, state, message }));
 }
 
 interface RunQuery {

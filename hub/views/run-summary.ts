@@ -156,6 +156,8 @@ export function nextStep(
     case "paused": {
       const kind = blockers.find((blocker) => "because" in blocker)?.kind;
       if (kind === "fleet") return "To continue, run `skerry fleet resume --reason TEXT`";
+      if (kind === "mirror")
+        return "The run continues by itself when the mirror has the version. For the cause, run `skerry fleet status`";
       const isOnlyFrozen = blockers.every((blocker) => blocker.kind === "freeze");
       if (kind === "freeze") return isOnlyFrozen ? "The run continues by itself when the freeze ends" : null;
       if (kind === "file" && rollouts.some(({ name, sha256 }) => name === rollout && sha256 === null))

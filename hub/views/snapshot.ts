@@ -25,7 +25,7 @@ import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { Standing } from "../rollout/standing.ts";
 import type { AvailableVerbs } from "../rollout/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
-import type { HubProblem } from "./hub-problems.ts";
+import type { Dependency } from "./dependency-states.ts";
 
 /**
  * Holds the hub's state as of its last write to the store. It is shared, and must not be changed.
@@ -58,8 +58,7 @@ export interface Snapshot {
   restored?: string;
   /** Holds the sites connected to this hub. If it is left out, their stored presence is used. */
   connected?: Pick<ReadonlySet<string>, "has">;
-  /** Lists the problems of the hub itself. */
-  problems?: readonly HubProblem[];
+  dependencies?: readonly Dependency[];
 }
 
 /** Returns the archived and the current runs, oldest first. */

@@ -13,6 +13,7 @@ export interface Figure {
     | "applies"
     | "a minute"
     | "sites"
+    | "files"
     | "elements"
     | "for each site"
     | "processes"

@@ -22,6 +22,7 @@ import { noop } from "./noop.ts";
 import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
 import { planWaves } from "./plan-waves.ts";
+import { retention } from "./retention.ts";
 import { rolloutStep } from "./rollout-step.ts";
 import { scrape } from "./scrape.ts";
 import { secretHistory } from "./secret-history.ts";
@@ -61,6 +62,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   scrape,
   fleet,
   history,
+  retention,
   "image-update": imageUpdate,
   idle,
   transports,

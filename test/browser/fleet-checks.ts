@@ -84,13 +84,26 @@ export const FLEET_CHECKS: readonly Check[] = [
       const message = "the disk is full, so the change is not stored";
       const body = scene.members.find(({ id }) => id === "s-0003")?.site.report?.body;
       if (body !== undefined) body.problem = { kind: "storage", message };
-      stage.hub.show({ ...scene, problems: [{ code: "repository", message: "the server answers 401" }] });
+      stage.hub.show({
+        ...scene,
+        dependencies: [
+          { name: "database", state: "ok", message: "the hub can write to it" },
+          { name: "repository", state: "failed", message: "the server answers 401" },
+          { name: "standby", state: "warning", message: "hub-1 lacks pos 1.2.0" },
+        ],
+      });
       const page = await stage.open();
       assert.match(
         await page.getByRole("region", { name: "Needs attention" }).innerText(),
         /cannot read the fleet repository\s*the server answers 401.*s-0003: cannot write to its disk/s,
       );
       await stage.shot(page, "problems");
+      await page.getByText("A standby hub is not ready to take over").click();
+      assert.match(
+        await page.getByRole("region", { name: "Hub", exact: true }).innerText(),
+        /database\s+ok.*repository\s+failed.*standby\s+warning\s+hub-1 lacks pos 1.2.0/s,
+      );
+      await stage.shot(page, "dependencies");
       await page.getByText("1 site with a disk that cannot be written").click();
       await page.getByRole("region", { name: "What is wrong here" }).getByText(message).waitFor();
     },

@@ -7,6 +7,7 @@ import { apiServer } from "../../hub/http/server.ts";
 import { Sessions } from "../../hub/people/sessions.ts";
 import { notice } from "../../hub/store/notice.ts";
 import type { Person } from "../../hub/store/store.ts";
+import { dependencyStates } from "../../hub/views/dependency-states.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
@@ -34,6 +35,11 @@ export interface DailyFleet {
  */
 export async function dailyFleet(terminal?: Terminal): Promise<DailyFleet> {
   const lab = new HubLab();
+  const well = { failure: null, isLeaseValid: true, lacks: [], free: null };
+  lab.dependencies = dependencyStates(
+    { database: well, repository: well, broker: well, mirror: well },
+    lab.clock.now(),
+  );
   const shops = { "s-2": "north", "s-3": "north", "s-4": "south", "s-5": "south" };
   lab.addSite("s-1", { ring: "lab", region: "north" });
   for (const [id, region] of Object.entries(shops)) lab.addSite(id, { ring: "shop", region });

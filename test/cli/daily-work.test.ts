@@ -306,6 +306,7 @@ test("what needs me, and is anything about to run out?", async () => {
     "    To see each site, run `skerry site ls --state failed`.",
     "",
     "fleet  shops, root 1, 2026-11-02T09:01:00Z",
+    "hub    database ok, repository ok, broker ok, mirror ok",
     "sites  5: 1 rolled back, 1 offline, 3 healthy",
     "pos    1.0.0 on 3, 1.1.0 on 2",
     "",

@@ -52,8 +52,8 @@ test("a dead node, a full disk, a wrong clock and a certificate that ends are na
   const snapshot = fleet.lab.hub.read();
   for (const of of ["node", "disk", "clock", "kubeCertificate"])
     expect(fleetMetrics(snapshot)).toContain(`skerry_hub_sites_with_warning{of="${of}"} 1`);
-  const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
-  const { node, disk, stuck } = problemsOf(snapshot, hub, { offline: 0, stuck: 0, backup: 0, certificate: 0 });
+  const hub = { refusals: new Map(), backupAt: undefined };
+  const { node, disk, stuck } = problemsOf(snapshot, hub, { offline: 0, stuck: 0, backup: 0 });
   expect([node.get("s-1")?.words, disk.get("s-3")?.words]).toEqual([`s-1: ${DEAD}`, `s-3: ${FULL}`]);
   expect(stuck.has("s-1")).toBe(false);
 });

@@ -113,7 +113,7 @@ tests:
         alertname: SkerryHubDown
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: "No hub answers" }
+            exp_annotations: { summary: "No leading hub answers" }
 
   - name: an old backup, a certificate that ends
     interval: 1h
@@ -225,3 +225,57 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, of: disk }
             exp_annotations: { summary: "2 sites have a warning: disk" }
+
+  - name: only the standby answers
+    interval: 1m
+    input_series:
+      - { series: 'skerry_hub_build_info{instance="a", version="0.6.0"}', values: 1x10 stale }
+      - { series: 'skerry_hub_leader{instance="a"}', values: 1x10 stale }
+      - { series: 'skerry_hub_build_info{instance="b", version="0.6.0"}', values: 1x20 }
+      - { series: 'skerry_hub_leader{instance="b"}', values: 0x20 }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: SkerryHubDown, exp_alerts: [] }
+      - eval_time: 18m
+        alertname: SkerryHubDown
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "No leading hub answers" }
+
+  - name: the mirror fills up, and broker, certificate and standby fail
+    interval: 1m
+    input_series:
+      - { series: 'skerry_hub_dependency_state{of="mirror", state="warning"}', values: 1x3 0x6 }
+      - { series: 'skerry_hub_problem{of="mirror"}', values: 0x3 1x3 0x2 }
+      - { series: 'skerry_hub_problem{of="broker"}', values: 1x10 }
+      - { series: 'skerry_hub_problem{of="certificate"}', values: 1x10 }
+      - { series: 'skerry_hub_dependency_state{of="standby", state="warning"}', values: 1x3 0x6 }
+      - { series: 'skerry_hub_dependency_state{of="standby", state="failed"}', values: 0x3 1x6 }
+    alert_rule_test:
+      - { eval_time: 3m, alertname: SkerryMirrorFails, exp_alerts: [] }
+      - { eval_time: 9m, alertname: SkerryMirrorFails, exp_alerts: [] }
+      - { eval_time: 4m, alertname: SkerryStandbyNotReady, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: SkerryMirrorNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, of: mirror, state: warning }
+            exp_annotations: { summary: "The disk of the hub's mirror is nearly full" }
+      - eval_time: 6m
+        alertname: SkerryMirrorFails
+        exp_alerts:
+          - exp_labels: { severity: critical, of: mirror }
+            exp_annotations: { summary: "The hub's mirror cannot be written, or lacks a version" }
+      - eval_time: 2m
+        alertname: SkerryBrokerUnreachable
+        exp_alerts:
+          - exp_labels: { severity: critical, of: broker }
+            exp_annotations: { summary: "The hub cannot connect to the MQTT broker" }
+      - eval_time: 6m
+        alertname: SkerryCertificateUnusable
+        exp_alerts:
+          - exp_labels: { severity: critical, of: certificate }
+            exp_annotations: { summary: "The hub's certificate has ended, or its files cannot be used" }
+      - eval_time: 6m
+        alertname: SkerryStandbyNotReady
+        exp_alerts:
+          - exp_labels: { severity: warning, of: standby }
+            exp_annotations: { summary: "A standby hub is not ready to take over" }

@@ -169,6 +169,7 @@ keys:
   leaderUrl: The HTTP(S) address at which a standby reaches the leader, to copy images.
   lease: If the hub does not renew its lease for this long, another hub with the same store may take over.
   assignmentsExpire: How long a site may start the version that it was assigned without hearing from the hub again.
+  retention: The hub deletes runs, events, versions and images that are older than this, unless [sites still need them](hub-rules.md#what-the-hub-keeps). By default, it keeps all runs, versions and images.
   log: The lowest level of messages in the log.
   repository.git: The HTTP(S) or [SSH](../hub/hub.md#read-the-repository-over-ssh) address of the fleet repository.
   repository.sshKeyFile: The file with the private deploy key, in OpenSSH format and without a passphrase. Required for SSH.

@@ -106,6 +106,12 @@ test.runIf(hasPostgres && hasHaproxy)(
     const images = [...IMAGE.blobs.keys()].map(imagePath.blob);
     const paths = ["root/1.zst", "sites/s-1.zst", "bundles/pos.zst", ...versions, ...images, delta];
     await waitFor(() => expect(paths.filter((path) => !existsSync(join(fleet.dir, "b/mirror", path)))).toEqual([]));
+    const isReady = { name: "standby", state: "ok", message: expect.stringContaining("is ready to take over") };
+    await waitFor(async () =>
+      expect(await (await get(leader.http, "/api/v1/fleet")).json()).toMatchObject({
+        dependencies: expect.arrayContaining([isReady]),
+      }),
+    );
     const before = await Promise.all(paths.map((path) => download(leader, path)));
 
     await leader.stop();

@@ -10,7 +10,7 @@ import type { Link } from "../../agent/hub-link/link.ts";
 import { type MqttOptions, mqttLink } from "../../agent/hub-link/mqtt.ts";
 import { Way } from "../../agent/network/way.ts";
 import { runSkerry } from "../../cli/program.ts";
-import { isRunning } from "../../hub/admin/doctor-command.ts";
+import { askForDependencies, isRunning } from "../../hub/admin/local-hub.ts";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
 import { attentionItems } from "../../hub/common/texts/attention.ts";
 import type { HubConfig } from "../../hub/config.ts";
@@ -556,6 +556,9 @@ test.runIf(hasPostgres)("a hub without its database is not ready and lets its si
   expect(metrics.get("skerry_hub_commits_failed_total")).toBeGreaterThan(0);
   expect(metrics.get('skerry_hub_problem{of="database"}')).toBe(1);
   expect((await view()).problems).toMatchObject([{ code: "database" }]);
+  const local = { ...config, http: { ...config.http, port: Number(new URL(url).port) } };
+  expect((await askForDependencies(local))[0]).toMatchObject({ name: "database", state: "failed" });
+  expect(await status("/doctor")).toBe(404);
   await server.begin();
   clock.jump(5_000);
   await waitUntil(async () => (await status("/readyz")) === 200);

@@ -32,7 +32,7 @@ export const REPLACEABLE: Functions = {
   "hub/rollout/approvals.ts": ["missingApproval"],
   "hub/rollout/sites/site-next-check.ts": ["nextSiteCheck"],
   "hub/rollout/windows.ts": ["windowsAt"],
-  "hub/views/hub-problems.ts": ["hubProblems"],
+  "hub/views/dependency-states.ts": ["dependencyStates"],
   "hub/views/site-condition.ts": ["conditionContext"],
   "shared/crypto/signed-message.ts": ["encodeFrame", "openFrame", "openFrameInBackground", "parseWireKey"],
   "shared/messages/report.ts": ["isReportOf"],

@@ -45,8 +45,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "hub-client.ts build sops policies repositories images inspect publish join release init secrets import completion commands command-list.ts program.ts"
   ).split(" "),
   hub: (
-    "tls broker fleet joins preview rollout audit people store sending admin repository " +
-    "mirror standby assignments views commit-status messages metrics engine alerts http process ui"
+    "tls broker fleet joins preview rollout audit people store sending repository " +
+    "mirror standby assignments views admin commit-status messages metrics engine alerts http process ui"
   ).split(" "),
 };
 
@@ -62,7 +62,7 @@ const BROWSER_SAFE = /^shared\/(?:[^/]+\.ts$|documents\/|messages\/|kubernetes\/
 
 /** Files whose functions depend on their arguments only. */
 const PURE =
-  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/lease-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|registry-probe|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/|tls\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
+  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/lease-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|registry-probe|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/|tls\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|dependency-states|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|delivery)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],

@@ -10,6 +10,7 @@ import {
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
 import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
+import { usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
 import {
   CONDITION,
@@ -49,7 +50,9 @@ export function fleetStatusCommand(context: CliContext): Command {
       ...(next && { next }),
     }));
     const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
-    if (wantsData(options.output)) return context.printData({ ...status, attention, ending });
+    const { dependencies } = fleet;
+    if (wantsData(options.output))
+      return context.printData({ ...status, attention, ending, ...(dependencies && { dependencies }) });
     context.print(describeHealth(status.health), "", attention.length === 0 ? "nothing needs you" : "needs you:");
     // The items are not printed as a table, because a table would cut off the advice.
     context.print(
@@ -95,7 +98,7 @@ function withoutJoins(error: unknown): JoinList {
   throw error;
 }
 
-/** The JSON of `skerry fleet status -o json`, without `attention` and `ending`. */
+/** The JSON of `skerry fleet status -o json`, without `attention`, `ending` and `dependencies`. */
 export interface FleetStatus {
   fleet: string;
   now: string;
@@ -172,8 +175,10 @@ function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetS
     const count = byCondition[name as ShownCondition]?.length;
     return count === undefined ? [] : [`${count} ${text}`];
   });
+  const states = usedDependencies(view).map(({ name, state }) => `${name} ${state}`);
   return [
     ["fleet", `${fleet}, root ${root}, ${now}`],
+    ...(states.length === 0 ? [] : [["hub", states.join(", ")]]),
     ...(paused === null ? [] : [["paused", { text: `all rollouts, ${paused}`, tone: "warn" as const }]]),
     ...freezes.filter(({ hasBegun }) => !hasBegun).map((freeze) => ["freeze", freezeText(freeze)]),
     ["sites", sites === 0 ? "none" : `${sites}: ${counts.join(", ")}`],

@@ -14,6 +14,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   "offline",
   "stuck",
   "backup",
+  "standby",
   "disk",
   "clock",
   "kubeCertificate",

@@ -18,6 +18,7 @@ import { EVENT_KINDS } from "../../../shared/messages/event.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/messages/report.ts";
 import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
+import { dependencyView } from "./dependencies.ts";
 import { factsView } from "./facts.ts";
 import { networkView, settingsView } from "./network.ts";
 import { note, outcome, ranJob, runStatus } from "./run-status.ts";
@@ -65,9 +66,6 @@ export const SITE_CAUSES = [
   "node", // a node is not ready, or under pressure
   "delayed", // it waits for the signed delay of a version
 ] as const;
-
-/** These codes name what a hub needs but cannot use. Newer hubs may add codes. */
-export const HUB_CAUSES = ["database", "repository", "broker"] as const;
 
 const cause = z.object({ code: z.string(), message: z.string() });
 
@@ -310,8 +308,9 @@ export const runView = z.object({
   because: runStatus,
   /**
    * Lists what keeps the run from giving its version to further sites. The kinds are `person`,
-   * `gate`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`, `after` and `queued`, and
-   * newer hubs may add kinds. It is left out for archived runs, and by hubs before 0.6.0.
+   * `gate`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`, `mirror`, `after` and
+   * `queued`, and newer hubs may add kinds. It is left out for archived runs, and by hubs before
+   * 0.6.0.
    */
   blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
   /** It is left out for archived runs, and by hubs before 0.6.0. */
@@ -438,7 +437,9 @@ export const fleetView = z.object({
    * 0.4.0 leave it out.
    */
   images: z.optional(z.record(shortDigest, z.array(z.string()))),
-  /** Lists the problems of the hub itself. Hubs before 0.3.0 leave it out. */
+  /** Gives the state of everything that the hub depends on. Hubs before 0.6.0 leave it out. */
+  dependencies: z.optional(z.array(dependencyView)),
+  /** Lists the dependencies that have failed. Hubs before 0.3.0 leave it out. */
   problems: z.optional(z.array(cause)),
   ...fleetPauseView.shape,
   /**
@@ -501,7 +502,6 @@ export const eventList = z.object({ events: z.array(eventView), next: z.nullable
 export type Connection = (typeof CONNECTIONS)[number];
 export type Condition = (typeof CONDITIONS)[number];
 export type SiteCause = (typeof SITE_CAUSES)[number];
-export type HubCause = (typeof HUB_CAUSES)[number];
 export type BundleState = (typeof BUNDLE_STATES)[number];
 export type BundleView = z.infer<typeof bundleView>;
 export type SiteView = z.infer<typeof siteView>;

@@ -111,7 +111,7 @@ export function recordGroup(site: string): string {
 }
 
 /** Returns the names of the `.zst` files in a folder, without the extension. */
-async function packedNames(mirror: MirrorFolder, folder: string): Promise<string[]> {
+export async function packedNames(mirror: MirrorFolder, folder: string): Promise<string[]> {
   return (await mirror.names(folder)).flatMap((file) => /^([^.]+)\.zst$/.exec(file)?.[1] ?? []);
 }
 

@@ -1,5 +1,10 @@
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
-import { BUNDLE_MAX_BYTES, bundleManifest, FILE_MAX_BYTES } from "../../../shared/documents/bundle-manifest.ts";
+import {
+  BUNDLE_MAX_BYTES,
+  type BundleManifest,
+  bundleManifest,
+  FILE_MAX_BYTES,
+} from "../../../shared/documents/bundle-manifest.ts";
 import { parseCanonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
@@ -70,6 +75,20 @@ export async function readVersion(mirror: MirrorFolder, name: string, entry: Nam
     throw new AppError("digest", "the mirror's copy of this file is damaged", { where: path });
   });
   return { manifest, files };
+}
+
+/** Returns null if the manifest is missing or damaged, and throws if the disk cannot be read. */
+export async function findManifest(
+  mirror: MirrorFolder,
+  name: string,
+  entry: NamedVersion,
+): Promise<BundleManifest | null> {
+  try {
+    return (await readDeltaBase(mirror, name, entry)).manifest;
+  } catch (error) {
+    if (error instanceof AppError && error.code !== "storage") return null;
+    throw error;
+  }
 }
 
 export async function readDeltaBase(mirror: MirrorFolder, name: string, entry: NamedVersion): Promise<DeltaBase> {

@@ -1,8 +1,10 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import type { FleetView, HubCause, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
+import type { DependencyView } from "../contract/dependencies.ts";
+import type { FleetView, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
 import type { BehindView, RolloutWarningCode } from "../contract/standing.ts";
 import { behindGroups } from "./behind-groups.ts";
+import { dependencyText, needsPerson, usedDependencies } from "./dependency-text.ts";
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "./freeze-text.ts";
 import {
   failedFirst,
@@ -61,11 +63,6 @@ const SITE_CAUSES: ReadonlyMap<string, string> = new Map<SiteCause, string>([
   ["not-reverted", "with a reverted version, and no way back"],
   ["missing", "without a bundle that the fleet has"],
 ]);
-const HUB_CAUSES: ReadonlyMap<string, string> = new Map<HubCause, string>([
-  ["database", "The hub cannot write to its database"],
-  ["repository", "The hub cannot read the fleet repository"],
-  ["broker", "The hub cannot connect to the MQTT broker"],
-]);
 const CATCH_UP_PAUSED: RolloutWarningCode = "catch-up-paused";
 const FAILED_OUTCOMES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 const MAX_ALARMS = 5;
@@ -83,10 +80,7 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
   const byCause = Map.groupBy(fleet.sites, (site) => causesOf(site).find(({ code }) => SITE_CAUSES.has(code))?.code);
   const told = toldFailures(fleet, byState.get("behind") ?? []);
   return [
-    ...(fleet.problems ?? []).map(({ code, message }): AttentionItem => {
-      const title = HUB_CAUSES.get(code) ?? "The hub has a problem";
-      return { key: `hub ${code}`, sign: BAD, title, reason: message, since: null, href: "/events" };
-    }),
+    ...usedDependencies(fleet).filter(needsPerson).map(dependencyItem),
     ...restoredHub(fleet),
     ...[...alarms].slice(0, MAX_ALARMS).map((alarm): AttentionItem => {
       const reason = "find out which one is right before you accept one";
@@ -114,6 +108,12 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
     ...behindItems(byState.get("behind") ?? [], told),
     ...joinItem(machines),
   ];
+}
+
+function dependencyItem({ name, state, message }: DependencyView): AttentionItem {
+  const { title, next } = dependencyText(name);
+  const sign = state === "warning" ? WARN : BAD;
+  return { key: `hub ${name}`, sign, title, reason: message, next, since: null, href: "#hub" };
 }
 
 function restoredHub({ restored: reason }: FleetView): AttentionItem[] {

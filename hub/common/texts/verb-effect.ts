@@ -50,7 +50,7 @@ export function migrationWarning(sites: number): string {
 
 /** If the run has no pause that `resume` could end, `resume` is for the sites that are behind. */
 export function resumesLateSites(run: RunView): boolean {
-  return run.phase !== "paused" || blockersOf(run).every(({ kind }) => kind === "stopped");
+  return run.phase !== "paused" || blockersOf(run).every(({ kind }) => kind === "stopped" || kind === "mirror");
 }
 
 /** Says what a verb will do, and to how many sites. For `revert`, only the hub has the numbers. */

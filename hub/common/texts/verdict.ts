@@ -5,7 +5,7 @@ type Blockers = readonly { kind: string }[];
 
 /** These blockers mean that something has gone wrong, and not that somebody has chosen to wait. */
 const FAILING: ReadonlySet<string> = new Set(["gate", "file", "staging", "stopped"]);
-const ENDING_BY_THEMSELVES: ReadonlySet<string> = new Set(["freeze", "after", "queued"]);
+const ENDING_BY_THEMSELVES: ReadonlySet<string> = new Set(["freeze", "mirror", "after", "queued"]);
 const TAKEN_BACK: ReadonlySet<RunStatus["kind"]> = new Set(["reverting", "reverted", "aborted"]);
 
 /**

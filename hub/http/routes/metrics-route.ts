@@ -28,7 +28,7 @@ export function addMetricsWithoutDatabase(app: Hono, { metrics, hub }: ApiOption
     const login = context.req.header("authorization");
     if (login === undefined) return next();
     const hash = sha256Hex(login);
-    if (accepted.has(hash) && hub.read().problems?.some(({ code }) => code === "database") === true)
+    if (accepted.has(hash) && hub.read().dependencies?.find(({ name }) => name === "database")?.state === "failed")
       return answer(context, metrics);
     await next();
     if (context.res.ok) accepted.add(hash);

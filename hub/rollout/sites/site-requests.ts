@@ -117,6 +117,7 @@ function whyNotAgain(desired: Desired, { member, bundle }: SiteState, sent: Assi
   }
   const { id, rollout } = owner.run;
   if (isOfFleet(blocker)) return "the fleet is paused: see `skerry fleet status`";
+  if (blocker.kind === "mirror") return `${id} is paused ${describePause(blocker.because)}`;
   if (blocker.kind === "stopped") return `${id} is stopped ${describePause(blocker.because)}`;
   return `${id} is paused: \`skerry rollout retry ${rollout} --reason TEXT\` tries its failed sites again, and ends the pause`;
 }

@@ -9,12 +9,13 @@ import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
 import { HealthLine } from "../parts/summary.tsx";
 import { joiningMachines } from "../state/joining.ts";
+import { DependencyList } from "./dependency-list.tsx";
 import { currentFilter } from "./filter.ts";
 import { SearchField, Sites } from "./sites.tsx";
 import { StateBar } from "./state-bar.tsx";
 import { WaitingList } from "./waiting-list.tsx";
 
-/** The page shows what needs attention first, then the rollouts, and then the sites. */
+/** The page shows what needs attention first, then the rollouts, the sites and the hub. */
 export function FleetPage({ fleet }: { fleet: FleetView }) {
   const items = attentionItems(fleet, joiningMachines.value);
   const toldRuns = fleet.runs.filter(({ id }) => items.some(({ key }) => key === id));
@@ -32,6 +33,7 @@ export function FleetPage({ fleet }: { fleet: FleetView }) {
       <RunList fleet={fleet} told={toldRuns} />
       <WaitingList />
       <Sites fleet={fleet} told={toldCauses} />
+      <DependencyList fleet={fleet} />
     </>
   );
 }

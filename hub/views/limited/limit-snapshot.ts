@@ -4,6 +4,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun, type RunLimits } from "../../people/limit-run.ts";
 import type { Standing } from "../../rollout/standing.ts";
+import type { Dependency } from "../dependency-states.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Caches the limited copy of each member, so that the views cached for that copy stay valid. */
@@ -34,6 +35,7 @@ export function limitSnapshot(
   const isVisibleBundle = (bundle: string) => grants.some((grant) => coversBundle(grant, bundle));
   return {
     ...snapshot,
+    dependencies: (snapshot.dependencies ?? []).map(limitDependency),
     members: snapshot.members.flatMap((member) => limited(member) ?? []),
     runs: snapshot.runs.flatMap((run) => limitRun(run, limits) ?? []),
     // The summary of an archived run counts all its sites, so it needs a role for all sites.
@@ -48,6 +50,12 @@ export function limitSnapshot(
     rolloutFiles:
       snapshot.rolloutFiles && new Map([...snapshot.rolloutFiles].filter(([name]) => limits.isVisibleRollout(name))),
   };
+}
+
+/** The messages about a mirror can name any bundle, image or site. */
+function limitDependency(dependency: Dependency): Dependency {
+  const isAboutContent = dependency.name === "mirror" || dependency.name === "standby";
+  return isAboutContent ? { ...dependency, message: "only a role for the whole fleet shows the details" } : dependency;
 }
 
 function limitStanding(standing: Standing, { grants, members }: RunLimits): Standing {

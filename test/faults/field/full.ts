@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { FieldStory } from "./play.ts";
 
+const HUB = join(import.meta.dirname, "../../../dist/skerry-hub.js");
 const execute = promisify(execFile);
 
 /** While something is wrong, `skerry` names it. When it is over, all works without a person. */
@@ -57,6 +58,21 @@ export const full: FieldStory = {
     rmSync(join(hubDisk, "fill"));
     await recover();
     yield "a hub with a full disk says so, and goes on with room";
+
+    const mirror = join(hubDisk, "mirror");
+    await shop.stage.restartHub(() => mount(mirror));
+    await recover();
+    fill(mirror);
+    await shop.deploy();
+    const mirrorIsFull = "the disk of the mirror is full; sites cannot download pos 1.4.0";
+    await shows("fleet status", new RegExp(`needs you:.*${mirrorIsFull}.*mirror failed.*Paused by hub`, "s"));
+    assert.match((await shop.stage.skerry("doctor")).out, new RegExp(`wrong +hub +mirror: ${mirrorIsFull}`));
+    const doctor = execute(process.execPath, [HUB, "doctor"], { cwd: shop.stage.dir });
+    await assert.rejects(doctor, { code: 1, stdout: new RegExp(`wrong +mirror +${mirrorIsFull}`) });
+    await shop.untilHealed("1.3.0");
+    rmSync(join(mirror, "fill"));
+    await recover();
+    yield "a release waits while only the mirror's disk is full, and goes on with room";
 
     const repository = join(shop.stage.dir, "served/fleet.git");
     renameSync(repository, `${repository}.away`);

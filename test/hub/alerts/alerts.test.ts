@@ -6,6 +6,7 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import type { Receiver } from "../../../hub/alerts/receivers/receiver.ts";
 import { ServerRefusal } from "../../../hub/sending/server-refusal.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
+import { certificateState } from "../../../hub/views/dependency-states.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -13,8 +14,8 @@ import { quiet } from "../../support/quiet-log.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 
 const HOUR = 3_600_000;
-const TIMES = { offline: HOUR, stuck: 2 * HOUR, backup: 7 * 24 * HOUR, certificate: 14 * 24 * HOUR };
-const HEALTHY = { refusals: new Map(), backupAt: NOW, certificateEndsAt: null };
+const TIMES = { offline: HOUR, stuck: 2 * HOUR, backup: 7 * 24 * HOUR };
+const HEALTHY = { refusals: new Map(), backupAt: NOW };
 const WHY = { kind: "person", who: "ada", reason: "stock-taking" } as const;
 const paused = runOf({}, { phase: { kind: "paused", because: WHY, since: NOW } });
 const PAUSED = problemsOf(snapshotOf({ runs: [seen(paused, { kind: "paused", why: WHY })] }), HEALTHY, TIMES);
@@ -117,7 +118,13 @@ test.each([
 ])("tells once of a database that %s, and of its return", async (_how, write) => {
   const { sent, find, onWrite, pass, stored } = world(["slack"]);
   onWrite(write);
-  find(problemsOf(snapshotOf({ problems: [{ code: "database", message: "the disk is full" }] }), HEALTHY, TIMES));
+  find(
+    problemsOf(
+      snapshotOf({ dependencies: [{ name: "database", state: "failed", message: "the disk is full" }] }),
+      HEALTHY,
+      TIMES,
+    ),
+  );
   await pass(200);
   expect(sent).toEqual(["slack: The hub cannot write to its database"]);
   onWrite(async () => {});
@@ -157,11 +164,14 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
   if (report == null) throw new Error("the sample has no report");
   const refusing = siteOf("s-7", {}, { site: { report: { ...report, body: { ...report.body, refused } } } });
   const found = problemsOf(
-    snapshotOf({ members: [...members, refusing], connected: { has: (site) => site !== "s-5" } }),
+    snapshotOf({
+      members: [...members, refusing],
+      connected: { has: (site) => site !== "s-5" },
+      dependencies: [certificateState({ endsAt: NOW + 24 * HOUR, failure: null, alertMs: 14 * 24 * HOUR }, NOW)],
+    }),
     {
       refusals: new Map([["sender", { at: NOW - 60_000, message: "from a client" }]]),
       backupAt: NOW - 8 * 24 * HOUR,
-      certificateEndsAt: NOW + 24 * HOUR,
     },
     TIMES,
   );
@@ -181,6 +191,9 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
     certificate: ["hub"],
     database: [],
     repository: [],
+    broker: [],
+    mirror: [],
+    standby: [],
   });
 });
 

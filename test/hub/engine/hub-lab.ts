@@ -7,12 +7,13 @@ import type { Bus } from "../../../hub/broker/bus.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
 import { upgradeStore } from "../../../hub/engine/upgrade-store.ts";
-import { type RepositoryMirror, withMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RecordProofs } from "../../../hub/repository/record-proof.ts";
+import type { PolledRepository } from "../../../hub/repository/repository-poller.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../../../hub/repository/verify-stored-documents.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Batch, Store, Writer } from "../../../hub/store/store.ts";
+import type { Dependency } from "../../../hub/views/dependency-states.ts";
 import type { RunSnapshot } from "../../../hub/views/snapshot.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../../shared/crypto/ssh-private-key.ts";
@@ -63,10 +64,14 @@ export class HubLab {
   slowStore: Promise<void> | null = null;
   /** How a site acknowledges a message that it has heard. */
   acknowledge: (site: FakeSite) => Promise<void> = async () => {};
-  /** Null: sites have another source. */
-  mirror: RepositoryMirror | null = null;
+  /** Puts a mirror between the repository and the engine. By default, sites have another source. */
+  throughMirror = (repository: Pick<RepositoryReader, "poll">, _state: EngineState): PolledRepository => repository;
+  dependencies: readonly Dependency[] = [];
+  /** This runs when the engine exists, but has not started. */
+  beforeStart = async (): Promise<void> => {};
+  openStore = async (journal: Journal): Promise<Store> => sqliteStore({ file: join(this.dir, "hub.db"), journal });
   private polled: Promise<unknown> = Promise.resolve();
-  private readonly dir = mkdtempSync(join(MEMORY_FOLDER, "skerry-hub-loop-"));
+  readonly dir = mkdtempSync(join(MEMORY_FOLDER, "skerry-hub-loop-"));
   private running: { hub: Engine; store: Store; life: { alive: boolean } } | null = null;
 
   constructor() {
@@ -87,7 +92,7 @@ export class HubLab {
     const journal: Journal = (effect, place) => {
       if (place === "after" && this.trace.at(-1) !== effect) this.trace.push(effect);
     };
-    const store = sqliteStore({ file: join(this.dir, "hub.db"), journal });
+    const store = await this.openStore(journal);
     const state = await store.load();
     const life = { alive: true };
     const digest = sha256Hex(ROOT.body);
@@ -99,12 +104,14 @@ export class HubLab {
     const log = { ...quiet, info: write, warn: write, error: write };
     const writer = recordProofs.addTo(this.failing(await writerOf(store)));
     const upgraded = await upgradeStore(state, { store, writer, records, clock: this.clock, log });
+    const engineState = new EngineState(upgraded, roots, records);
     const hub = new Engine({
       fleet: FLEET,
       store,
       writer,
-      state: new EngineState(upgraded, roots, records),
-      repository: this.mirror === null ? repository : withMirror(repository, this.mirror),
+      state: engineState,
+      repository: this.throughMirror(repository, engineState),
+      observe: () => ({ dependencies: this.dependencies }),
       assignKey: this.assignKey,
       lifetimeMs: 30 * 86_400_000,
       pollMs: 5_000,
@@ -118,6 +125,7 @@ export class HubLab {
       log,
     });
     this.running = { hub, store, life };
+    await this.beforeStart();
     hub.start(this.bus());
     await this.settle();
   }
@@ -243,9 +251,8 @@ export class HubLab {
     return wanted.map(({ event }) => event.words ?? "").toReversed();
   }
 
-  private failing(writer: Writer): Writer {
+  private failing(writer: Writer): Pick<Writer, "commit"> {
     return {
-      ...writer,
       commit: async (effect, batch) => {
         if (this.slowStore !== null) await this.slowStore;
         if (this.faults.store === true || this.faults.store === effect)

@@ -43,8 +43,8 @@ test.for(Object.entries(COMMANDS))("sites prove that a snapshot of the hub lacks
   expect([...lab.sites.values()].map((site) => site.version("pos"))).toEqual(["1.0.0", undefined]);
   const attention = () => attentionItems(fleetView(lab.hub.read()), []);
   expect(attention()).toMatchObject([{ key: "restored", reason: lost }]);
-  const health = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
-  const { restored } = problemsOf(lab.hub.read(), health, { offline: 0, stuck: 0, backup: 0, certificate: 0 });
+  const health = { refusals: new Map(), backupAt: undefined };
+  const { restored } = problemsOf(lab.hub.read(), health, { offline: 0, stuck: 0, backup: 0 });
   expect(restored.get("hub")).toMatchObject({ afterMs: 0, words: lost });
 
   await lab.hub.actOnFleet({ ...BY, verb: "resume" });

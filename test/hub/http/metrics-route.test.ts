@@ -21,12 +21,15 @@ test("on the port for the internet, people whose role is limited to some sites g
 
 test("without the database, only a token that read the metrics last time gets them", async () => {
   const valid = new Set(["prometheus", "revoked"]);
-  const problems: { code: string }[] = [];
-  const options = { metrics: async () => "", hub: { read: () => ({ problems }) } } as unknown as ApiOptions;
+  const database = { name: "database", state: "ok" };
+  const options = {
+    metrics: async () => "",
+    hub: { read: () => ({ dependencies: [database] }) },
+  } as unknown as ApiOptions;
   const app = new Hono();
   addMetricsWithoutDatabase(app, options);
   app.get("/metrics", (context) => {
-    if (problems.length > 0) return context.text("", 503);
+    if (database.state === "failed") return context.text("", 503);
     return context.text("", valid.has(context.req.header("authorization") ?? "") ? 200 : 401);
   });
   const statuses = () =>
@@ -38,6 +41,6 @@ test("without the database, only a token that read the metrics last time gets th
   expect(await statuses()).toEqual([200, 200, 401]);
   valid.delete("revoked");
   expect(await statuses()).toEqual([200, 401, 401]);
-  problems.push({ code: "database" });
+  database.state = "failed";
   expect(await statuses()).toEqual([200, 503, 503]);
 });

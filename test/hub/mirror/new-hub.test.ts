@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
+import { RepositoryMirror, withMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
 import type { Source } from "../../../shared/source/source.ts";
 import { quiet } from "../../support/quiet-log.ts";
@@ -30,7 +30,7 @@ test("a new hub takes its sites while its mirror fills, and assigns only what th
   });
   const branches = async () => [...(await directorySource(folder).heads()).keys()];
   const assigned = () => lab.hub.read().members.filter((member) => "pos" in member.assigned).length;
-  lab.mirror = mirror;
+  lab.throughMirror = (repository) => withMirror(repository, mirror);
   lab.addSite("s-1", { ring: "lab" });
   lab.publish(1);
   lab.deploy(rollout("1.0.0"));

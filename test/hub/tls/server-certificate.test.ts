@@ -49,8 +49,10 @@ test("a renewed certificate counts without a restart, once both files are there"
   clock.advance(60_000);
   expect([certificate.current, warned.length]).toEqual([old, 1]);
   expect(warned[0]).toMatch(/^still using the old certificate: .*key/);
+  expect(certificate.facts.failure).toContain("belong together");
   write({ key: renewed.key });
   clock.advance(60_000);
+  expect(certificate.facts.failure).toBeNull();
   certificate.close();
   expect([certificate.current, used]).toEqual([renewed, [renewed]]);
 });

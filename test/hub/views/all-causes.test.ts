@@ -103,8 +103,8 @@ test.each(PAIRS)("neither of the causes %s and %s hides the other", (_a, _b, pai
     metric: metrics.get("skerry_hub_sites_unhealthy"),
   }).toEqual({ firstLine: count, runs: count, list: count, page: count, metric: count });
 
-  const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
-  const alerts = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1, certificate: 1 });
+  const hub = { refusals: new Map(), backupAt: undefined };
+  const alerts = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1 });
   const reasons = sites.flatMap(reasonsOf).map(({ text }) => text);
   for (const { name, code, text = name } of harmful) {
     expect(metrics.get(`skerry_hub_sites_with_cause{cause="${code}"}`)).toBe(1);
@@ -114,8 +114,8 @@ test.each(PAIRS)("neither of the causes %s and %s hides the other", (_a, _b, pai
 });
 
 test.each(HARMFUL)("$name alone is alerted either as a node or as stuck", (trouble) => {
-  const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
-  const alerts = problemsOf(fleetWith(trouble), hub, { offline: 1, stuck: 1, backup: 1, certificate: 1 });
+  const hub = { refusals: new Map(), backupAt: undefined };
+  const alerts = problemsOf(fleetWith(trouble), hub, { offline: 1, stuck: 1, backup: 1 });
   expect([alerts.node.size, alerts.stuck.size]).toEqual(trouble.code === "node" ? [1, 0] : [0, 1]);
 });
 

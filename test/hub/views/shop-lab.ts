@@ -100,8 +100,8 @@ export class ShopLab extends HubLab {
   }
 
   alerts(): Problems {
-    const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
-    return problemsOf(this.hub.read(), hub, { offline: 0, stuck: 0, backup: 0, certificate: 0 });
+    const hub = { refusals: new Map(), backupAt: undefined };
+    return problemsOf(this.hub.read(), hub, { offline: 0, stuck: 0, backup: 0 });
   }
 
   commitStatus(name: string): CommitStatus | undefined {

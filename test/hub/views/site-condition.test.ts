@@ -6,15 +6,14 @@ import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { Standing } from "../../../hub/rollout/standing.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
-import { hubProblems } from "../../../hub/views/hub-problems.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { samplesOf } from "../metrics/samples.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf, standingOf } from "./sample.ts";
 
-const TIMES = { offline: 1, stuck: 1, backup: 1, certificate: 1 };
-const HUB = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
+const TIMES = { offline: 1, stuck: 1, backup: 1 };
+const HUB = { refusals: new Map(), backupAt: undefined };
 
 function reporting(more: Partial<Report>): FleetMember {
   const member = siteOf("s-1");
@@ -98,16 +97,4 @@ describe("a site without a bundle", () => {
   ])("%s", (_title, condition, standing) => {
     expect(fleetView(snapshotOf(lacking(standing))).sites).toMatchObject([{ condition }]);
   });
-});
-
-test.each([
-  [{ pollFailure: "401 Unauthorized" }, "repository", "401 Unauthorized"],
-  [{ writeFailure: "the disk is full" }, "database", "the disk is full"],
-  [{ isLeaseValid: false }, "database", "the database does not answer"],
-] as const)("a hub with %o needs a person", (facts, code, reason) => {
-  const well = { pollFailure: null, writeFailure: null, brokerFailure: null, isLeaseValid: true };
-  expect(hubProblems(well)).toEqual([]);
-  const snapshot = snapshotOf({ members: [siteOf("s-1")], problems: hubProblems({ ...well, ...facts }) });
-  expect(attentionItems(fleetView(snapshot), [])).toMatchObject([{ title: expect.stringContaining(code), reason }]);
-  expect(problemsOf(snapshot, HUB, TIMES)[code].get("hub")?.words).toBe(reason);
 });

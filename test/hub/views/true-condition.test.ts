@@ -24,8 +24,8 @@ function reporting(member: FleetMember, more: Partial<Report>): FleetMember {
 function shown(member: FleetMember, more: Partial<Snapshot> = {}) {
   const snapshot = snapshotOf({ members: [member], ...more });
   const row = siteRows(snapshot, new Map())(member);
-  const hub = { refusals: new Map(), backupAt: undefined, certificateEndsAt: null };
-  const problems = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1, certificate: 1 });
+  const hub = { refusals: new Map(), backupAt: undefined };
+  const problems = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1 });
   return {
     condition: row.condition,
     cause: row.cause?.message,

@@ -4,7 +4,7 @@ import { EngineState } from "../../../hub/engine/engine-state.ts";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { acquireLease } from "../../../hub/store/leader-lease.ts";
 import type { Batch, Store, Writer } from "../../../hub/store/store.ts";
-import { hubProblems } from "../../../hub/views/hub-problems.ts";
+import { dependencyStates } from "../../../hub/views/dependency-states.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type Clock, noJournal } from "../../../shared/ports.ts";
 import type { AcceptedRoot } from "../../../shared/verify/root-chain.ts";
@@ -156,12 +156,14 @@ export class HubHost {
         repository: counters.countPolls({ poll }),
         observe: () => ({
           connected: broker.connections(),
-          problems: hubProblems({
-            brokerFailure: null,
-            pollFailure: counters.pollFailure,
-            writeFailure: lead.writeFailure(),
-            isLeaseValid: lead.isValid(),
-          }),
+          dependencies: dependencyStates(
+            {
+              database: { failure: lead.writeFailure(), isLeaseValid: lead.isValid() },
+              repository: { failure: counters.pollFailure },
+              broker: { failure: null },
+            },
+            clock.now(),
+          ),
         }),
         assignKey: keys.assign,
         lifetimeMs: LIFETIME_MS,

@@ -1,0 +1,20 @@
+import * as z from "zod/mini";
+
+/** These names stand for everything that a hub depends on. */
+export const DEPENDENCIES = ["database", "repository", "broker", "mirror", "certificate", "standby"] as const;
+
+export const DEPENDENCY_STATES = [
+  "ok",
+  "warning", // it still works, but needs a person
+  "failed",
+  "unused", // the hub runs without it
+] as const;
+
+/** Newer hubs may add names and states, so the schema accepts any string. */
+export const dependencyView = z.object({ name: z.string(), state: z.string(), message: z.string() });
+
+export const dependencyList = z.object({ dependencies: z.array(dependencyView) });
+
+export type DependencyName = (typeof DEPENDENCIES)[number];
+export type DependencyState = (typeof DEPENDENCY_STATES)[number];
+export type DependencyView = z.infer<typeof dependencyView>;

@@ -1,0 +1,16 @@
+import type { Hono } from "hono";
+import { DOCTOR_PATH } from "../../admin/local-hub.ts";
+import { dependencyViews } from "../../views/fleet-view.ts";
+import { json } from "../api-route.ts";
+import type { ApiOptions } from "../options.ts";
+import { hasToken } from "../request-guard.ts";
+
+/** Add this route before those that identify the caller, which need the database. */
+export function addDoctorRoute(app: Hono, { doctorToken, hub }: ApiOptions): void {
+  if (doctorToken === undefined) return;
+  app.get(DOCTOR_PATH, async (context, next) =>
+    hasToken(context.req.header("authorization"), doctorToken)
+      ? json(context, { dependencies: dependencyViews(hub.read()) })
+      : next(),
+  );
+}

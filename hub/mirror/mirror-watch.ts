@@ -1,0 +1,95 @@
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
+import { imagePath } from "../../shared/images/image-layout.ts";
+import { noJournal } from "../../shared/ports.ts";
+import { SerialQueue } from "../../shared/process/serial-queue.ts";
+import { mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
+import { imageParts, readImageDocument } from "../common/mirror/image-parts.ts";
+import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
+import { findManifest, listVersions } from "../common/mirror/mirror-version.ts";
+import type { Target } from "../common/waves/plan.ts";
+
+export type WantedVersion = Pick<Target, "bundle" | "version" | "digest">;
+
+export interface MirrorFacts {
+  /** Says why the last write has failed, or is null. */
+  failure: string | null;
+  /** Describes each version that a rollout needs, and that sites cannot download. */
+  lacks: readonly string[];
+  /** This is null if the system does not report the free space. */
+  free: { bytes: number; percent: number } | null;
+}
+
+interface WatchOptions {
+  folder: string;
+  wanted(): readonly WantedVersion[];
+  /** Is called with all unavailable versions whenever they differ from the last check. */
+  onChange(unavailable: readonly WantedVersion[]): void;
+}
+
+/**
+ * Finds the versions that sites cannot download. It reads the mirror as a site does, so the result
+ * does not depend on the cause, and is also known while the fleet repository is unreachable.
+ */
+export class MirrorWatch {
+  facts: Omit<MirrorFacts, "failure"> = { lacks: [], free: null };
+  readonly #options: WatchOptions;
+  readonly #checks = new SerialQueue();
+  #digests = "";
+
+  constructor(options: WatchOptions) {
+    this.#options = options;
+  }
+
+  check(): Promise<void> {
+    return this.#checks.run(async () => {
+      const { folder, wanted, onChange } = this.#options;
+      const lacks = new Map<WantedVersion, string>();
+      for (const version of new Map(wanted().map((each) => [each.digest, each])).values()) {
+        const lack = await findLack(folder, version).catch(() => nameOf(version));
+        if (lack !== null) lacks.set(version, lack);
+      }
+      this.facts = { lacks: [...lacks.values()], free: freeSpaceOf(folder) };
+      const digests = [...lacks.keys()].map(({ digest }) => digest).join();
+      if (digests !== this.#digests) onChange([...lacks.keys()]);
+      this.#digests = digests;
+    });
+  }
+}
+
+/** The folder of a new mirror does not exist yet. */
+export function freeSpaceOf(folder: string): MirrorFacts["free"] {
+  const existing = existsSync(folder) ? folder : dirname(folder);
+  const [bytes, percent] = [freeDiskSpace(existing), freeDiskPercent(existing)];
+  return bytes === null || percent === null ? null : { bytes, percent };
+}
+
+/** Describes the missing part of the version, or returns null if the version is complete. */
+async function findLack(folder: string, wanted: WantedVersion): Promise<string | null> {
+  const { bundle, version } = wanted;
+  const mirror = new MirrorFolder(folder, noJournal);
+  const has = (path: string): boolean => existsSync(join(folder, path));
+  const manifest = (await isListed(mirror, wanted)) ? await findManifest(mirror, bundle, wanted) : null;
+  if (manifest === null || !has(mirrorPath.allFiles(bundle, version))) return nameOf(wanted);
+  // Sites pull an image from its registry if the mirror has nothing of it, but fail on half of it.
+  for (const image of manifest.images) {
+    const { blobs } = await imageParts([image.digest], (part) => readImageDocument(mirror, part));
+    if (![...blobs].map(imagePath.blob).every(has))
+      return `the image ${image.ref} of ${nameOf(wanted)} (upload it with \`skerry release --all\`)`;
+  }
+  return null;
+}
+
+/** Sites see a bundle's list of versions only from the entry on that the index names. */
+async function isListed(mirror: MirrorFolder, { bundle, digest }: WantedVersion): Promise<boolean> {
+  const index = await mirror.read(mirrorPath.index);
+  const list = await listVersions(mirror, bundle);
+  const newest = index === null ? undefined : readIndex(index).bundles[bundle]?.[0];
+  const first = list.findIndex(({ version }) => version === newest);
+  return first !== -1 && list.slice(first).some((entry) => entry.digest === digest);
+}
+
+function nameOf({ bundle, version }: WantedVersion): string {
+  return `${bundle} ${version}`;
+}
