@@ -47,7 +47,7 @@ export interface CliContext extends Omit<CliEnvironment, "print"> {
   printRecord(value: object): void;
   /** Prints each note as `<kind>: <note>` to stderr. */
   printNotes(
-    kind: "warning" | "left out" | "alarm" | "rights" | "column" | "id" | "waiting",
+    kind: "warning" | "left out" | "unused" | "alarm" | "rights" | "column" | "id" | "waiting",
     notes: readonly string[],
   ): void;
   /** Shows the progress of long work in a terminal. */

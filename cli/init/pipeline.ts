@@ -110,7 +110,7 @@ skerry-release:
 
 const PACKAGE = `the address of skerry-${VERSION}.tgz, or git+https://HOST/PATH.git#COMMIT`;
 const RELEASE_TOKEN = "for `imageMirror`; a token of the hub with the role operator";
-const POLICY_TOOLS = "If the repository has policies in policies/, install kyverno or conftest in both jobs.";
+const POLICY_TOOLS = "If the repository has policies, install kyverno or conftest in both jobs.";
 const OPTIONAL = [
   '  DOCKER_AUTH_CONFIG: for private registries; a login that only reads: {"auths":{"HOST":{"auth":"..."}}}',
   "  GIT_CREDENTIALS: for content from private repositories; a login that only reads: https://USER:TOKEN@HOST",

@@ -10,6 +10,7 @@ import { certificatesIn } from "../../shared/http/pinned-certificate.ts";
 import type { Journal } from "../../shared/ports.ts";
 import type { CliContext } from "../context.ts";
 import { sharedTokenFile } from "../login/credentials.ts";
+import { SETTINGS_FILE, SETTINGS_OF_NEW_FLEET } from "../policies/policy-settings.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { signFiles } from "../sign/sign-file.ts";
 import { readBytesOrNull, readText, readTextOrEmpty, writeJournaled, writeWhole } from "../sign/signed-files.ts";
@@ -27,6 +28,7 @@ const SECRET_BYTES = 32;
 export const FLEET_FILES: readonly string[] = [
   ".gitattributes",
   "root.yaml",
+  SETTINGS_FILE,
   ...[...KEYS, "hub"].map((name) => `keys/${name}.pub`),
   "keys/hub.crt",
   "root/1.json",
@@ -52,6 +54,9 @@ export async function writeFleet(
   const { journal, now } = context;
   const from = join(repository, "root.yaml");
   await writeJournaled(from, rootYaml(setup), journal);
+  const policySettings = join(repository, SETTINGS_FILE);
+  if ((await readBytesOrNull(policySettings)) === null)
+    await writeJournaled(policySettings, SETTINGS_OF_NEW_FLEET, journal);
   const writePublic = (name: string, key: string) =>
     writeJournaled(join(repository, `keys/${name}.pub`), `${key} ${name}\n`, journal);
   for (const name of KEYS) await writePublic(name, await keepKey(join(secrets, "keys", name), name, journal));

@@ -16,12 +16,19 @@ import { readBytes } from "../sign/signed-files.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { runConftest } from "./conftest.ts";
 import { runKyverno } from "./kyverno.ts";
-import { type Findings, type PolicyTool, policyTool, type Violation } from "./policy-tool.ts";
-import { type PolicySource, readPolicies } from "./read-policies.ts";
-import { NAMED_SITES, type RolloutValues, siteObjects } from "./site-objects.ts";
-
-/** A version that was built earlier has no `sources`. */
-type Version = Pick<BuiltBundle, "manifest" | "files"> & Partial<Pick<BuiltBundle, "sources">>;
+import { readPolicyFiles } from "./policy-files.ts";
+import { policyReport, type Version } from "./policy-report.ts";
+import { type PolicySource, readPolicySettings } from "./policy-settings.ts";
+import {
+  type Findings,
+  MissingTool,
+  mergeFindings,
+  type PolicyTool,
+  policyTool,
+  type Violation,
+} from "./policy-tool.ts";
+import { NAMED_SITES, type RolloutValues, type SiteObject, siteObjects } from "./site-objects.ts";
+import { type Policies, sortPolicies } from "./sort-policies.ts";
 
 /**
  * Does nothing in a fleet without policies. Throws all errors at once: `policy` for a violation,
@@ -33,68 +40,81 @@ export async function enforcePolicies(
   version: Version,
   from: PolicySource = "commit",
 ): Promise<void> {
-  const { manifest } = version;
-  if (manifest.remove === true) return;
-  const errors = new ErrorList();
-  const policies = await readPolicies(repository, from, errors);
-  context.printNotes("warning", policies.warnings);
-  if (policies.rego.length + policies.kyverno.length + errors.sorted().length === 0) return;
-  const { folder } = repository;
-  const files = version.files.map(({ path, bytes }) => ({
+  const settings = version.manifest.remove === true ? null : await readPolicySettings(repository, from);
+  const files = settings && (await readPolicyFiles(repository, settings, from));
+  if (settings === null || files === null) return;
+  const [readErrors, runErrors] = [new ErrorList(), new ErrorList()];
+  readErrors.add(files.faults);
+  const { policies, samples, ...notes } = await sortPolicies(settings.folder, files, readErrors);
+  const none = { objects: [], warnings: [] };
+  const hasRules = policies.rego.length + policies.kyverno.length > 0;
+  const { objects, warnings } = hasRules ? await runErrors.attempt(() => objectsOf(repository, version), none) : none;
+  // Without strict checks, a release that passed with the samples of tests still passes.
+  const usesSamples = !settings.isStrict && samples.data.length + samples.kyverno.length > 0;
+  const found = await runTools(context, policies, objects, usesSamples ? new ErrorList() : runErrors);
+  if (usesSamples) {
+    const [data, kyverno] = [
+      [...policies.data, ...samples.data],
+      [...policies.kyverno, ...samples.kyverno],
+    ];
+    const { violations } = await runTools(context, { ...policies, data, kyverno }, objects, runErrors);
+    const isNew = ({ of, rule, message }: Violation): boolean =>
+      !violations.some((each) => each.of === of && each.rule === rule && each.message === message);
+    found.violations = [
+      ...violations,
+      ...found.violations.filter(isNew).map((each) => ({ ...each, needsStrict: true })),
+    ];
+  }
+  const errors = [...readErrors.sorted(), ...runErrors.sorted()];
+  const brokenRules = runErrors.sorted().filter((error) => settings.isStrict && !(error instanceof MissingTool));
+  const fatal = files.isEnforcing ? errors : brokenRules;
+  const gaps = errors
+    .filter((error) => !fatal.includes(error))
+    .map(({ where = `${settings.folder}/`, message, fix = "correct or move it" }) => ({
+      where,
+      message,
+      fix,
+      isWarning: true,
+    }));
+  const checked = `${found.tools.join(" and ")} checked ${objects.length} distinct object${objects.length === 1 ? "" : "s"}`;
+  const report = policyReport(version, mergeFindings(notes, { warnings, gaps }, found), settings, checked);
+  context.printNotes("unused", report.unused);
+  context.print(report.counts);
+  context.printNotes("warning", report.warnings);
+  const faults = new ErrorList();
+  faults.add([...fatal, ...report.faults]);
+  if (faults.sorted().length > 0) throw combineErrors(faults.sorted());
+  context.print(report.verdict);
+}
+
+async function runTools(
+  { env, progress }: CliContext,
+  policies: Policies,
+  objects: readonly SiteObject[],
+  errors: ErrorList,
+): Promise<Findings & { tools: string[] }> {
+  const results = new Map<string, Findings>();
+  for (const [name, check, files] of [
+    ["conftest", runConftest, policies.rego],
+    ["kyverno", runKyverno, policies.kyverno],
+  ] as const) {
+    if (files.length === 0 || objects.length === 0) continue;
+    const work = (): Promise<Findings> => check(policyTool(name, policies.folder, env), policies, objects, errors);
+    results.set(name, await errors.attempt(() => progress.during(`running ${name}`, work), mergeFindings()));
+  }
+  const tools = [...results].flatMap(([name, { rules }]) => (rules.length > 0 ? name : []));
+  return { ...mergeFindings(...results.values()), tools };
+}
+
+async function objectsOf(
+  { folder }: Repository,
+  { manifest, files }: Version,
+): Promise<ReturnType<typeof siteObjects>> {
+  const parsed = files.map(({ path, bytes }) => ({
     path,
     object: JSON.parse(Buffer.from(bytes).toString()) as KubeObject,
   }));
-  const rollouts = await readRollouts(folder, manifest.name);
-  const { objects, warnings } = siteObjects(manifest, files, await readSiteRecords(folder), rollouts);
-  const tools = new Map<"conftest" | "kyverno", (run: PolicyTool) => Promise<Findings>>();
-  if (policies.rego.length > 0) tools.set("conftest", (run) => runConftest(run, policies, objects, errors));
-  if (policies.kyverno.length > 0) tools.set("kyverno", (run) => runKyverno(run, policies.kyverno, objects, errors));
-  const findings: Findings[] = [{ violations: [], warnings }];
-  for (const [name, check] of tools) {
-    const work = async () => findings.push(await check(await policyTool(name, context.env)));
-    await errors.attempt(() => context.progress.during(`running ${name}`, work), 0);
-  }
-  const violations = findings.flatMap((each) => each.violations);
-  const isFault = ({ isWarning, of }: Violation): boolean => !isWarning && !of.isUnused;
-  errors.add(asErrors(violations.filter(isFault), version));
-  const tolerated = asErrors(
-    violations.filter((each) => !isFault(each)),
-    version,
-  );
-  context.printNotes(
-    "warning",
-    findings.flatMap((each) => each.warnings),
-  );
-  context.printNotes("warning", tolerated.map(({ where, message }) => `${where}: ${message}`).toSorted());
-  const faults = errors.sorted();
-  if (faults.length > 0) throw combineErrors(faults);
-  const count = `${objects.length} distinct object${objects.length === 1 ? "" : "s"}`;
-  context.print(`${manifest.name} passes the policies: ${[...tools.keys()].join(" and ")} checked ${count}`);
-}
-
-/** A violation that several forms of an object share is one error, which names their sites. */
-function asErrors(violations: readonly Violation[], { sources = [] }: Version): AppError[] {
-  const groups = Map.groupBy(violations, ({ of, rule, message }) => JSON.stringify([of.path, rule, message]));
-  return [...groups.values()].map((group) => {
-    const {
-      of,
-      rule,
-      message,
-      pointer = "",
-      fix = "change the object, or add an exception to the policy",
-    } = group[0] as Violation;
-    const sites = [...new Set(group.flatMap((each) => [...each.of.sites]))].toSorted();
-    const source = sources.find(({ path }) => path === of.path);
-    const where =
-      source === undefined ? `files/${of.path} ${formatRef(refOf(of.object))}` : locationIn(source, pointer);
-    const overlays = sources
-      .filter(({ path }) => group.every((each) => each.of.patches.includes(path)))
-      .map((patch) => patch.where(pointer))
-      .filter((place) => place !== source?.where(""));
-    const who =
-      listFirst(sites, NAMED_SITES) + (overlays.length > 0 ? `, with the overlay ${overlays.join(" and ")}` : "");
-    return new AppError("policy", `the rule ${rule} fails for ${who}: ${inOneLine(message)}`, { where, fix });
-  });
+  return siteObjects(manifest, parsed, await readSiteRecords(folder), await readRollouts(folder, manifest.name));
 }
 
 /** A broken rollout file of another bundle must not stop this one. */

@@ -10,7 +10,19 @@ import {
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
 import { combineErrors } from "../build/error-list.ts";
-import type { KyvernoDocument } from "./read-policies.ts";
+
+export interface KyvernoDocument {
+  /** This is `file:line`. */
+  where: string;
+  object: JsonObject;
+}
+
+/** A `ValidatingPolicy` counts as one rule, whose definition is the policy's `spec`. */
+export interface KyvernoRule {
+  name: string;
+  policy: KyvernoDocument;
+  definition: JsonObject;
+}
 
 export interface KyvernoPolicies {
   /** These have the kind `ClusterPolicy` or `Policy`. */
@@ -19,12 +31,47 @@ export interface KyvernoPolicies {
   withCel: KyvernoDocument[];
   exceptions: KyvernoDocument[];
   values: JsonObject;
+  /** Holds the objects that a `ValidatingPolicy` would read from a cluster. */
+  context?: JsonObject;
   warnings: string[];
 }
 
 const OTHER_KIND =
   /^(?:Namespaced|Cluster)?(?:Mutating|Generating|Deleting|ImageValidating|Cleanup)Policy$|^GlobalContextEntry$/;
 const NOT_RUN = "is not run, because Skerry only validates objects";
+
+/** Other tools also have a kind `Policy`, but a misspelt `apiVersion` must still be reported. */
+export function isForKyverno(object: JsonObject): boolean {
+  const [apiVersion, kind] = [String(object["apiVersion"]), String(object["kind"])];
+  if (/^(?:policies\.)?kyverno\.io\//.test(apiVersion)) return true;
+  if (!/^(?:(?:Cluster|(?:Namespaced)?Validating)?Policy|PolicyException)$/.test(kind)) return false;
+  return apiVersion.includes("kyverno") || /"(?:validate|validations|policyName)":/.test(JSON.stringify(object));
+}
+
+/** Returns false if these rules of a document only warn in all namespaces, or validate nothing. */
+export function mayRefuse(
+  object: JsonObject,
+  rules: readonly JsonObject[] = objectsAt(objectAt(object, "spec"), "rules"),
+): boolean {
+  const [kind, spec] = [String(object["kind"]), objectAt(object, "spec")];
+  if (kind === "PolicyException" || OTHER_KIND.test(kind)) return false;
+  if (rules.length === 0 || "validationActions" in spec) return !onlyWarns({ object, where: "" }, "", "");
+  return rules.filter(validates).some((rule) => {
+    const { action, overrides } = actionsOf(spec, rule);
+    return ![action, ...overrides.map((override) => override["action"])].every(isAudit);
+  });
+}
+
+export function rulesOf(policy: KyvernoDocument): KyvernoRule[] {
+  const [name, spec] = [nameOf(policy), objectAt(policy.object, "spec")];
+  if (!("rules" in spec)) return [{ name, policy, definition: spec }];
+  return objectsAt(spec, "rules").map((definition) => ({ name: `${name}/${definition["name"]}`, policy, definition }));
+}
+
+/** Kyverno derives rules for workloads from a rule for Pods, and shortens their names. */
+export function isReportedAs({ name }: JsonObject, reported: string): boolean {
+  return ["", "autogen-", "autogen-cronjob-"].some((prefix) => `${prefix}${name}`.slice(0, 63) === reported);
+}
 
 /**
  * Keeps only what validates. Kyverno would validate an object after it has mutated it, but sites
@@ -38,7 +85,7 @@ export function sortDocuments(documents: readonly KyvernoDocument[]): KyvernoPol
     const { object, where } = document;
     const kind = String(object["kind"]);
     const title = kind === "Values" ? kind : `${kind} ${nameOf(document)}`;
-    const twin = seen.get(title);
+    const twin = kind === "Context" ? undefined : seen.get(title);
     seen.set(title, where);
     if (twin !== undefined)
       errors.push(new AppError("config", `${title} is also in ${twin}`, { where, fix: "keep one of them" }));
@@ -46,6 +93,7 @@ export function sortDocuments(documents: readonly KyvernoDocument[]): KyvernoPol
     else if (/^(?:Namespaced)?ValidatingPolicy$/.test(kind)) sorted.withCel.push(document);
     else if (kind === "PolicyException") sorted.exceptions.push(document);
     else if (kind === "Values") sorted.values = object;
+    else if (kind === "Context") sorted.context = withContext(sorted.context ?? {}, object);
     else if (OTHER_KIND.test(kind)) sorted.warnings.push(`${where}: ${title} ${NOT_RUN}`);
     else errors.push(new AppError("config", `${kind} is not a kind of policy`, { where, fix: "correct `kind`" }));
   }
@@ -53,10 +101,21 @@ export function sortDocuments(documents: readonly KyvernoDocument[]): KyvernoPol
   return sorted;
 }
 
+/** Kyverno reads only one file of this kind. */
+function withContext(before: JsonObject, added: JsonObject): JsonObject {
+  const all = (key: string): JsonObject[] => [before, added].flatMap((each) => objectsAt(objectAt(each, "spec"), key));
+  const spec = Object.keys({ ...objectAt(before, "spec"), ...objectAt(added, "spec") }).map((key) => [key, all(key)]);
+  return { ...added, metadata: { name: "context" }, spec: Object.fromEntries(spec) };
+}
+
+function validates(rule: JsonObject): boolean {
+  return !["mutate", "generate", "verifyImages"].some((key) => key in rule);
+}
+
 function onlyValidating({ object, where }: KyvernoDocument, warnings: string[]): KyvernoDocument[] {
   const spec = objectAt(object, "spec");
   const all = objectsAt(spec, "rules");
-  const rules = all.filter((rule) => !["mutate", "generate", "verifyImages"].some((key) => key in rule));
+  const rules = all.filter(validates);
   for (const rule of all) {
     const title = `${where}: the rule ${rule["name"]}`;
     if (!rules.includes(rule)) warnings.push(`${title} ${NOT_RUN}`);
@@ -86,22 +145,30 @@ export function onlyWarns({ object }: KyvernoDocument, rule: string, namespace: 
   const spec = objectAt(object, "spec");
   const actions = textsOf(spec["validationActions"]);
   if (actions.length > 0) return actions.every((action) => action === "Audit" || action === "Warn");
-  // Kyverno derives rules for workloads from a rule for Pods, and shortens their names.
-  const isNamed = ({ name }: JsonObject): boolean =>
-    ["", "autogen-", "autogen-cronjob-"].some((prefix) => `${prefix}${name}`.slice(0, 63) === rule);
-  const validate = objectAt(objectsAt(spec, "rules").find(isNamed) ?? {}, "validate");
-  const overrides = [
-    ...objectsAt(validate, "failureActionOverrides"),
-    ...objectsAt(spec, "validationFailureActionOverrides"),
-  ];
-  const isAudit = (action: Json | undefined): boolean => String(action).toLowerCase() === "audit";
+  const definition = objectsAt(spec, "rules").find((each) => isReportedAs(each, rule)) ?? {};
+  const { action: usual, overrides } = actionsOf(spec, definition);
   // The labels of a namespace may be unknown, so an override by labels can only be stricter.
   const override = overrides.find(
     ({ action, namespaces = ["*"], namespaceSelector }) =>
       textsOf(namespaces).some((pattern) => matchesGlob(namespace, pattern)) &&
       (namespaceSelector === undefined || !isAudit(action)),
   );
-  return isAudit(override?.["action"] ?? validate["failureAction"] ?? spec["validationFailureAction"]);
+  return isAudit(override?.["action"] ?? usual);
+}
+
+function actionsOf(spec: JsonObject, rule: JsonObject): { action: Json | undefined; overrides: JsonObject[] } {
+  const validate = objectAt(rule, "validate");
+  return {
+    action: validate["failureAction"] ?? spec["validationFailureAction"],
+    overrides: [
+      ...objectsAt(validate, "failureActionOverrides"),
+      ...objectsAt(spec, "validationFailureActionOverrides"),
+    ],
+  };
+}
+
+function isAudit(action: Json | undefined): boolean {
+  return String(action).toLowerCase() === "audit";
 }
 
 /** Tells whether a `ValidatingPolicy` has a rule that may be for this kind, in this API group. */
@@ -137,6 +204,6 @@ export function withNamespaces(
   return { values: { apiVersion: "cli.kyverno.io/v1alpha1", kind: "Values", ...values, namespaceSelector }, unknown };
 }
 
-function textsOf(list: Json | undefined): string[] {
+export function textsOf(list: Json | undefined): string[] {
   return Array.isArray(list) ? list.map(String) : [];
 }

@@ -3,8 +3,8 @@
  * has a probe for each type of policy, and a type counts as known only if its probe is reported.
  */
 import type { JsonObject } from "../../shared/kubernetes/kube-object.ts";
+import type { KyvernoDocument } from "./kyverno-policies.ts";
 import { isNamespaced } from "./kyverno-policies.ts";
-import type { KyvernoDocument } from "./read-policies.ts";
 
 export const PROBE = "skerry-probe";
 

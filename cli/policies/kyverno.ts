@@ -3,20 +3,28 @@ import * as z from "zod/mini";
 import { AppError } from "../../shared/errors.ts";
 import { apiGroupOf, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { ErrorList } from "../build/error-list.ts";
-import { hasRuleFor, nameOf, onlyWarns, sortDocuments, withNamespaces } from "./kyverno-policies.ts";
+import {
+  hasRuleFor,
+  type KyvernoDocument,
+  nameOf,
+  onlyWarns,
+  sortDocuments,
+  withNamespaces,
+} from "./kyverno-policies.ts";
 import { PROBE, PROBE_OBJECT, probesFor } from "./kyverno-probes.ts";
+import { findingsOf, type Result, type Subject, subjectsOf } from "./kyverno-results.ts";
 import {
   type Findings,
+  type Gap,
+  mergeFindings,
   type PolicyTool,
   parseReport,
   type ToolOutput,
   toolFailure,
   type Violation,
 } from "./policy-tool.ts";
-import { type KyvernoDocument, POLICIES_FOLDER } from "./read-policies.ts";
 import type { SiteObject } from "./site-objects.ts";
-
-const VALUES_FILE = `${POLICIES_FOLDER}/values.yaml`;
+import type { Policies } from "./sort-policies.ts";
 
 const result = z.object({
   policy: z.string(),
@@ -31,73 +39,85 @@ interface Input {
   policies: readonly KyvernoDocument[];
   exceptions: readonly KyvernoDocument[];
   values: JsonObject;
-  objects: readonly SiteObject[];
+  context?: JsonObject | undefined;
+  objects: readonly Subject[];
 }
 
 /** Broken policies are added to `errors`, so that the others can still report their violations. */
 export async function runKyverno(
   run: PolicyTool,
-  documents: readonly KyvernoDocument[],
+  { folder, kyverno: documents }: Policies,
   objects: readonly SiteObject[],
   errors: ErrorList,
 ): Promise<Findings> {
-  const { withRules, withCel, exceptions, values: given, warnings } = sortDocuments(documents);
+  const { withRules, withCel, exceptions, values: given, context, warnings } = sortDocuments(documents);
   const { values, unknown } = withNamespaces(
     given,
     objects.map(({ object }) => object),
   );
-  for (const { object, where } of unknown.length > 0 ? [...withRules, ...withCel] : []) {
-    if (!/namespaceSelector|namespaceObject/.test(JSON.stringify(object))) continue;
-    warnings.push(
-      `${where}: the policy needs the labels of the namespace ${unknown.join(", ")}; add them to ${VALUES_FILE}`,
-    );
-  }
-  const check = async (input: Input): Promise<Violation[]> => {
+  const gaps: Gap[] = [];
+  const check = async (input: Input): Promise<Result[]> => {
     if (input.policies.length === 0) return [];
     const output = await apply(run, input);
     // A ValidatingPolicy stops the whole run at the first object of a kind that kyverno lacks.
     const [, apiVersion, kind] = /failed to map gvk to gvr (\S+), Kind=(\w+)/.exec(output.stderr) ?? [];
-    const isKnown = ({ object }: SiteObject): boolean => object.apiVersion !== apiVersion || object.kind !== kind;
+    const isKnown = ({ object }: Subject): boolean => object.apiVersion !== apiVersion || object.kind !== kind;
     const custom = input.objects.find((each) => !isKnown(each));
     if (custom === undefined) return readOutput(output, input, errors);
-    noteUnchecked(input.policies, custom.object, warnings, errors);
+    noteUnchecked(input.policies, custom.object, gaps, errors);
     return check({ ...input, objects: input.objects.filter(isKnown) });
   };
   // Kyverno applies a rule for Pods to workloads too, so the groups without a dot always take part.
-  const mayMatch = ({ object }: SiteObject): boolean =>
+  const mayMatch = ({ object }: Subject): boolean =>
     !apiGroupOf(object).includes(".") ||
     withCel.some((policy) => [apiGroupOf(object), "*"].some((group) => hasRuleFor(policy, group, object.kind)));
+  const subjects = subjectsOf(objects);
   const inputs = [
-    { policies: withRules, exceptions, values, objects },
-    { policies: withCel, exceptions, values, objects: objects.filter(mayMatch) },
+    { policies: withRules, exceptions, values, objects: subjects },
+    { policies: withCel, exceptions, values, context, objects: subjects.filter(mayMatch) },
   ];
-  const violations = await Promise.all(inputs.map((input) => errors.attempt(() => check(input), [])));
-  return { violations: violations.flat(), warnings };
+  const judge = async (input: Input): Promise<Partial<Findings>> =>
+    findingsOf(input.policies, await check(input), { folder, objects, values, unknown });
+  const findings = await Promise.all(inputs.map((input) => errors.attempt(() => judge(input), {})));
+  const unused = idleSettings(documents, withRules, withCel).map(({ where }) => ({
+    where,
+    reason: "for no policy that runs",
+  }));
+  return mergeFindings({ warnings, gaps, unused }, ...findings);
 }
 
-function noteUnchecked(
-  policies: readonly KyvernoDocument[],
-  object: KubeObject,
-  warnings: string[],
-  errors: ErrorList,
-): void {
+function idleSettings(
+  documents: readonly KyvernoDocument[],
+  withRules: readonly KyvernoDocument[],
+  withCel: readonly KyvernoDocument[],
+): KyvernoDocument[] {
+  const names = [...withRules, ...withCel].map((policy) => nameOf(policy).split("/").at(-1));
+  return documents.filter(({ object: { kind, spec = null } }) => {
+    if (kind === "PolicyException")
+      return !JSON.stringify(spec)
+        .split(/["/]/)
+        .some((word) => names.includes(word));
+    return (kind === "Context" && withCel.length === 0) || (kind === "Values" && names.length === 0);
+  });
+}
+
+function noteUnchecked(policies: readonly KyvernoDocument[], object: KubeObject, gaps: Gap[], errors: ErrorList): void {
   const message = `this kyverno cannot run a ValidatingPolicy on the kind ${object.kind} without a cluster`;
   for (const policy of policies) {
     const { where } = policy;
     const isNamed = hasRuleFor(policy, apiGroupOf(object), object.kind);
-    if (isNamed && !onlyWarns(policy, "", "")) {
-      errors.add([
-        new AppError("unsupported", message, { where, fix: "write the rule as a ClusterPolicy, or in Rego" }),
-      ]);
-    } else if (isNamed || hasRuleFor(policy, "*", object.kind)) warnings.push(`${where}: ${message}`);
+    const [fix, isWarning] = ["write the rule as a ClusterPolicy, or in Rego", onlyWarns(policy, "", "")];
+    if (isNamed && !isWarning) errors.add([new AppError("unsupported", message, { where, fix })]);
+    else if (isNamed || hasRuleFor(policy, "*", object.kind)) gaps.push({ where, message, fix, isWarning });
   }
 }
 
-function apply(run: PolicyTool, { policies, exceptions, values, objects }: Input): Promise<ToolOutput> {
+function apply(run: PolicyTool, { policies, exceptions, values, context, objects }: Input): Promise<ToolOutput> {
   const asFiles = (name: string, documents: readonly { object: JsonObject }[]) =>
     documents.map(({ object }, index) => ({ path: `${name}-${index}.yaml`, text: JSON.stringify(object) }));
   const policyFiles = [...asFiles("policy", policies), ...asFiles("probe", probesFor(policies))];
   const exceptionFiles = asFiles("exception", exceptions);
+  const contextFiles = asFiles("context", context === undefined ? [] : [{ object: context }]);
   // The forms of an object have the same name, so the UID tells them apart in the report.
   const resources = objects.map(({ object }, uid) =>
     JSON.stringify({ ...object, metadata: { ...object.metadata, uid: String(uid) } }),
@@ -106,7 +126,8 @@ function apply(run: PolicyTool, { policies, exceptions, values, objects }: Input
     ...policyFiles.map(({ path }) => path),
     ...exceptionFiles.map(({ path }) => `--exception=${path}`),
     "--resource=objects.yaml",
-    `--values-file=${VALUES_FILE}`,
+    "--values-file=values.yaml",
+    ...contextFiles.map(({ path }) => `--context-file=${path}`),
     "--policy-report",
     "--output-format=json",
     // Below this level, kyverno does not log that it has skipped an invalid file.
@@ -117,13 +138,14 @@ function apply(run: PolicyTool, { policies, exceptions, values, objects }: Input
     [
       ...policyFiles,
       ...exceptionFiles,
+      ...contextFiles,
       { path: "objects.yaml", text: [...resources, JSON.stringify(PROBE_OBJECT)].join("\n---\n") },
-      { path: VALUES_FILE, text: JSON.stringify(values) },
+      { path: "values.yaml", text: JSON.stringify(values) },
     ],
   );
 }
 
-function readOutput(output: ToolOutput, input: Input, errors: ErrorList): Violation[] {
+function readOutput(output: ToolOutput, input: Input, errors: ErrorList): Result[] {
   const { stdout, stderr } = output;
   const { policies } = input;
   errors.add(skippedPolicies(output, policies));
@@ -140,9 +162,12 @@ function readOutput(output: ToolOutput, input: Input, errors: ErrorList): Violat
     const reason = `it ignores a ${object["kind"]} with the apiVersion ${object["apiVersion"]}`;
     errors.add(ignored.map(({ where }) => toolFailure("kyverno", reason, where)));
   }
-  return results
-    .filter((each) => each.result !== "pass" && each.result !== "skip" && each.resources[0].uid !== PROBE)
-    .map((each) => violationOf(each, input));
+  return results.flatMap(({ resources: [{ uid }], policy, rule = "", result: outcome, message = "" }) => {
+    if (uid === PROBE || policy.includes(`${PROBE}-`)) return [];
+    const subject = input.objects[Number(uid)];
+    if (subject === undefined) throw toolFailure("kyverno", "its report names an unknown object");
+    return [{ subject, policy, rule, outcome, message }];
+  });
 }
 
 function skippedPolicies({ stdout, stderr }: ToolOutput, policies: readonly KyvernoDocument[]): AppError[] {
@@ -159,24 +184,4 @@ function skippedPolicies({ stdout, stderr }: ToolOutput, policies: readonly Kyve
     toolFailure("kyverno", reasons[index] ?? "it has skipped this policy", invalid[index]?.where),
   );
   return [...unread, ...refused];
-}
-
-function violationOf(found: z.infer<typeof result>, { policies, objects }: Input): Violation {
-  const { policy: name, rule = "", message = "", resources } = found;
-  const of = objects[Number(resources[0].uid)];
-  if (of === undefined) throw toolFailure("kyverno", "its report names an unknown object");
-  const namespace = refOf(of.object).namespace ?? "";
-  const policy = [name, `${namespace}/${name}`].flatMap((wanted) =>
-    policies.filter((each) => nameOf(each) === wanted),
-  )[0];
-  return {
-    of,
-    rule: `${name}${rule && `/${rule}`} of ${policy?.where ?? `${POLICIES_FOLDER}/`}`,
-    message: message.replace(/^validation (?:error|failure): /, ""),
-    pointer: /failed at path (\/\S*?)\/?(?:\s|$)/.exec(message)?.[1],
-    ...(found.result === "error" && {
-      fix: `correct the rule; if it reads from a cluster, put that data into ${VALUES_FILE}`,
-    }),
-    isWarning: policy !== undefined && onlyWarns(policy, rule, namespace),
-  };
 }

@@ -8,7 +8,7 @@ import { AppError } from "../../shared/errors.ts";
 import { findTool, toolEnvironment } from "../build/content/run-tool.ts";
 import type { CliContext } from "../context.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
-import { POLICIES_FOLDER, type PolicyFile } from "./read-policies.ts";
+import { SETTINGS_FILE } from "./policy-settings.ts";
 import type { SiteObject } from "./site-objects.ts";
 
 const TIMEOUT_MS = 600_000;
@@ -16,6 +16,16 @@ const MAX_QUOTED = 2000;
 const INSTALL = { kyverno: "https://kyverno.io/docs/kyverno-cli/", conftest: "https://www.conftest.dev/install/" };
 
 type ToolName = keyof typeof INSTALL;
+
+export interface PolicyFile {
+  path: string;
+  text: string;
+}
+
+/** Rego rules read such a file as `data`. */
+export interface DataFile extends PolicyFile {
+  value: unknown;
+}
 
 export interface Violation {
   of: SiteObject;
@@ -26,12 +36,54 @@ export interface Violation {
   pointer?: string | undefined;
   fix?: string;
   isWarning: boolean;
+  /** This is true if the rule could not be evaluated for the object. */
+  isError?: boolean;
+  /** Skerry 0.5.0 did not find this violation, so it only stops a fleet with strict checks. */
+  needsStrict?: boolean;
+}
+
+/** Says why a rule cannot work. A gap stops the release in a fleet with strict checks. */
+export interface Gap {
+  where: string;
+  message: string;
+  fix: string;
+  /** This is true if a violation of the rule would only be a warning, too. */
+  isWarning: boolean;
+}
+
+/** Names a file or a document that has no effect. */
+export interface Unused {
+  where: string;
+  reason: string;
 }
 
 export interface Findings {
   violations: Violation[];
+  /** Says for each rule how many distinct objects it has judged. */
+  rules: { title: string; judged: number }[];
+  gaps: Gap[];
+  unused: Unused[];
   /** Each warning names something that was not checked. */
   warnings: string[];
+}
+
+export function mergeFindings(...parts: readonly Partial<Findings>[]): Findings {
+  return {
+    violations: parts.flatMap(({ violations = [] }) => violations),
+    rules: parts.flatMap(({ rules = [] }) => rules),
+    gaps: parts.flatMap(({ gaps = [] }) => gaps),
+    unused: parts.flatMap(({ unused = [] }) => unused),
+    warnings: parts.flatMap(({ warnings = [] }) => warnings),
+  };
+}
+
+export class MissingTool extends AppError {
+  constructor(name: ToolName, folder: string) {
+    super("config", `the fleet has policies for ${name}, and ${name} is not on the PATH`, {
+      where: `${folder}/`,
+      fix: `install ${name} from ${INSTALL[name]}; if this folder is not for Skerry, commit \`folder: null\` in ${SETTINGS_FILE}`,
+    });
+  }
 }
 
 export interface ToolOutput {
@@ -43,15 +95,10 @@ export interface ToolOutput {
 export type PolicyTool = (args: readonly string[], files: readonly PolicyFile[]) => Promise<ToolOutput>;
 
 /** The tool gets none of the user's settings or clusters, so all signers get the same result. */
-export async function policyTool(name: ToolName, env: CliContext["env"]): Promise<PolicyTool> {
-  const program = await findTool([name], env["PATH"] ?? "");
-  if (program === null) {
-    throw new AppError("config", `the fleet has policies for ${name}, and ${name} is not on the PATH`, {
-      where: `${POLICIES_FOLDER}/`,
-      fix: `install ${name}: ${INSTALL[name]}`,
-    });
-  }
+export function policyTool(name: ToolName, folder: string, env: CliContext["env"]): PolicyTool {
   return async (args, files) => {
+    const program = await findTool([name], env["PATH"] ?? "");
+    if (program === null) throw new MissingTool(name, folder);
     const home = await mkdtemp(join(tmpdir(), "skerry-policies-"));
     try {
       for (const { path, text } of files) {
@@ -70,7 +117,7 @@ export async function policyTool(name: ToolName, env: CliContext["env"]): Promis
   };
 }
 
-export function toolFailure(name: ToolName, said: string, where = `${POLICIES_FOLDER}/`): AppError {
+export function toolFailure(name: ToolName, said: string, where?: string): AppError {
   const reason = inOneLine(said.slice(0, MAX_QUOTED)) || "it printed no report";
   return new AppError("config", `${name} cannot run the policies: ${reason}`, {
     where,

@@ -57,6 +57,7 @@ async function expectWholeFleet(): Promise<void> {
   expect([config.root.digest, git(clone, "config", "skerry.root")]).toEqual([newest.digest, newest.digest]);
   expect(git(clone, "status", "--porcelain", "--branch")).toBe("## main...origin/main");
   expect(git(origin, "show", "trust:root/1.json")).toBe(git(origin, "show", "main:root/1.json"));
+  expect(git(origin, "show", "main:skerry-policies.yaml")).toMatch(/^folder: policies$.*^strict: true$/ms);
   expect(git(origin, "rev-list", "--count", "main")).toBe("1");
 }
 

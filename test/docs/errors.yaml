@@ -145,7 +145,7 @@ codes:
   policy:
     - cause: A rule under `checks` of the bundle is not true for an object.
       cure: Correct the object, or the rule.
-    - cause: An object violates a Kyverno policy or a Rego rule in the folder `policies` of the fleet repository.
+    - cause: An object violates a Kyverno policy or a Rego rule of the fleet repository.
       cure: Change the object, or add an exception to the policy.
   patch:
     - cause: An overlay has no target, or cannot be applied to it.

@@ -16,6 +16,8 @@ const PATH = [
 const CHECK = ["bundle", "check", "bundles/pos"];
 const example = (start: string) => blockOf("bundles/policies.md", start);
 const REGO = example("# policies/replicas.rego");
+const STRICT = { "skerry-policies.yaml": example("# skerry-policies.yaml") };
+const PASSES = "passes the policies";
 const NORTH = {
   "bundles/pos/bundle.yaml": `${BUNDLE_YAML}overlays: [{ sites: { region: north }, patch: north.yaml }]\n`,
   "bundles/pos/north.yaml":
@@ -138,11 +140,10 @@ test("Rego: data and the old syntax work, and a rule that cannot run is no pass"
   for (const [rule, words] of [
     [
       'violation[{"msg": "old"}] { input.spec.replicas > data.limits.replicas }',
-      /b.rego: the package has no rule.*a.b.violation of policies\/a.rego.*till.yaml:1 /s,
+      /b.rego \(not needed.*a.b.violation of policies\/a.rego.*till.yaml:1 /s,
     ],
     ["deny contains", /rego_parse_error.*policies\/a.rego:2/s],
     ['deny if input.kind == "Deployment"', /always passes the rule deny.*a.rego:2/s],
-    ['denny contains "typo"', /config: the policy has no rule named deny/],
   ] as const) {
     await fleet.write("policies/a.rego", `package a.b\n${rule}`);
     expect(await ada.refused(CHECK)).toMatch(words);
@@ -249,14 +250,206 @@ test("Kyverno: each policy that it would skip is named, all at once", async () =
     expect(output).toContain(words);
 });
 
-test("Kyverno: a release passes policies that match none of its objects", async () => {
+test("Kyverno: rules for other kinds are named, and do not stop a strict release", async () => {
   const fleet = await releaseFleet();
   const ada = await withFiles(fleet, {
+    ...STRICT,
     "policies/a.yaml": policy("a", rule("a", {}, { match: matching("Ingress") })),
     "policies/b.yaml": celPolicy("b", "Deny", "", "services"),
   });
   fleet.commit("policies");
-  expect(await ada.ok(["release", "pos", ...ADA])).toContain(
-    "pos passes the policies: kyverno checked 2 distinct objects",
+  const output = await ada.ok(["release", "pos", ...ADA]);
+  expect(output).toContain("judged no object of pos: a/a of policies/a.yaml:1, b of policies/b.yaml:1");
+  expect(output).not.toContain(PASSES);
+});
+
+/** Each finding must be a warning at first, and an error when the fleet asks for strict checks. */
+async function expectStrictFindings(files: Record<string, string | object>, findings: readonly string[]) {
+  const fleet = await releaseFleet();
+  const lenient = await (await withFiles(fleet, files)).ok(CHECK);
+  const strict = await (await withFiles(fleet, STRICT)).refused(CHECK);
+  for (const finding of findings) {
+    expect(lenient).toMatch(new RegExp(`^warning: .*${finding}`, "m"));
+    expect(strict).toMatch(new RegExp(`^(?:config|policy): .*${finding}`, "m"));
+  }
+  expect(strict.match(/^(?:config|policy): .*/gm)).toHaveLength(findings.length);
+  expect(lenient).not.toContain(PASSES);
+  return strict;
+}
+
+test("Rego: a rule that cannot work is never a pass", async () => {
+  const rules = `package shops
+import data.lib
+deny_folder contains "x" if input.spec.replicas > data.limits.replicas
+deny_object contains "x" if { room := data.room; input.spec.replicas > room.replicas }
+deny_helper contains "x" if lib.is_deploymnt
+deny_text = reason if { input.spec.replicas > 1; reason := "x" }
+deny_number contains input.spec.replicas
+denyCamel contains "x" if input.spec.replicas > 1
+denny contains "x" if input.spec.replicas > 1
+deny_combined contains "x" if { some i; input[i].contents.spec.replicas > 1 }
+deny_request contains "x" if input.request.object.spec.replicas > 1
+deny_review contains "x" if lib.reviewed.spec.replicas > 1
+deny_plural contains "x" if input.kind == "Deployments"
+deny_error contains "x" if to_number(input.metadata.name) > 1
+deny_sample contains "x" if { input.spec.replicas > 1; not data.exempt[input.metadata.name] }
+warn_only contains "x" if data.missing
+`;
+  const files = {
+    "policies/rules.rego": rules,
+    "policies/lib.rego": 'package lib\nis_deployment if input.kind == "Deployment"\nreviewed := input.review.object',
+    "policies/data/limits.yaml": { limits: { replicas: 1 } },
+    "policies/room.yaml": { apiVersion: "v1", room: { replicas: 1 } },
+    "policies/exempt.yaml": { exempt: {} },
+    "policies/exempt_test.yaml": { exempt: { till: true } },
+    "policies/README.md": "# Rules",
+  };
+  const output = await expectStrictFindings(files, [
+    "deny_folder reads data.limits.replicas.* or read data.data.limits.replicas",
+    "deny_object reads data.room,",
+    "deny_object reads data.room.replicas",
+    "deny_helper reads data.lib.is_deploymnt",
+    "deny_text has a result that conftest ignores",
+    "deny_number has a result that conftest ignores",
+    "denyCamel has a name",
+    "denny has a name",
+    "deny_combined reads .*--combine",
+    "deny_request reads input.request",
+    "deny_review reads input.review",
+    "deny_plural selects Deployments",
+    "cannot be evaluated: to_number",
+    "deny_sample of .* fails",
+  ]);
+  const unused = output
+    .match(/^unused: .*/gm)
+    ?.join()
+    .match(/(?<=policies\/)[\w./]+/g);
+  expect(unused?.toSorted()).toEqual(["README.md", "data/limits.yaml", "exempt_test.yaml", "room.yaml"]);
+});
+
+test("Rego: a policy for Kubernetes without a rule that conftest runs is never a pass", async () => {
+  const files = { "policies/a.rego": "package shops\nallow if input.spec.replicas == 1" };
+  await expectStrictFindings(files, ["the policy has no rule named deny"]);
+});
+
+test("Rego: each rule counts the objects that it applies to, in the folder that the fleet names", async () => {
+  const fleet = await releaseFleet();
+  const ada = await withFiles(fleet, { ...STRICT, "policies/replicas.rego": REGO });
+  expect(await ada.ok(CHECK)).toContain(example("shops.deny_replicas of"));
+  fleet.commit("policies");
+  await fleet.write("skerry-policies.yaml", "folder: .company/rules\nstrict: true\n");
+  expect(await ada.refused(CHECK)).toContain("there are no policies in .company/rules/");
+  expect(await ada.refused(["release", "pos", ...ADA])).toContain("the policies have uncommitted changes");
+  await withFiles(fleet, {
+    ".company/rules/shops/limits.yaml": { limits: { replicas: 3 } },
+    ".company/rules/lib.rego": 'package lib\nkinds := {"Job", "Deployment"}\nis_workload { kinds[input.kind] }',
+    ".company/rules/old.rego": `package main
+import data.lib as k8s
+deny_all["x"] { not input.metadata.name }
+deny_helper[{"msg": "} # data.none"}] {
+  k8s.is_workload # input.review {
+  not input.spec
+}
+deny_absent["x"] { input.spec.template.spec.hostNetwork == true }
+deny_data["x"] { input.spec.replicas >
+  data.shops.limits.replicas }
+deny_alias["x"] { kind := input.kind; kind == "Ingress" }
+deny_pods["x"] { container := input.spec.containers[_]; not container.resources }
+deny_list["x"] { input[i].Cmd == "from" }
+deny_lookup["x"] { input.spec.replicas > data.shops.limits[input.metadata.name] }
+`,
+  });
+  const output = await ada.ok(CHECK);
+  const counts = [...output.matchAll(/^main\.deny_(\w+) .* judged (\d)/gm)].map(
+    ([, name, count]) => `${name} ${count}`,
   );
+  expect(counts, output).toEqual(["all 2", "helper 1", "absent 1", "data 1"]);
+  expect(/judged no object of pos: .*/.exec(output)?.[0].match(/(?<=deny_)\w+/g)).toEqual([
+    "alias",
+    "pods",
+    "list",
+    "lookup",
+  ]);
+  expect(output).toContain(PASSES);
+});
+
+const exceptionFor = (name: string, ...ruleNames: string[]) => ({
+  apiVersion: "kyverno.io/v2",
+  kind: "PolicyException",
+  metadata: { name, namespace: "shop" },
+  spec: { exceptions: [{ policyName: name, ruleNames }], match: matching("Deployment") },
+});
+
+test("Kyverno: rules see Pods, and neither missing data nor a test's exception is a pass", async () => {
+  const selector = { matchLabels: { app: "till" } };
+  const forPods = (more = {}) => rule("a", { pattern: { spec: { hostname: "x" } } }, { match: matching("Pod", more) });
+  const cel = celPolicy("cel", "Deny", "", "pods");
+  Object.assign(cel.spec.matchConstraints, { objectSelector: selector });
+  const preconditions = { all: [{ key: "{{ limits.data.enforce || 'no' }}", operator: "Equals", value: "yes" }] };
+  const owned = { pattern: { metadata: { ownerReferences: [{ kind: "ReplicaSet" }] } } };
+  const files = {
+    "policies/selector.yaml": policy("selector", forPods({ selector }), { ...forPods(), name: "b", validate: owned }),
+    "policies/cel.yaml": cel,
+    "policies/data.yaml": policy("data", { ...FROM_CLUSTER, preconditions }, rule("labels", {}, OF_PAYMENT)),
+    "policies/plural.yaml": policy("plural", rule("a", {}, { match: matching("Deployments") })),
+    "policies/nowhere.yaml": { ...policy("nowhere", rule("a")), kind: "Policy" },
+    "policies/exempt.yaml": policy("exempt", forPods()),
+    "policies/exception.yaml": exceptionFor("exempt", "a", "autogen-a"),
+    "policies/tested/policy.yaml": policy("tested", rule("a")),
+    "policies/tested/exception.yaml": exceptionFor("tested", "a"),
+    "policies/tested/.tests/kyverno-test.yaml": { policies: ["../policy.yaml"], exceptions: ["../exception.yaml"] },
+  };
+  const output = await expectStrictFindings(files, [
+    "selector/a of .* fails",
+    "rule cel of .* fails",
+    "data/context reads `limits`",
+    "data/labels needs the labels",
+    "plural/a selects Deployments",
+    "nowhere/a is in a policy without a namespace",
+    "tested/a of .* fails",
+  ]);
+  expect(output).toContain("Deployment shop/till /spec/template/spec/hostname");
+  expect(output).toContain("unused: policies/tested/exception.yaml:1 (samples of a test)");
+});
+
+test("Kyverno: a ValidatingPolicy reads objects of the cluster from a context file", async () => {
+  const fleet = await releaseFleet();
+  const expression = 'object.spec.replicas <= int(resource.Get("v1", "configmaps", "shop", "limits").data.replicas)';
+  const ada = await withFiles(fleet, {
+    ...STRICT,
+    "policies/a.yaml": celPolicy("a", "Deny", "apps", "deployments", expression),
+  });
+  expect(await ada.refused(CHECK)).toContain("policies/context.yaml");
+  await fleet.write("policies/context.yaml", example("# policies/context.yaml"));
+  expect(await ada.ok(CHECK)).toContain(`a of policies/a.yaml:1 judged 1 object\npos ${PASSES}`);
+});
+
+test("a folder without an enforcing rule needs no tool, and one such rule makes its faults count", async () => {
+  const fleet = await releaseFleet();
+  const ada = operator(fleet, "ada");
+  const release = ["release", "pos", "--dry-run"];
+  const aliases = [..."bcdefghij"].map((name, index) => `${name}: &${name} [${`*${"abcdefghi"[index]},`.repeat(9)}]`);
+  await withFiles(fleet, {
+    "policies/template.yaml": "kind: NetworkPolicy\nmetadata:\n  name: {{ .Values.name }}-deny\n",
+    "policies/aliases.yaml": ["a: &a text", ...aliases].join("\n"),
+    "policies/audit-log.yaml": { apiVersion: "audit.k8s.io/v1", kind: "Policy", rules: [{ level: "Metadata" }] },
+    "policies/terraform.rego": 'package plan\ndeny contains "x" if input.resource_changes[_].type == "bucket"',
+    "policies/audit.yaml": policy("audit", rule("a", { failureAction: "Audit" })),
+  });
+  symlinkSync("../bundles", join(fleet.folder, "policies/link"));
+  fleet.commit("files of other tools");
+  await fleet.write("policies/bucket.json", "{}");
+  const output = await ada.ok(release);
+  expect(output).toMatch(/^warning: .*kyverno is not on the PATH/m);
+  expect(output).not.toContain(PASSES);
+
+  const overridden = { failureAction: "Audit", failureActionOverrides: [{ action: "Enforce", namespaces: ["shop"] }] };
+  for (const content of [policy("a", rule("a", overridden)), "apiVersion: kyverno.io/v1\nspec: ["]) {
+    await withFiles(fleet, { "policies/a.yaml": content });
+    fleet.commit("a policy");
+    expect(await ada.refused(release)).toMatch(/^too-large: .*policies\/aliases.yaml/m);
+  }
+  await fleet.write("skerry-policies.yaml", "folder: null\n");
+  fleet.commit("no policies");
+  expect(await ada.ok(release)).not.toContain("policies/");
 });
