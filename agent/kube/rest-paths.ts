@@ -33,7 +33,9 @@ export class ApiPaths {
     const where = formatRef(ref);
     const resource = await this.resource(ref, where);
     if (resource.namespaced !== (ref.namespace !== "")) {
-      const message = resource.namespaced ? "its kind needs a namespace" : "its kind is not namespaced";
+      const message = resource.namespaced
+        ? "its kind needs a namespace"
+        : "its kind is not namespaced; list the kind under `clusterScoped` in bundle.yaml";
       throw invalidRef(message, where);
     }
     // `segment` refuses an empty name, with which a DELETE would hit the whole collection.

@@ -31,6 +31,7 @@ import { checkRenderedObjects } from "./checks/rendered-objects.ts";
 import { refuseRequirementCycle, versionWarnings } from "./checks/requirements.ts";
 import { compileVariables } from "./compile-variables.ts";
 import { addPruneAnnotation, addRestartAnnotations } from "./content/add-annotations.ts";
+import { dropClusterNamespaces } from "./content/default-namespace.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { readContent } from "./content/read-content.ts";
 import { type Variant, variantsToPatches } from "./content/variants.ts";
@@ -269,11 +270,12 @@ export async function readBundle(folder: BundleFolder, root?: RootDocument): Pro
   const actionJobs = await readActionJobs(folder, source, content.files);
   const objects = [...content.files, ...actionJobs.files];
   const { overlays, files, faults, warnings } = withPortPatches(await readOverlays(folder, source), objects);
+  const all = dropClusterNamespaces([...objects, ...files], source.clusterScoped);
   return {
     ...content,
     source,
     overlays,
-    files: setImageTags(decodeSecretVariables([...objects, ...files], source.policy.secretVariables), source.images),
+    files: setImageTags(decodeSecretVariables(all, source.policy.secretVariables), source.images),
     faults: [...content.faults, ...faults],
     warnings: [...content.warnings, ...actionJobs.warnings, ...warnings],
   };

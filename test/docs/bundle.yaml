@@ -190,7 +190,7 @@ keys:
   remove: If `true`, sites delete the bundle. Such a version has no `content`.
   minAgent: The oldest agent that may run this version. The build raises it if the bundle needs a newer one.
   plainSecrets: Secrets that may be in the bundle unencrypted, by name, or by namespace and name.
-  clusterScoped: Custom kinds without namespaces whose CRDs are not in the bundle. Their objects from a chart get no namespace, and `release --delegate` adds the kinds to the root.
+  clusterScoped: Custom kinds without namespaces whose CRDs are not in the bundle. The build leaves out the namespace of their objects, and `release --delegate` adds the kinds to the root.
   checks[].cel: A CEL expression that must be true for each object (`object`), in the build and at the site.
   checks[].message: The message if the expression is not true.
   content.manifests: A folder with YAML or JSON manifests.

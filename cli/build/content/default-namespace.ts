@@ -10,6 +10,16 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 import type { ObjectFile } from "./manifests.ts";
 
+/** Applications often use these cluster-scoped kinds, whose definitions are in other bundles. */
+const COMMON_CLUSTER_KINDS: ReadonlySet<string> = new Set([
+  "ClusterExternalSecret.external-secrets.io",
+  "ClusterIssuer.cert-manager.io",
+  "ClusterPolicy.kyverno.io",
+  "ClusterSecretStore.external-secrets.io",
+  "GatewayClass.gateway.networking.k8s.io",
+  "VolumeSnapshotClass.snapshot.storage.k8s.io",
+]);
+
 /**
  * Adds the namespace to namespaced objects without one, as `helm install --namespace` does. If the
  * bundle has the definition of a custom kind, that says whether the kind is namespaced. Otherwise
@@ -22,21 +32,43 @@ export function setDefaultNamespace(
   delegatedKinds: readonly string[] = [],
   clusterScoped: readonly string[] = [],
 ): ObjectFile[] {
-  const scopes = new Map(files.flatMap(({ object }) => definedScope(object)));
-  const isNamespaced = (object: KubeObject): boolean => {
-    const kind = groupKindOf(object);
-    const group = apiGroupOf(object);
-    if (isBuiltInGroup(group)) return !CLUSTER_SCOPED_KINDS.has(kind);
-    const scope = scopes.get(kind);
-    if (scope !== undefined) return scope === "Namespaced";
-    return !clusterScoped.includes(kind) && !isDelegatedClusterWide(kind, delegatedKinds);
-  };
+  const isClusterScoped = knownScopes(files, clusterScoped);
+  const isNamespaced = (object: KubeObject): boolean =>
+    !(isClusterScoped(object) ?? isDelegatedClusterWide(groupKindOf(object), delegatedKinds));
   return files.map((file) => {
     const { object } = file;
     if ("namespace" in object.metadata || !isNamespaced(object)) return file;
     const namespaced: KubeObject = { ...object, metadata: { ...object.metadata, namespace } };
     return { ...file, object: namespaced, bytes: Buffer.from(canonicalJson(namespaced)) };
   });
+}
+
+/**
+ * Removes the namespace of cluster-scoped objects, as kubectl does. A site must refuse such an
+ * object, because its namespace would get it past a delegation that is limited to namespaces.
+ */
+export function dropClusterNamespaces(files: readonly ObjectFile[], clusterScoped: readonly string[]): ObjectFile[] {
+  const isClusterScoped = knownScopes(files, clusterScoped);
+  return files.map((file) => {
+    const { namespace, ...metadata } = file.object.metadata;
+    if (!namespace || !isClusterScoped(file.object)) return file;
+    const object: KubeObject = { ...file.object, metadata };
+    return { ...file, object, bytes: Buffer.from(canonicalJson(object)) };
+  });
+}
+
+/** The returned function says whether an object is cluster-scoped, or undefined if nobody knows. */
+function knownScopes(
+  files: readonly ObjectFile[],
+  clusterScoped: readonly string[],
+): (object: KubeObject) => boolean | undefined {
+  const scopes = new Map(files.flatMap(({ object }) => definedScope(object)));
+  return (object) => {
+    const kind = groupKindOf(object);
+    if (isBuiltInGroup(apiGroupOf(object))) return CLUSTER_SCOPED_KINDS.has(kind);
+    if (scopes.has(kind)) return scopes.get(kind) === "Cluster";
+    return clusterScoped.includes(kind) || COMMON_CLUSTER_KINDS.has(kind) || undefined;
+  };
 }
 
 /**

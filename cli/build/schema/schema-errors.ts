@@ -130,6 +130,8 @@ export type ListKeys = Readonly<Record<string, Json>>;
 export function duplicateEntries(list: readonly Json[], keys: ListKeys): SchemaError[] {
   const first = new Map<string, number>();
   return list.flatMap((entry, index): SchemaError[] => {
+    // kubectl accepts some empty entries, but server-side apply accepts none in such a list.
+    if (entry === null) return [{ path: `/${index}`, what: "this entry of the list is empty", fix: "remove it" }];
     const parts = Object.entries(keys).map(([key, defaultValue]) => [
       key,
       (isJsonObject(entry) ? entry[key] : null) ?? defaultValue,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { setDefaultNamespace } from "../../../cli/build/content/default-namespace.ts";
+import { dropClusterNamespaces, setDefaultNamespace } from "../../../cli/build/content/default-namespace.ts";
 import type { ObjectFile } from "../../../cli/build/content/manifests.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 
@@ -53,4 +53,17 @@ test("without a wildcard in the delegation, the name of a custom kind tells whet
 test("an object keeps its own namespace", () => {
   const [file] = setDefaultNamespace([fileOf(objectOf("v1", "ConfigMap", { namespace: "bank" }))], "shop");
   expect(file?.object.metadata["namespace"]).toBe("bank");
+});
+
+test.each([
+  ["rbac.authorization.k8s.io/v1", "ClusterRoleBinding", undefined],
+  ["rbac.authorization.k8s.io/v1", "RoleBinding", "shop"],
+  ["example.com/v1", "Fleet", undefined],
+  ["example.com/v1", "Listed", undefined],
+  ["cert-manager.io/v1", "ClusterIssuer", undefined],
+  ["postgresql.cnpg.io/v1", "Cluster", "shop"],
+])("%s %s in the namespace shop is built with %s", (apiVersion, kind, namespace) => {
+  const bundle = [definition("Fleet", "Cluster"), objectOf(apiVersion, kind, { namespace: "shop" })];
+  const file = dropClusterNamespaces(bundle.map(fileOf), ["Listed.example.com"]).at(-1);
+  expect(JSON.parse(Buffer.from(file?.bytes ?? []).toString()).metadata).toEqual({ name: "a", namespace });
 });
