@@ -63,16 +63,25 @@ export function findingsOf(
   };
 }
 
-/** A Pod is left out if its workload has already failed the rule, or has an exception from it. */
 function failuresIn(results: readonly Result[]): Result[] {
-  const hasFailed = ({ outcome }: Result): boolean => outcome !== "pass" && outcome !== "skip";
-  const isExempt = ({ outcome, message }: Result): boolean => outcome === "skip" && /policy exception/i.test(message);
-  const decided = new Set(
-    results.filter((each) => hasFailed(each) || isExempt(each)).map(({ subject }) => subject.object),
-  );
-  return results
-    .filter(hasFailed)
-    .filter(({ subject }) => subject.template === undefined || !decided.has(subject.of.object));
+  const byObject = Map.groupBy(results, ({ subject }) => subject.object);
+  return results.filter(hasFailed).filter((result) => {
+    const { of, template } = result.subject;
+    return template === undefined || !byObject.get(of.object)?.some((ofWorkload) => replaces(ofWorkload, result));
+  });
+}
+
+function hasFailed({ outcome }: Result): boolean {
+  return outcome !== "pass" && outcome !== "skip";
+}
+
+/**
+ * A Pod does not count if its workload has already failed the rule, or has an exception from it.
+ * Neither does its error if the workload has passed, because values can name a single workload.
+ */
+function replaces(ofWorkload: Result, ofPod: Result): boolean {
+  if (ofWorkload.outcome === "skip") return /policy exception/i.test(ofWorkload.message);
+  return hasFailed(ofWorkload) || (ofPod.outcome === "error" && ofWorkload.rule.startsWith("autogen-"));
 }
 
 function violationOf(found: Result, policy: KyvernoDocument | undefined, folder: string): Violation {

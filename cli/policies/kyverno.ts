@@ -76,8 +76,17 @@ export async function runKyverno(
     { policies: withRules, exceptions, values, objects: subjects },
     { policies: withCel, exceptions, values, context, objects: subjects.filter(mayMatch) },
   ];
-  const judge = async (input: Input): Promise<Partial<Findings>> =>
-    findingsOf(input.policies, await check(input), { folder, objects, values, unknown });
+  const judge = async (input: Input): Promise<Partial<Findings>> => {
+    const results = await check(input).catch(async (error: unknown) => {
+      if (input.context === undefined || !(error instanceof AppError)) throw error;
+      // One object that kyverno cannot load from the context stops all policies.
+      const withoutContext = await check({ ...input, context: undefined });
+      const where = documents.find(({ object }) => object["kind"] === "Context")?.where ?? folder;
+      gaps.push({ where, message: error.message, fix: "list only objects of built-in kinds", isWarning: false });
+      return withoutContext;
+    });
+    return findingsOf(input.policies, results, { folder, objects, values, unknown });
+  };
   const findings = await Promise.all(inputs.map((input) => errors.attempt(() => judge(input), {})));
   const unused = idleSettings(documents, withRules, withCel).map(({ where }) => ({
     where,

@@ -46,7 +46,8 @@ it("what kubectl accepts, a site accepts, or the build refuses it", async () => 
   const parsed = files.map(({ path, bytes }) => ({ path, object: JSON.parse(Buffer.from(bytes).toString()) }));
   const { objects } = siteObjects(manifest, parsed, [], []);
   const options = { manager: "tester", force: true, dryRun: true };
-  expect(await Promise.all(objects.map(({ object }) => kube.apply(object, options)))).toMatchObject([
+  const applied = await Promise.all(objects.map(({ object }) => kube.apply(object, options)));
+  expect(applied.map(({ object }) => object)).toMatchObject([
     { kind: "ClusterRoleBinding", subjects: [{ name: "ada" }] },
     { kind: "Deployment" },
     { kind: "ConfigMap" },

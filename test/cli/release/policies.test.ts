@@ -390,6 +390,7 @@ test("Kyverno: rules see Pods, and neither missing data nor a test's exception i
   const files = {
     "policies/selector.yaml": policy("selector", forPods({ selector }), { ...forPods(), name: "b", validate: owned }),
     "policies/cel.yaml": cel,
+    "policies/context.yaml": example("# policies/context.yaml").replace("ConfigMap", "Oven"),
     "policies/data.yaml": policy("data", { ...FROM_CLUSTER, preconditions }, rule("labels", {}, OF_PAYMENT)),
     "policies/plural.yaml": policy("plural", rule("a", {}, { match: matching("Deployments") })),
     "policies/nowhere.yaml": { ...policy("nowhere", rule("a")), kind: "Policy" },
@@ -402,6 +403,7 @@ test("Kyverno: rules see Pods, and neither missing data nor a test's exception i
   const output = await expectStrictFindings(files, [
     "selector/a of .* fails",
     "rule cel of .* fails",
+    "Oven.*only objects of built-in kinds",
     "data/context reads `limits`",
     "data/labels needs the labels",
     "plural/a selects Deployments",
