@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
-import { MANIFEST_MAX_BYTES } from "../../shared/yaml/yaml-documents.ts";
+import { MANIFEST_MAX_BYTES, requireFileSize } from "../../shared/yaml/yaml-documents.ts";
 import { ErrorList } from "../build/error-list.ts";
 import { type CommittedFile, type Repository, readFiles } from "../git/repository.ts";
 import { runGit } from "../git/run-git.ts";
@@ -64,7 +64,7 @@ export async function readPolicyFiles(
       others.add(hidden === undefined ? path : folder + hidden);
       if (isRegular && TEST_DEFINITION.test(path) && size <= MANIFEST_MAX_BYTES) wanted.push(entry);
     } else if (!isRegular) errors.add([linkError(path)]);
-    else if (size > MANIFEST_MAX_BYTES) errors.add([sizeError(path)]);
+    else if (size > MANIFEST_MAX_BYTES) await errors.attempt(() => requireFileSize(size, path), undefined);
     else wanted.push(entry);
   }
   const texts: PolicyFile[] = [];
@@ -119,9 +119,4 @@ async function sizeOnDisk({ folder }: Repository, path: string): Promise<number 
 function linkError(where: string): AppError {
   const fix = "commit the files themselves, for example with `git subtree`";
   return new AppError("unsupported", "policies cannot be in a submodule or behind a symbolic link", { where, fix });
-}
-
-function sizeError(where: string): AppError {
-  const fix = "split the file, or move it out of this folder";
-  return new AppError("too-large", `the file has more than ${MANIFEST_MAX_BYTES} bytes`, { where, fix });
 }

@@ -3,13 +3,17 @@
  * through a pipe, and no error quotes it.
  */
 import { isUtf8 } from "node:buffer";
+import { statSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
 import { AppError } from "../../shared/errors.ts";
 import { isJsonObject } from "../../shared/kubernetes/kube-object.ts";
 import { shellLine } from "../../shared/shell-line.ts";
+import { requireFileSize } from "../../shared/yaml/yaml-documents.ts";
+import { requireBoundedYaml } from "../build/content/input-limits.ts";
 import { findTool } from "../build/content/run-tool.ts";
 import type { CliContext } from "../context.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
+import { readText } from "../sign/signed-files.ts";
 
 /** A person may have to enter a passphrase, or touch a hardware key. */
 const TIMEOUT_MS = 300_000;
@@ -35,6 +39,19 @@ export function sopsFormat(path: string, text: string): SopsFormat | null {
   if (/\bmac:\s+["']?ENC\[/.test(text)) return "yaml";
   if (!/"mac":\s*"ENC\[/.test(text)) return null;
   return /^\{\s*"data":\s*"[^"]*",\s*"sops":/.test(text) && !path.endsWith(".json") ? "binary" : "json";
+}
+
+/** Throws `too-large` for a file that could fill the memory of Skerry or of `sops`. */
+export async function readBoundedText(path: string): Promise<string> {
+  requireFileSize(statSync(path, { throwIfNoEntry: false })?.size ?? 0, path);
+  const text = await readText(path);
+  if (sopsFormat(path, text) === "yaml") requireBoundedYaml(text, path);
+  return text;
+}
+
+/** Returns the type that SOPS has noted for a value, or undefined if the value is not encrypted. */
+export function encryptedType(stored: unknown): string | undefined {
+  return typeof stored === "string" ? /^ENC\[.*,type:(\w+)\]$/.exec(stored)?.[1] : undefined;
 }
 
 /** Throws `config` without `sops`, `key` without a key, and `signature` for a wrong MAC. */

@@ -8,7 +8,7 @@ import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../shared/yaml/yaml-reader.ts";
 import type { CliContext } from "../context.ts";
 import { readText } from "../sign/signed-files.ts";
-import { decrypt, type SopsFile, sopsFormat } from "./decrypt.ts";
+import { decrypt, encryptedType, readBoundedText, type SopsFile, sopsFormat } from "./decrypt.ts";
 import { secretSource, sopsReader, valueAt } from "./secret-sources.ts";
 
 const SOURCES_KIND = "SecretSources/v1";
@@ -31,9 +31,12 @@ export interface SopsVariable {
 }
 
 /** Checks the form of the file, and decrypts nothing yet. */
-export async function readSopsVariables({ path: absolute, env }: CliContext, file: string): Promise<SopsVariable[]> {
+export async function readSopsVariables(
+  { path: absolute, env, printNotes }: CliContext,
+  file: string,
+): Promise<SopsVariable[]> {
   const path = absolute(file);
-  const text = await readText(path);
+  const text = await readBoundedText(path);
   const format = sopsFormat(path, text);
   // Any other file may have passwords in plain text, which the errors of a parser would quote.
   if (format === null && !text.includes(SOURCES_KIND)) {
@@ -51,7 +54,11 @@ export async function readSopsVariables({ path: absolute, env }: CliContext, fil
     });
   }
   if (format !== null) return encryptedVariables({ path, format }, document, file, env);
-  const read = sopsReader(dirname(path), env);
+  const read = sopsReader(dirname(path), env, (stored, where) => {
+    // A file of another tool may be encrypted only in part, and its readable values are exact.
+    if (encryptedType(stored) !== undefined || stored === "") requireEncryptedText(stored, where);
+    else printNotes("warning", [`${where}: the value is not encrypted, so everyone who has this file can read it`]);
+  });
   return listVariables(validated(secretSources, document, file).bundles).map(({ bundle, name, value }) => {
     return { bundle, name, where: placeOf(document, file, "bundles", bundle, name), read: () => read(value) };
   });
@@ -81,7 +88,7 @@ function encryptedVariables(
 
 /** SOPS parses a value before it encrypts it, so the text of a number or a date is lost by now. */
 function requireEncryptedText(stored: unknown, where: string): void {
-  const type = typeof stored === "string" ? /^ENC\[.*,type:(\w+)\]$/.exec(stored)?.[1] : undefined;
+  const type = encryptedType(stored);
   if (type === "str" || stored === "") return;
   if (type !== undefined) {
     throw new AppError("schema", `SOPS stored the value as ${type}, which can change it: 0123 becomes 83`, {

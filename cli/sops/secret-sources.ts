@@ -2,12 +2,20 @@
 import { resolve } from "node:path";
 import * as z from "zod/mini";
 import { textPattern } from "../../shared/documents/schema-types.ts";
-import { parseJsonPointer } from "../../shared/documents/validate.ts";
+import { jsonPointer, parseJsonPointer } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { CliContext } from "../context.ts";
 import { readText } from "../sign/signed-files.ts";
-import { asText, decrypt, parseQuietly, type SopsFormat, sopsFormat } from "./decrypt.ts";
+import {
+  asText,
+  decrypt,
+  encryptedType,
+  parseQuietly,
+  readBoundedText,
+  type SopsFormat,
+  sopsFormat,
+} from "./decrypt.ts";
 
 export const secretSource = z
   .strictObject({
@@ -27,59 +35,96 @@ export const secretSource = z
 
 export type SecretSource = z.infer<typeof secretSource>;
 
-interface Decrypted {
-  format: SopsFormat;
+/** Holds the text of a file, before or after decryption. */
+interface Content {
   text: string;
+  documents: () => readonly unknown[];
+  isStructured: boolean;
+}
+
+interface OpenFile {
+  stored: Content;
+  decrypted(output?: SopsFormat): Promise<Content>;
 }
 
 /**
  * Returns a function that reads a value, and decrypts each file once. Files are relative to
- * `folder`. The function throws `AppError`, and no error quotes a value.
+ * `folder`. The function throws `AppError`, and no error quotes a value. `checkStored` gets each
+ * value as the encrypted file has it.
  */
 export function sopsReader(
   folder: string,
   env: CliContext["env"] = process.env,
+  checkStored: (stored: string, where: string) => void = () => {},
 ): (source: SecretSource) => Promise<string> {
-  const files = new Map<string, Promise<Decrypted>>();
+  const files = new Map<string, Promise<OpenFile>>();
   return async (source) => {
     const path = resolve(folder, source.file);
-    const file = files.get(path) ?? decryptFile(path, env);
-    files.set(path, file);
-    const value = entryOf(await file, source, path);
+    const opening = files.get(path) ?? openFile(path, env);
+    files.set(path, opening);
+    const file = await opening;
+    let content = await file.decrypted();
+    const place = placeOf(content, source, path);
+    const stored = entryAt(file.stored, place);
+    if (typeof stored === "string") checkStored(stored, `${path} ${jsonPointer(place.keys)}`);
+    // The YAML that sops prints has null for a text of several lines that begins with a tab.
+    if (entryAt(content, place) === null && encryptedType(stored) === "str") content = await file.decrypted("json");
+    const value = source.key === undefined ? content.text : textAt(content, place, source, path);
     if (source.path === undefined) return value;
     const found = valueAt(parseQuietly(value, path)[0], ...parseJsonPointer(source.path));
     return requireText(found, `${source.key ?? "the file"} has no value at ${source.path}`, path);
   };
 }
 
-async function decryptFile(path: string, env: CliContext["env"]): Promise<Decrypted> {
-  const format = sopsFormat(path, await readText(path));
-  if (format !== null) return { format, text: await decrypt({ path, format }, format, env) };
-  throw new AppError("schema", "SOPS did not encrypt this file", {
-    where: path,
-    fix: "encrypt it with `sops encrypt`",
-  });
+async function openFile(path: string, env: CliContext["env"]): Promise<OpenFile> {
+  const stored = await readBoundedText(path);
+  const format = sopsFormat(path, stored);
+  if (format === null) {
+    throw new AppError("schema", "SOPS did not encrypt this file", {
+      where: path,
+      fix: "encrypt it with `sops encrypt`",
+    });
+  }
+  const contentOf = (text: string): Content => {
+    return { text, documents: () => parseQuietly(text, path), isStructured: format === "yaml" || format === "json" };
+  };
+  const outputs: Partial<Record<SopsFormat, Promise<Content>>> = {};
+  return {
+    stored: contentOf(stored),
+    decrypted: (output = format) => (outputs[output] ??= decrypt({ path, format }, output, env).then(contentOf)),
+  };
 }
 
-function entryOf({ format, text }: Decrypted, { secret, namespace, key }: SecretSource, where: string): string {
-  if (key === undefined) return text;
-  if (secret === undefined) {
-    const isStructured = format === "yaml" || format === "json";
-    const found = isStructured ? valueAt(parseQuietly(text, where)[0], key) : dotenvValue(text, key);
-    return requireText(found, `the file has no value for ${key}`, where);
+/** Says where a value is. `document` is undefined for a line of a dotenv file, or a whole file. */
+interface Place {
+  document?: number;
+  keys: readonly string[];
+}
+
+function placeOf(content: Content, { secret, namespace, key, path }: SecretSource, where: string): Place {
+  if (secret === undefined || key === undefined) {
+    const keys = key === undefined ? parseJsonPointer(path ?? "") : [key];
+    return content.isStructured && keys.length > 0 ? { document: 0, keys } : { keys };
   }
-  const object = findSecret(parseQuietly(text, where), secret, namespace, where);
-  const plain = valueAt(object, "stringData", key);
-  const value = requireText(
-    plain ?? valueAt(object, "data", key),
-    `the Secret ${secret} has no value for ${key}`,
-    where,
-  );
-  if (value === plain) return value;
-  const place = `${where} ${secret} /data/${key}`;
+  const documents = content.documents();
+  const object = findSecret(documents, secret, namespace, where);
+  const isPlain = (valueAt(object, "stringData", key) ?? null) !== null || valueAt(object, "data", key) === undefined;
+  return { document: documents.indexOf(object), keys: [isPlain ? "stringData" : "data", key] };
+}
+
+function entryAt({ text, documents }: Content, { document, keys }: Place): unknown {
+  if (document !== undefined) return valueAt(documents()[document], ...keys);
+  return keys[0] === undefined ? undefined : dotenvValue(text, keys[0]);
+}
+
+function textAt(content: Content, place: Place, { secret, key }: SecretSource, file: string): string {
+  const owner = secret === undefined ? "the file" : `the Secret ${secret}`;
+  const value = requireText(entryAt(content, place), `${owner} has no value for ${key}`, file);
+  if (secret === undefined || place.keys[0] === "stringData") return value;
+  const where = `${file} ${secret} /data/${key}`;
   // Kubernetes ignores line breaks in base64.
-  if (z.base64().safeParse(value.replaceAll(/[\r\n]/g, "")).success) return asText(Buffer.from(value, "base64"), place);
-  throw new AppError("malformed", "the value is not base64", { where: place, fix: "move it to `stringData`" });
+  if (z.base64().safeParse(value.replaceAll(/[\r\n]/g, "")).success) return asText(Buffer.from(value, "base64"), where);
+  throw new AppError("malformed", "the value is not base64", { where, fix: "move it to `stringData`" });
 }
 
 /** Reads the line as kustomize and kubectl do, so quotes and backslashes are part of the value. */

@@ -156,6 +156,31 @@ test("a plain file points into Secrets, dotenv files, Helm values and whole file
   expect(values()).toEqual(["of shop\n", "of shop\n", "of shop\n"]);
 });
 
+test("a value that a plain file points to is checked like one in an encrypted file", async (context) => {
+  const { fleet, ada, values, encrypt, sh } = await company(context, ["sops"]);
+  const set = async (source: object) => {
+    const bundles = { pos: { DB_PASSWORD: { file: "old repo/db.yaml", ...source } } };
+    await fleet.write("../sources.yaml", JSON.stringify({ kind: "SecretSources/v1", bundles }));
+    return from("../sources.yaml");
+  };
+  const secret = "kind: Secret\nmetadata: { name: db }\nstringData: { pin: 0123 }\n";
+  await encrypt("../db.yaml", `pin: 0123\ndb: { pin: 0123 }\ntab: "\\tx\\ny"\nuser_unencrypted: till\n---\n${secret}`);
+  const encrypted = fleet.read("../db.yaml");
+  await fleet.write("../old repo/db.yaml", `note_unencrypted: edited\n${encrypted}`);
+  sh(/`(sops --rotate .*?)`/.exec(await ada.refused(await set({ key: "pin" })))?.[1] ?? "false");
+  for (const source of [{ key: "pin" }, { path: "/db/pin" }, { secret: "db", key: "pin" }])
+    expect(await ada.refused(await set(source))).toContain("0123 becomes 83");
+
+  await fleet.write("../old repo/db.yaml", encrypted);
+  expect(await ada.ok([...(await set({ key: "user_unencrypted" })), "--dry-run"])).toContain("is not encrypted");
+  await ada.ok(await set({ key: "tab" }));
+  expect(values()[0]).toBe("\tx\ny");
+
+  const aliases = [..."bcdefgh"].map((name, index) => `${name}: &${name} [${`*${"abcdefg"[index]},`.repeat(9)}]`);
+  await fleet.write("../old repo/db.yaml", ["a: &a text", ...aliases, encrypted].join("\n"));
+  expect(await ada.refused(await set({ key: "tab" }))).toContain("too-large: the aliases");
+});
+
 test("bad input gets all errors at once, without a value, and changes nothing", async (context) => {
   const { fleet, ada, encrypt, declare } = await company(context, ["sops"]);
   await declare("PIN", "DAY", "EMPTY", "MAP");
