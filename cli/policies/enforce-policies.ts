@@ -2,16 +2,11 @@
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
-import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
-import { listFirst } from "../../shared/list-first.ts";
-import type { BuiltBundle } from "../build/build-bundle.ts";
-import { locationIn } from "../build/content/manifests.ts";
+import { type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
 import type { Repository } from "../git/repository.ts";
-import { inOneLine } from "../run-process.ts";
 import { readBytes } from "../sign/signed-files.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { runConftest } from "./conftest.ts";
@@ -19,15 +14,8 @@ import { runKyverno } from "./kyverno.ts";
 import { readPolicyFiles } from "./policy-files.ts";
 import { policyReport, type Version } from "./policy-report.ts";
 import { type PolicySource, readPolicySettings } from "./policy-settings.ts";
-import {
-  type Findings,
-  MissingTool,
-  mergeFindings,
-  type PolicyTool,
-  policyTool,
-  type Violation,
-} from "./policy-tool.ts";
-import { NAMED_SITES, type RolloutValues, type SiteObject, siteObjects } from "./site-objects.ts";
+import { type Findings, MissingTool, mergeFindings, policyTool, type Violation } from "./policy-tool.ts";
+import { type RolloutValues, type SiteObject, siteObjects } from "./site-objects.ts";
 import { type Policies, sortPolicies } from "./sort-policies.ts";
 
 /**
@@ -66,6 +54,7 @@ export async function enforcePolicies(
     ];
   }
   const errors = [...readErrors.sorted(), ...runErrors.sorted()];
+  // Where no rule can stop a release, only strict checks refuse a rule that the tool cannot run.
   const brokenRules = runErrors.sorted().filter((error) => settings.isStrict && !(error instanceof MissingTool));
   const fatal = files.isEnforcing ? errors : brokenRules;
   const gaps = errors

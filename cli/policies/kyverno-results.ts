@@ -1,14 +1,7 @@
 /** This file turns the entries of Kyverno's report into violations and counts for each rule. */
 import { type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { type KnownData, kyvernoGaps } from "./kyverno-gaps.ts";
-import {
-  isReportedAs,
-  type KyvernoDocument,
-  type KyvernoRule,
-  nameOf,
-  onlyWarns,
-  rulesOf,
-} from "./kyverno-policies.ts";
+import { isReportedAs, type KyvernoDocument, nameOf, onlyWarns, rulesOf } from "./kyverno-policies.ts";
 import type { Findings, Violation } from "./policy-tool.ts";
 import type { SiteObject } from "./site-objects.ts";
 import { podOf } from "./workload-pods.ts";

@@ -1,7 +1,7 @@
 /** This file runs policies with `kyverno apply`, and finds those that it skips without an error. */
 import * as z from "zod/mini";
 import { AppError } from "../../shared/errors.ts";
-import { apiGroupOf, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { apiGroupOf, type JsonObject, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { ErrorList } from "../build/error-list.ts";
 import {
   hasRuleFor,
@@ -21,7 +21,6 @@ import {
   parseReport,
   type ToolOutput,
   toolFailure,
-  type Violation,
 } from "./policy-tool.ts";
 import type { SiteObject } from "./site-objects.ts";
 import type { Policies } from "./sort-policies.ts";

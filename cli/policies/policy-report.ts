@@ -1,16 +1,10 @@
 /** This file decides which findings stop a release, and puts all of them into words. */
 import { AppError } from "../../shared/errors.ts";
-import { listFolder } from "../../shared/files/list-folder.ts";
-import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { BuiltBundle } from "../build/build-bundle.ts";
 import { locationIn } from "../build/content/manifests.ts";
-import { combineErrors, ErrorList } from "../build/error-list.ts";
-import type { CliContext } from "../context.ts";
-import type { Repository } from "../git/repository.ts";
 import { inOneLine } from "../run-process.ts";
-import { readBytes } from "../sign/signed-files.ts";
-import { readSiteRecords } from "../sign/write-site-records.ts";
 import { type PolicySettings, SETTINGS_FILE } from "./policy-settings.ts";
 import type { Findings, Gap, Violation } from "./policy-tool.ts";
 import { NAMED_SITES } from "./site-objects.ts";

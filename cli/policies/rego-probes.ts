@@ -3,7 +3,7 @@
  * file writes a probe for each rule, which has only the conditions that select the rule's objects.
  */
 import type { PolicyFile } from "./policy-tool.ts";
-import { ALIAS, type Expression, isGlobal, overlaps, type RegoRule, readsOf, requiredBy } from "./rego-source.ts";
+import { ALIAS, type Expression, isGlobal, type RegoRule, readsOf, requiredBy } from "./rego-source.ts";
 
 export const PROBE_PACKAGE = "skerry_probe";
 

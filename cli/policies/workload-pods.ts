@@ -1,6 +1,6 @@
 /**
  * This file writes the Pod that a workload's controller would create. Kyverno applies a rule for
- * Pods to the workload itself only if no rule of the policy selects by labels, names or other kinds.
+ * Pods to the workload only if nothing in the policy selects labels, names or other kinds.
  */
 import { parseJsonPointer } from "../../shared/documents/validate.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";

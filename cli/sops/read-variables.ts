@@ -7,7 +7,6 @@ import { AppError } from "../../shared/errors.ts";
 import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../shared/yaml/yaml-reader.ts";
 import type { CliContext } from "../context.ts";
-import { readText } from "../sign/signed-files.ts";
 import { decrypt, encryptedType, readBoundedText, type SopsFile, sopsFormat } from "./decrypt.ts";
 import { secretSource, sopsReader, valueAt } from "./secret-sources.ts";
 

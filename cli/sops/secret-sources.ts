@@ -6,7 +6,6 @@ import { jsonPointer, parseJsonPointer } from "../../shared/documents/validate.t
 import { AppError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { CliContext } from "../context.ts";
-import { readText } from "../sign/signed-files.ts";
 import {
   asText,
   decrypt,
