@@ -6,7 +6,7 @@ export interface StandbyFacts {
   version: string;
   /** The time of its last heartbeat, in ms on the leader's clock. */
   seenAt: number;
-  /** A standby is `filling` while it copies what it lacks, and `lacking` if that has failed. */
+  /** A standby is `filling` while it copies what it lacks, and `lacking` after any failure. */
   state: "ready" | "filling" | "lacking" | "missing";
   /** What sites could no longer download if this standby took over now. */
   lacks: { count: number; examples: readonly string[] };
@@ -30,6 +30,6 @@ export function standbyFacts(peer: Peer, lacks: readonly string[], now: number):
 
 function stateOf(peer: Peer, lacks: readonly string[]): StandbyFacts["state"] {
   if (isMissing(peer)) return "missing";
-  if (lacks.length === 0) return "ready";
-  return peer.failure === null ? "filling" : "lacking";
+  if (peer.failure !== null) return "lacking";
+  return lacks.length === 0 ? "ready" : "filling";
 }

@@ -13,9 +13,11 @@ export async function takeover(): Promise<BenchResult> {
   const play = (outage: Parameters<typeof playOutage>[0], sites = SITES) =>
     Array.from({ length: sites }, () => playOutage(outage, random));
   const late = (outage: Parameters<typeof playOutage>[0]) => play(outage).map(({ lateMs }) => lateMs);
-  const busiestSecond = (ms: number) =>
+  const busiestSecond = (ms: number, isPlain = false) =>
     Math.max(
-      ...[...Map.groupBy(late({ hubs: 1, ms }), (at) => Math.floor(at / 1000)).values()].map((all) => all.length),
+      ...[...Map.groupBy(late({ hubs: 1, ms, isPlain }), (at) => Math.floor(at / 1000)).values()].map(
+        (all) => all.length,
+      ),
     );
   const figures: Figure[] = [];
   for (const hubs of [1, 2]) {
@@ -33,9 +35,10 @@ export async function takeover(): Promise<BenchResult> {
     const goal = { of: "median", atMost: 1.25 * peer.value } as const;
     figures.push(figureOf(`attempts of a site in ${hours} h`, "requests", attempts(false), { peer, goal }));
   }
-  const peer = { name: "after a restart of 5 s", value: busiestSecond(5_000) };
-  const storms = [20_000, 40_000, 100_000].map(busiestSecond);
-  const goal = { of: "max", atMost: peer.value } as const;
+  const peer = { name: "plain backoff after 20 s", value: busiestSecond(20_000, true) };
+  const storms = [20_000, 40_000, 100_000].map((ms) => busiestSecond(ms));
+  // A hub has always had to cope with the sites that return after a restart of a few seconds.
+  const goal = { of: "max", atMost: busiestSecond(5_000, true) } as const;
   figures.push(figureOf(`busiest second of the new leader, ${SITES} sites`, "sites", storms, { peer, goal }));
   return { name: "takeover", machine: machine(), runs: 1, figures };
 }

@@ -78,6 +78,34 @@ function world(names: readonly string[]) {
   };
 }
 
+test("a receiver that never answers does not keep the hub from stopping", async () => {
+  const clock = new FakeClock(NOW);
+  const steps: string[] = [];
+  const send = () => new Promise<string>(() => steps.push("sending"));
+  const alerts = new Alerts({
+    fleet: "shops",
+    page: null,
+    stored: NO_ALERTS,
+    receivers: [{ name: "slack", send, close: () => void steps.push("closed") }],
+    problems: async () => PAUSED,
+    health: () => ({ sites: 3, unhealthy: 0, silent: 0, updating: 0 }),
+    writer: { commit: async () => {} },
+    clock,
+    random: () => 1,
+    journal: noJournal,
+    log: quiet,
+  });
+  alerts.start();
+  for (let second = 0; second < 90; second += 1) {
+    clock.advance(1_000);
+    await setImmediate();
+  }
+  const stopped = alerts.stop();
+  clock.advance(1_000);
+  await stopped;
+  expect(steps).toEqual(["sending", "closed"]);
+});
+
 test("each receiver gets the beginning and the end once, also if another hub takes over at any time", async () => {
   const { sent, find, takeOver, pass, stored } = world(["slack", "email"]);
   for (let step = 0; step < 10; step += 1) {
