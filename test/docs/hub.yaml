@@ -91,6 +91,8 @@ examples:
         passwordFile: db-password
         caFile: db-ca.pem
         externalBackups: false
+      monitoring: { host: 10.0.0.5, port: 9090 }
+      leaderUrl: "https://hub.internal:8443"
       root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
       repository: { git: "https://git.example.com/shops/fleet.git", tokenFile: git-token }
       assignKey: assign
@@ -164,8 +166,8 @@ keys:
   tls.https.port: Their port. `0` takes a free one.
   tls.mqtts.host: The address that MQTT with TLS listens on.
   tls.mqtts.port: Its port. `0` takes a free one.
-  monitoring.host: The address that the probes and the metrics listen on. `::` means all addresses.
-  monitoring.port: Their port. `0` takes a free one.
+  monitoring.host: The address for [probes and metrics](../hub/production.md#probes-and-metrics), on which a standby listens too. `::` means all addresses.
+  monitoring.port: Their port, which has no TLS and no login. `0` takes a free one.
   leaderUrl: The HTTP(S) address at which a standby reaches the leader, to copy images.
   lease: If the hub does not renew its lease for this long, another hub with the same store may take over.
   assignmentsExpire: How long a site may start the version that it was assigned without hearing from the hub again.
@@ -248,7 +250,6 @@ sections:
     The fleet repository, and where the hub reports the state of each rollout as a commit status (`status`).
   store: A database on a server. How to set it up, [production.md](../hub/production.md#postgresql).
   http: The web UI and the API. The token and the secret also count at `tls.https`.
-  monitoring: A port for probes and metrics, which a standby opens too. It has no TLS and no login, so keep it private.
   login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
   broker: |-
     An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. Without `mqtt`,
