@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { afterEach, expect, test } from "vitest";
+import type { FleetView } from "../../hub/common/contract/fleet.ts";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
@@ -121,6 +122,29 @@ test.runIf(hasPostgres && hasHaproxy)(
     await waitUntil(async () => (await fleet.greeting()) === "v4");
   },
 );
+
+test.runIf(hasPostgres)("the leader names the versions and images that its standby cannot get", async () => {
+  const store = await openStore();
+  const fleet = await openFleet();
+  const repository = join(fleet.dir, "served/fleet.git");
+  const images = [{ ref: "registry.example.com/till:1.0", digest: IMAGE.digest }];
+  commitFiles(repository, "bundles/pos", filesOfBundle(signedBundle({ images })), "1.0.0");
+  writeBlobs(join(fleet.dir, "a/mirror"), IMAGE);
+  // Nothing listens at the address in the root.
+  const leader = await fleet.start({ dataDir: "a", store });
+  await serves(leader, "bundles/pos.zst");
+  commitFiles(repository, "bundles/pos", filesOfBundle(signedBundle({ seq: 2, version: "1.2.0" })), "1.2.0", true);
+  const standby = await fleet.start({ dataDir: "b", store });
+  const shown = async () => {
+    const { dependencies = [] } = (await (await get(leader.http, "/api/v1/fleet")).json()) as FleetView;
+    return dependencies.find(({ name }) => name === "standby");
+  };
+  const message = expect.stringMatching(/lacks pos 1.0.0, image registry.example.com\/till:1.0 .*set `leaderUrl`/s);
+  await waitFor(async () => expect(await shown()).toMatchObject({ state: "warning", message }));
+
+  await standby.stop();
+  await waitFor(async () => expect(await shown()).toMatchObject({ state: "unused" }));
+});
 
 test.runIf(hasPostgres)("a standby copies from `leaderUrl`, and deletes only what its leader has deleted", async () => {
   const store = await openStore();
