@@ -21,7 +21,7 @@ export function isHarmlessTakeover({ objects, unchanged, left }: Diff): boolean 
 }
 
 function changesOnlyMarks({ action, fields = [], left }: DiffEntry): boolean {
-  return action === "change" && left === undefined && fields.every(isMark);
+  return action === "change" && left === undefined && fields.length > 0 && fields.every(isMark);
 }
 
 function isMark({ path }: FieldChange): boolean {

@@ -9,7 +9,7 @@ import { enterWave, hasPause, openWave, type Run, withoutPauses, withPause } fro
 import { nextRetry, siteState } from "./sites/evidence.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 import { withoutRestorePause } from "./start-run.ts";
-import { approvesTakeovers, unapprovedSites, withApprovedTakeovers } from "./takeover.ts";
+import { approvesTakeovers, isGuardedTakeover, unapprovedSites, withApprovedTakeovers } from "./takeover.ts";
 import { canRetry, type RunAction } from "./verb-rules.ts";
 
 export interface Applied {
@@ -64,7 +64,9 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
     }
     case "retry": {
       const failed = [...run.sites].filter(([, progress]) => canRetry(progress));
-      const sites = run.sites.with(failed.map(([each, progress]) => [each, retried(progress, each, facts, fleet)]));
+      const sites = run.sites.with(
+        failed.map(([each, progress]) => [each, retried(run, progress, each, facts, fleet)]),
+      );
       const news = `${id}: retry of ${failed.map(([each]) => each).join(", ")}`;
       return { run: { ...pastItsGate(), sites }, news };
     }
@@ -101,6 +103,7 @@ function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: Bund
 }
 
 function retried(
+  run: Run,
   { wave, notReady, askedAgain = 0 }: SiteProgress,
   id: string,
   facts: BundleFacts,
@@ -108,7 +111,8 @@ function retried(
 ): SiteProgress {
   const { now, bundle } = facts;
   const member = fleet.get(id);
-  if (notReady === true) return { ...pendingProgress(wave, now), askedAgain: Math.max(now, askedAgain + 1) };
+  if (notReady === true || (member && isGuardedTakeover(run, siteState(member, bundle), facts)))
+    return { ...pendingProgress(wave, now), askedAgain: Math.max(now, askedAgain + 1) };
   return { ...pendingProgress(wave, now), retriedAt: member ? nextRetry(siteState(member, bundle), now) : now };
 }
 

@@ -23,10 +23,15 @@ export function guardsTakeovers(run: Run): boolean {
   return prepare?.approveTakeover === true && lane !== "emergency";
 }
 
+export function isGuardedTakeover(run: Run, site: SiteState, facts: BundleFacts): boolean {
+  return guardsTakeovers(run) && site.item === undefined && lastGoodCommit(site, facts) === undefined;
+}
+
 /** Agents before 0.6.0 never call a takeover harmless, so their sites always need an approval. */
 export function takeoverWait(run: Run, progress: SiteProgress, site: SiteState, facts: BundleFacts): Wait | null {
-  if (!guardsTakeovers(run) || site.item !== undefined || lastGoodCommit(site, facts) !== undefined) return null;
-  // A site stops reporting its dry run once it has the assignment.
+  if (!isGuardedTakeover(run, site, facts)) return null;
+  // A site stops reporting its dry run once it has the assignment. Only a site that had begun its
+  // takeover is retried without a new dry run.
   if (progress.assignedAt !== null || progress.retriedAt !== undefined) return null;
   const { diff, code, harmless } = dryRunOf(run, site.member) ?? {};
   if (diff === undefined || code !== undefined) return NO_DRY_RUN;

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
+import { CHANGED_ANNOTATION } from "../../../agent/apply/config-marks.ts";
 import { withUnpinnedImages } from "../../../agent/apply/unpinned-images.ts";
 import { isHarmlessTakeover } from "../../../agent/dry-run/takeover.ts";
+import { minAgentForKeys } from "../../../cli/build/min-agent.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { DiffEntry } from "../../../shared/messages/diff.ts";
 import { ignoredFieldsOf } from "../../../shared/render/ignored-fields.ts";
@@ -20,6 +22,13 @@ test.each<[string, DiffEntry[], boolean]>([
     true,
   ],
   ["the name label of a Namespace", [changed("/metadata/labels/kubernetes.io~1metadata.name")], true],
+  ["a change without fields", [{ object: "a", action: "change" }], false],
+  ["a secret value", [{ ...MARKED, fields: [{ path: "/data/pin", from: "hidden", to: "hidden" }] }], false],
+  [
+    "a restart for new configuration",
+    [changed(`/spec/template/metadata/annotations/${CHANGED_ANNOTATION.replace("/", "~1")}`)],
+    false,
+  ],
   ["a value", [MARKED, changed("/data/currency")], false],
   ["an annotation of the application", [changed("/metadata/annotations/cert-manager.io~1issuer")], false],
   ["a mark of the Pods", [changed("/spec/template/metadata/labels/helm.sh~1chart")], false],
@@ -53,4 +62,13 @@ test.each([
   const live = pod({ ...other, image: "till:1" }, { name: "main", image });
   expect(withUnpinnedImages(desired, live, rules)).toEqual(pod({ name: "main", image: expected }, other));
   expect(withUnpinnedImages(desired, null, rules)).toEqual(desired);
+});
+
+test("only a bundle with `only: digest` needs agents of 0.6.0", () => {
+  const neededFor = (rule: { only?: "digest" }) =>
+    minAgentForKeys({
+      health: { deadline: "10m", holdFor: "0" },
+      drift: { mode: "correct", ignore: [{ paths: ["/spec"], ...rule }] },
+    });
+  expect([neededFor({ only: "digest" }), neededFor({})]).toEqual(["0.6.0", undefined]);
 });

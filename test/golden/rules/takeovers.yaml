@@ -19,6 +19,15 @@
     - rule: Promoting the run allows no takeover
       when: promote north --wave rest
       expect: { b gets: nothing }
+    - rule: Site retry allows no takeover
+      when: b is retried
+      expect: { b gets: nothing, refusal: nothing to do }
+    - rule: A retry repeats the dry run of a site that had not begun
+      when: a refuses, retry north, a would change 1 value
+      expect: { a gets: nothing, a is: deferred }
+    - rule: Such a site goes on if still nothing would change
+      when: a refuses, retry north, a would change 0 values
+      expect: { a gets: v1 }
     - rule: A corrected site needs no approval
       when: b has a new record, b would change 0 values
       expect: { b gets: v1#2 }
