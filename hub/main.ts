@@ -7,6 +7,7 @@ import { systemClock } from "../shared/process/system-clock.ts";
 import { VERSION } from "../shared/version.ts";
 import { backupCommand } from "./admin/backup-command.ts";
 import { doctorCommand } from "./admin/doctor-command.ts";
+import { labelLeaderCommand } from "./admin/label-leader-command.ts";
 import { migrateCommand } from "./admin/migrate-command.ts";
 import { restoreCommand } from "./admin/restore-command.ts";
 import { tokenCommand } from "./admin/token-command.ts";
@@ -43,6 +44,7 @@ if (import.meta.main) {
         }),
       (program) => migrateCommand(program, moveHubStore),
       (program) => alertsCommand(program, { readConfig, clock: systemClock }),
+      labelLeaderCommand,
     ],
     start: async (config) => {
       limitMemory();

@@ -5,6 +5,7 @@ import { AppError } from "../../shared/errors.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { parseSshAddress, readDeployKey } from "../../shared/source/ssh-access.ts";
+import { chartCommands } from "../chart-commands.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import { commitFiles } from "../git/commit-files.ts";
@@ -227,5 +228,7 @@ function nextSteps(hubConfig: string): string[] {
     "Start the hub, here or with a copy of its folder. Then add the first site:",
     `  skerry-hub run --config ${shellLine(hubConfig)}`,
     "  skerry join create shop-1",
+    "To run the hub in Kubernetes instead, set HUB_IMAGE to the hub's image, and install the Helm chart:",
+    ...chartCommands(dirname(hubConfig)).map((line) => `  ${line}`),
   ];
 }

@@ -60,6 +60,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "agent/upgrade/trial-checks.ts": "a copy of the data, which the next trial makes again",
   "agent/dry-run/dry-run-object.ts": "dry runs, which change nothing",
   "hub/admin/backup-command.ts": "deletes its temporary copy; backup-file.ts writes the backup",
+  "hub/admin/leader-label.ts": "the leader sets the label again every few seconds",
   "hub/admin/doctor-command.ts": "a temporary folder",
   "hub/admin/restore-command.ts": "each file is written whole; replace-file.ts puts the database in place last",
   "hub/broker/broker-connection.ts": "port bus: outbox.ts, ack-sender.ts, trust-relay.ts, ask-site.ts",

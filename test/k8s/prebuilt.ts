@@ -10,6 +10,7 @@ export const PREBUILT = {
   "kubernetes-server": "1.34.3",
   "kubernetes-client": "1.34.3",
   etcd: "3.4.16",
+  traefik: "3.7.1",
   coredns: "1.8.4",
   cosign: "3.0.4",
   kustomize: "5.8.1",

@@ -32,8 +32,8 @@ export async function pushAgent(registry: Registry, tag: string, image: AgentIma
 }
 
 /** The same for the hub. */
-export async function pushHub(registry: Registry): Promise<string> {
-  return await pushProgram(registry, "hub", "built", {});
+export async function pushHub(registry: Registry, version?: string): Promise<string> {
+  return await pushProgram(registry, "hub", version ?? "built", version === undefined ? {} : { version });
 }
 
 type Program = "agent" | "hub";

@@ -41,8 +41,9 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ).split(" "),
   "hub/common": "audit grants contract texts repository waves tls mirror".split(" "),
   cli: (
-    "bundle-version.ts error-details.ts help run-process.ts output context.ts private-folder.ts git sign login " +
-    "hub-client.ts build sops policies repositories images inspect publish join release init secrets import completion commands command-list.ts program.ts"
+    "bundle-version.ts chart-commands.ts error-details.ts help run-process.ts output context.ts private-folder.ts " +
+    "git sign login hub-client.ts build sops policies repositories images inspect publish join release init " +
+    "secrets import completion commands command-list.ts program.ts"
   ).split(" "),
   hub: (
     "tls broker fleet joins preview rollout audit people store sending repository " +

@@ -156,7 +156,7 @@ export function serverUser(): { uid?: number; gid?: number } {
   return { uid: id("-u"), gid: id("-g") };
 }
 
-function program(name: string): string {
+export function program(name: string): string {
   const versions = existsSync(PACKAGES) ? readdirSync(PACKAGES).toSorted((a, b) => Number(b) - Number(a)) : [];
   return join(PACKAGES, versions[0] ?? "", "bin", name);
 }
