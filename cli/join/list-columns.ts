@@ -1,5 +1,5 @@
 import { editDistance } from "../../shared/closest-match.ts";
-import { labelKey } from "../../shared/documents/schema-types.ts";
+import { dnsLabel, labelKey, variableName } from "../../shared/documents/schema-types.ts";
 
 /** This file interprets the header of a list of sites. */
 
@@ -23,7 +23,10 @@ const SPELLINGS: Readonly<Record<string, readonly string[]>> = { ...FIELDS, ...L
 const EASILY_MISSPELLED = ["serial", "hostname", "groups"];
 
 export type Field = keyof typeof FIELDS;
-export type Column = { field: Field; label?: never } | { field?: never; label: string };
+export type Column =
+  | { field: Field; label?: never; variable?: never }
+  | { field?: never; label: string; variable?: never }
+  | { field?: never; label?: never; variable: [bundle: string, name: string] };
 
 /** Counts how many of the required columns this header has. */
 export function countRequired(header: readonly string[]): number {
@@ -35,6 +38,11 @@ export function countRequired(header: readonly string[]): number {
  * sites already have.
  */
 export function columnOf(title: string, header: readonly string[], fleetLabels: ReadonlySet<string>): Column | string {
+  if (/^value:/i.test(title)) {
+    const [, bundle = "", name = ""] = /: ?(.*)\/(.*)/.exec(title) ?? [];
+    if (dnsLabel.safeParse(bundle).success && variableName.safeParse(name).success) return { variable: [bundle, name] };
+    return `the column ${title} must name a bundle and a variable, as in value:pos/STORE`;
+  }
   const exact = /^label: ?(.*)$/i.exec(title)?.[1] ?? (fleetLabels.has(title) ? title : undefined);
   const meaning = meaningOf(title, header);
   // These columns are never labels, whatever labels the fleet has.
@@ -63,7 +71,7 @@ export function columnOf(title: string, header: readonly string[], fleetLabels: 
 /** Says how a column is read, or returns null if its title already says that. */
 export function describeColumn({ title, field, label }: Column & { title: string }): string | null {
   if (field !== undefined) return simplify(title) === simplify(field) ? null : `${title} is read as ${field}`;
-  return title === label || /^label:/i.test(title) ? null : `${title} is read as the label ${label}`;
+  return title === label || /^(?:label|value):/i.test(title) ? null : `${title} is read as the label ${label}`;
 }
 
 /** Another spelling counts only if the header does not have the name itself. */

@@ -6,6 +6,7 @@ import { NO_SECRETS, withSecrets } from "../../shared/documents/site-secrets.ts"
 import type { SiteDraft } from "../sign/write-site-records.ts";
 import type { AcceptedBox } from "./accept-plan.ts";
 import type { ListedSite } from "./site-list.ts";
+import { withSiteValues } from "./value-cells.ts";
 
 /** Returns the draft that produces this record again. A draft has no secret values. */
 export function draftOf({ id, labels, bundles, reportKeys, box, groups, floors, ...record }: SiteRecord): SiteDraft {
@@ -49,7 +50,7 @@ export function draftFor({ row, box }: AcceptedBox, present: SiteRecord | undefi
     reportKeys: [reportKey],
     box: boxKey,
     ...(groups.length > 0 && { groups }),
-    values: withDescription(values, { hostname, serial }),
+    values: withDescription(withSiteValues(values, row.values), { hostname, serial }),
     ...(floors !== undefined && { floors }),
   };
 }

@@ -1,11 +1,13 @@
 import * as z from "zod/mini";
 import { bundlePattern, dnsLabel, type Labels, labels, siteId } from "../../shared/documents/schema-types.ts";
 import { detailText } from "../../shared/documents/site-details.ts";
+import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
 import { parseJsonPointer, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { combineErrors } from "../build/error-list.ts";
 import { type Column, columnOf, countRequired, describeColumn, type Field, labelValueOf } from "./list-columns.ts";
 import { isFormula, readSheet, type SheetRow } from "./spreadsheet.ts";
+import { parseValueCell, withSiteValues } from "./value-cells.ts";
 
 /** Holds one row of the operator's list of sites. */
 export interface ListedSite {
@@ -18,6 +20,7 @@ export interface ListedSite {
   bundles: string[];
   groups: string[];
   labels: Labels;
+  values?: SiteRecord["values"];
 }
 
 /**
@@ -42,6 +45,7 @@ const listedSite = z.strictObject({
   bundles: z.array(bundlePattern).check(z.minLength(1, "is empty: name one or more bundles, such as `pos base-*`")),
   groups: z.array(dnsLabel),
   labels,
+  values: z.optional(siteRecord.shape.values),
 });
 
 interface Row {
@@ -75,7 +79,7 @@ export function readLabelList(
   const empty = Object.fromEntries(columns.flatMap(({ label }) => (label ? [[label, null]] : [])));
   return {
     list: new Map(sites.map(({ site, labels }) => [site, { ...empty, ...labels }])),
-    unread: columns.flatMap(({ title, field }) => (field === undefined || field === "site" ? [] : title)),
+    unread: columns.flatMap(({ title, field, label }) => (label !== undefined || field === "site" ? [] : title)),
   };
 }
 
@@ -119,7 +123,9 @@ function readHeader(
   const where = `${file}:${line}`;
   const read = cells.map((title) => columnOf(title, cells, fleetLabels));
   const columns = read.filter((column) => typeof column !== "string");
-  const names = columns.map(({ field, label }) => field ?? (label && `for the label ${label}`));
+  const names = columns.map(
+    ({ field, label, variable }) => field ?? variable?.join("/") ?? (label && `for the label ${label}`),
+  );
   const missing = required.find((name) => !names.includes(name));
   if (missing !== undefined) {
     const fix = "write a line such as site,serial,hostname,bundles,groups,region above the sites";
@@ -149,10 +155,13 @@ function cellProblems(cells: readonly string[], header: readonly string[]): stri
 function rowOf(cells: readonly string[], columns: readonly Column[]): ListedSite {
   const fields: Partial<Record<Field, string>> = {};
   const labels: [string, string][] = [];
-  for (const [index, { field, label }] of columns.entries()) {
+  let values: ListedSite["values"];
+  for (const [index, { field, label, variable }] of columns.entries()) {
     const cell = cells[index] ?? "";
     if (cell === "") continue;
-    if (field === undefined) labels.push([label, labelValueOf(label, cell)]);
+    if (variable !== undefined)
+      values = withSiteValues(values ?? {}, { [variable[0]]: { [variable[1]]: parseValueCell(cell) } });
+    else if (field === undefined) labels.push([label, labelValueOf(label, cell)]);
     else fields[field] = cell;
   }
   const { site = "", bundles = "", groups = "", ...optional } = fields;
@@ -162,6 +171,7 @@ function rowOf(cells: readonly string[], columns: readonly Column[]): ListedSite
     bundles: splitWords(bundles),
     groups: splitWords(groups),
     labels: Object.fromEntries(labels),
+    ...(values !== undefined && { values }),
   };
 }
 
@@ -172,6 +182,7 @@ function splitWords(text: string): string[] {
 function rowErrors({ issues }: z.core.$ZodError, { labels, ...site }: ListedSite, where: string): AppError[] {
   return validationIssues(issues).map(({ path, message }) => {
     const [key = "", ...rest] = parseJsonPointer(path);
+    if (key === "values") return new AppError("schema", `value:${rest.join("/")} ${message}`, { where });
     const column = key === "labels" ? (rest[0] ?? "") : key;
     const cell = key === "labels" ? labels[column] : site[key as Field];
     const value = Array.isArray(cell) ? cell[Number(rest[0])] : cell;

@@ -1,7 +1,7 @@
 /** This file reads the file of `secret set --from-sops`, in both of its forms. */
 import { dirname } from "node:path";
 import * as z from "zod/mini";
-import { dnsLabel, variableName } from "../../shared/documents/schema-types.ts";
+import { dnsLabel, siteId, variableName } from "../../shared/documents/schema-types.ts";
 import { jsonPointer, schemaError, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
@@ -16,6 +16,8 @@ const FORM = "write one YAML or JSON document of the form `bundle: { NAME: value
 const secretSources = z.strictObject({
   kind: z.literal(SOURCES_KIND),
   bundles: z.record(dnsLabel, z.record(variableName, secretSource)),
+  /** Each of these variables has its own source for each site. */
+  bySite: z.optional(z.record(dnsLabel, z.record(variableName, z.record(siteId, secretSource)))),
 });
 
 /** SOPS encrypts no names, so this is checked before a key service is asked. */
@@ -24,6 +26,8 @@ const encryptedValues = z.record(dnsLabel, z.record(variableName, z.unknown()));
 export interface SopsVariable {
   bundle: string;
   name: string;
+  /** This is set if the value is only for one site. */
+  site?: string;
   where: string;
   /** Decrypts the value. Throws `AppError`. */
   read(): Promise<string>;
@@ -58,9 +62,22 @@ export async function readSopsVariables(
     if (encryptedType(stored) !== undefined || stored === "") requireEncryptedText(stored, where);
     else printNotes("warning", [`${where}: the value is not encrypted, so everyone who has this file can read it`]);
   });
-  return listVariables(validated(secretSources, document, file).bundles).map(({ bundle, name, value }) => {
+  const { bundles, bySite = {} } = validated(secretSources, document, file);
+  const shared = listVariables(bundles).map(({ bundle, name, value }) => {
     return { bundle, name, where: placeOf(document, file, "bundles", bundle, name), read: () => read(value) };
   });
+  const own = listVariables(bySite).flatMap(({ bundle, name, value }) =>
+    Object.entries(value).map(([site, source]) => {
+      return {
+        bundle,
+        name,
+        site,
+        where: placeOf(document, file, "bySite", bundle, name, site),
+        read: () => read(source),
+      };
+    }),
+  );
+  return [...shared, ...own];
 }
 
 function encryptedVariables(

@@ -1,5 +1,5 @@
 import type { BundleManifest } from "../documents/bundle-manifest.ts";
-import { equalJson } from "../documents/canonical-json.ts";
+import { stringifySorted } from "../documents/canonical-json.ts";
 import type { Delegation } from "../documents/root.ts";
 import type { VariableDeclaration } from "../documents/variable.ts";
 import { AppError } from "../errors.ts";
@@ -11,7 +11,7 @@ import { compileChecks } from "./policy-checks.ts";
 import { type RenderedFile, renderObjects } from "./render.ts";
 import { sampleValues } from "./sample-values.ts";
 import { allVariables } from "./secret-variables.ts";
-import { selectorsOverlap } from "./selector-overlap.ts";
+import { overlappingSelectors } from "./selector-overlap.ts";
 import { requireValidDeclaration, type Value } from "./variable-values.ts";
 
 /** An unsigned bundle. Its list of images is a result of the build. */
@@ -115,21 +115,16 @@ function hasSampledValue({ type, default: defaultValue, enum: enumValues }: Vari
  * the same site. Each set also has the overlays for all sites, because no site runs without them.
  */
 export function overlayCombinations(overlays: readonly Overlay[]): (readonly Overlay[])[] {
-  const overlapping = overlays.map((overlay) => {
-    const group = new Set([overlay]);
-    for (const other of overlays) {
-      if (selectorsOverlap([...group, other].map(({ sites }) => sites))) group.add(other);
-    }
-    return overlays.filter((other) => group.has(other));
-  });
   // Overlays with the same selector always apply together, such as the documents of one patch file.
-  const alone = overlays.map((overlay) => overlays.filter(({ sites }) => equalJson(sites, overlay.sites)));
-  const all = [[], ...alone, ...overlapping].map((some: readonly Overlay[]) =>
-    overlays.filter((overlay) => some.includes(overlay) || isForAllSites(overlay)),
-  );
-  return [
-    ...new Map(all.map((selected) => [selected.map((overlay) => overlays.indexOf(overlay)).join(), selected])).values(),
-  ];
+  const texts = overlays.map(({ sites }) => stringifySorted(sites));
+  const selectors = new Map(overlays.map(({ sites }, index) => [texts[index], sites]));
+  const distinct = [...selectors.values()];
+  const all = [[], ...distinct.map((each) => [each]), ...overlappingSelectors(distinct)].map((some) => {
+    const chosen = new Set<Overlay["sites"] | undefined>(some);
+    const flags = overlays.map((overlay, index) => chosen.has(selectors.get(texts[index])) || isForAllSites(overlay));
+    return [flags.join(), overlays.filter((_, index) => flags[index])] as const;
+  });
+  return [...new Map(all).values()];
 }
 
 /**

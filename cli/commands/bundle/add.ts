@@ -1,8 +1,9 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
+import { type SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
@@ -10,6 +11,8 @@ import { readBundle } from "../../build/build-bundle.ts";
 import { checkPlainSecrets } from "../../build/checks/plain-secrets.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
 import type { CliContext } from "../../context.ts";
+import { type ListedSite, readSiteList } from "../../join/site-list.ts";
+import { withSiteValues } from "../../join/value-cells.ts";
 import {
   nameSites,
   pendingChanges,
@@ -28,14 +31,18 @@ import {
 } from "../../release/extend-root.ts";
 import { openBundle } from "../../release/plan-release.ts";
 import { printCommit } from "../../release/print-commit.ts";
+import { describeLabelChange } from "../../release/relabel.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
 import { lockSources } from "../../release/update-lock.ts";
 import { withCurrentValues } from "../../secrets/seal-records.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
+import { readText } from "../../sign/signed-files.ts";
+import { readFleetLabels } from "../../sign/write-site-records.ts";
 import { withCommitOptions } from "../release.ts";
 
 interface AddOptions extends CommitOptions {
   selector?: string;
+  from?: string;
   like?: string;
 }
 
@@ -44,13 +51,22 @@ export function bundleAddCommand(context: CliContext): Command {
     .description("allow a bundle its namespaces in the root, and list it in the site records; sign and publish both")
     .argument("<name...>", "folders in bundles/")
     .option("-l, --selector <labels>", "sites that get it (default: all, unless some have it already)")
+    .addOption(
+      new Option("--from <sites.csv>", "list that says which sites get it, and with which labels and values").conflicts(
+        "selector",
+      ),
+    )
     .option("--like <bundle>", "a new delegation gets the signers of this bundle (default: those of all others)");
   return withCommitOptions(command).action(async (folders: string[], options: AddOptions) => {
-    const { selector, like } = options;
+    const { selector, from, like } = options;
     const labels = parseSelector(selector ?? "");
     const signing = await openSigningContext(context, options);
     const { checkout, keys } = signing;
     const roots = await readRootChain(checkout.repository.folder);
+    const list =
+      from === undefined
+        ? null
+        : readSiteList(await readText(context.path(from)), from, await readFleetLabels(checkout.repository.folder));
     const errors = new ErrorList();
     const bundles: AddedBundle[] = [];
     let root = roots.newest.document;
@@ -63,22 +79,30 @@ export function bundleAddCommand(context: CliContext): Command {
     const sites = await readSignedSites(signing, roots.newest);
     // Adding a namespace must not spread a bundle from a few sites to all sites.
     const keepsSites = (name: string): boolean =>
-      selector === undefined && sites.some(({ published }) => published.bundles.includes(name));
+      (selector ?? from) === undefined && sites.some(({ published }) => published.bundles.includes(name));
     const names = bundles.map(({ name }) => name).filter((name) => !keepsSites(name));
     const chosen = names.length === 0 ? [] : sites.filter(({ record }) => matchesLabels(labels, record.labels));
     if (selector !== undefined && chosen.length === 0) {
       throw new AppError("not-found", `no site has the labels ${selector}`, { where: "sites/" });
     }
-    const listed = chosen.map(({ record, published }) => {
-      const added = names.filter((name) => !matchesAnyPattern(record.bundles, name));
-      return { record, published, next: { ...record, bundles: [...record.bundles, ...added] } };
+    const rows = new Map(list?.map((row) => [row.site, row]));
+    const listed = chosen.flatMap(({ record, published }) => {
+      const row = list === null ? { bundles: names, labels: {} } : rows.get(record.id);
+      rows.delete(record.id);
+      return row === undefined ? [] : [{ record, published, next: withBundles(record, names, row) }];
     });
+    if (rows.size > 0)
+      context.printNotes("left out", [`${listFirst([...rows.keys()], 10)}: not accepted yet, or retired`]);
     const changes = pendingChanges(await withCurrentValues(signing, listed));
     for (const { delegation, root } of bundles) {
       // Each root is shown with only its own delegation, so that no note about rights is repeated.
       if (delegation !== null) await printNextRoot(signing, roots, { ...root, bundles: [delegation] }, delegation);
     }
-    if (changes.length > 0) context.print(`sign ${nameSites(changes)}: may run ${names.join(", ")}`);
+    const groups = Map.groupBy(changes, ({ published, next }) => {
+      const allowed = names.filter((name) => matchesAnyPattern(next.bundles, name)).join(", ");
+      return [`may run ${allowed}`, describeLabelChange(published.labels, next.labels)].filter(Boolean).join("; ");
+    });
+    for (const [change, group] of groups) context.print(`sign ${nameSites(group)}: ${change}`);
     for (const { name, draft, hasDownloads } of bundles) {
       if (keepsSites(name))
         context.print(`the sites of ${name} stay the same; --selector adds others, and --selector '' all`);
@@ -90,6 +114,7 @@ export function bundleAddCommand(context: CliContext): Command {
     else if (changes.length > 0) await keys.require({ root, role: root.roles.site }, "a site record");
     const flags = [
       ...(selector === undefined ? [] : ["-l", selector]),
+      ...(from === undefined ? [] : ["--from", from]),
       ...(like === undefined ? [] : ["--like", like]),
     ];
     const again = shellLine("skerry", "bundle", "add", ...folders, ...flags);
@@ -114,6 +139,23 @@ export function bundleAddCommand(context: CliContext): Command {
     );
     context.print(`next: skerry release ${shellLine(...folders)}`);
   });
+}
+
+/** Adds those of the bundles that the row lists, with their values and with the row's labels. */
+function withBundles(
+  record: SiteRecord,
+  names: readonly string[],
+  row: Pick<ListedSite, "bundles" | "labels" | "values">,
+): SiteRecord {
+  const wanted = names.filter((name) => matchesAnyPattern(row.bundles, name));
+  if (wanted.length === 0) return record;
+  const values = Object.entries(row.values ?? {}).filter(([bundle]) => wanted.includes(bundle));
+  return {
+    ...record,
+    bundles: [...record.bundles, ...wanted.filter((name) => !matchesAnyPattern(record.bundles, name))],
+    labels: { ...record.labels, ...row.labels },
+    values: withSiteValues(record.values, Object.fromEntries(values)),
+  };
 }
 
 interface AddedBundle {

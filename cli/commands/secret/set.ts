@@ -222,10 +222,23 @@ async function entriesFromSops(
     }
   }
   const added: OpenEntry[] = [];
-  for (const { bundle, name, where, read } of variables) {
+  const lists = new Map<string, { variable: Variable; values: Map<string, string> }>();
+  const selector = parseSelector(options.selector ?? "");
+  const chosen = options.selector
+    ? records.filter(({ labels }) => matchesLabels(selector, labels)).map(({ id }) => id)
+    : options.site;
+  for (const { bundle, name, site, where, read } of variables) {
+    const variable = { bundle, name };
     const value = async (): Promise<string> => requireUsable(await read(), where, "correct it with `sops edit`");
-    await errors.attempt(async () => added.push(await readEntry(context, { bundle, name }, options, value)), 0);
+    if (site === undefined) {
+      await errors.attempt(async () => added.push(await readEntry(context, variable, options, value)), 0);
+    } else if (chosen?.includes(site) ?? true) {
+      const list = lists.get(variableOf(variable)) ?? { variable, values: new Map() };
+      list.values.set(site, await errors.attempt(value, ""));
+      lists.set(variableOf(variable), list);
+    }
   }
+  for (const { variable, values } of lists.values()) added.push(await readEntry(context, variable, options, values));
   const faults = errors.sorted();
   if (faults.length > 0) throw combineErrors(faults);
   const entries = added.map(({ entry }) => entry);
@@ -297,12 +310,12 @@ function newId(): string {
   return randomBytes(8).toString("hex");
 }
 
-/** The returned entry is not encrypted yet. */
+/** `read` gives one value, or holds one for each site. The returned entry is not encrypted yet. */
 async function readEntry(
   context: CliContext,
   variable: Variable,
   { selector = "", site: named, random, fromFile, from, return: mayReturn }: SetOptions,
-  read: () => Promise<string> = () => readValue(context, variable.name, fromFile),
+  read: (() => Promise<string>) | ReadonlyMap<string, string> = () => readValue(context, variable.name, fromFile),
 ): Promise<OpenEntry> {
   const seed = randomBytes(32).toString("hex");
   const common = {
@@ -321,6 +334,7 @@ async function readEntry(
     },
     content: { seed, values: Object.fromEntries(values) },
   });
+  if (typeof read !== "function") return list(read);
   if (from !== undefined) return list(parseValueList(await readText(context.path(from)), from, variable.name));
   const parsed = parseSelector(selector);
   const value = random ? null : await read();

@@ -219,11 +219,12 @@ async function findCandidates(
   return batches.map((each) => candidatesOfBatch(each, requests, chain));
 }
 
-/** A replacement machine gets the labels, bundles and groups that its site had. */
+/** A replacement machine gets the labels, values, bundles and groups that its site had. */
 function asRecorded(candidates: Candidates, records: ReadonlyMap<string, SiteRecord>): Candidates {
   const sites = candidates.sites.map((row) => {
     const record = records.get(row.site);
-    return record === undefined ? row : { ...row, ...rowOf(record) };
+    const { values: _, ...machine } = row;
+    return record === undefined ? row : { ...machine, ...rowOf(record) };
   });
   return { ...candidates, sites };
 }
