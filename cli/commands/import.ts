@@ -2,11 +2,14 @@ import { Command } from "commander";
 import { AppError } from "../../shared/errors.ts";
 import { looksLikeAddress } from "../../shared/http/source-address.ts";
 import type { CliContext } from "../context.ts";
+import { readClusterList } from "../import/argo/cluster-list.ts";
 import { variableNameOf } from "../import/old/variables.ts";
 import { runImport } from "../import/run-import.ts";
+import { readText } from "../sign/signed-files.ts";
 import { openFleet } from "./signing.ts";
 
 interface ImportOptions {
+  clusters?: string;
   public?: string[];
   intoSecret?: string[];
 }
@@ -21,6 +24,7 @@ export function importCommand(context: CliContext): Command {
     .description("write bundles and rollout files from a repository of Flux or Argo CD; sign and push nothing")
     .argument("<path>", "checkout of the old repository, or the folder of one cluster in it")
     .argument("[names...]", "applications to import (default: all)")
+    .option("--clusters <file>", "clusters of Argo CD, as `argocd cluster list -o json` prints them")
     .option(
       "--public <NAME[=VALUE]>",
       "write this encrypted or missing value in plain text; separate names with commas",
@@ -41,10 +45,12 @@ export function importCommand(context: CliContext): Command {
       const publicValues = new Map(
         options.public?.map((text) => [variableNameOf(text.replace(/=.*/s, "")), /=(.*)/s.exec(text)?.[1]]),
       );
+      const { clusters } = options;
       const request = {
         path: context.path(path),
         names,
         publicValues,
+        argoClusters: clusters === undefined ? [] : readClusterList(await readText(context.path(clusters)), clusters),
         intoSecret: options.intoSecret?.map(variableNameOf) ?? [],
       };
       if (!(await runImport(context, { repository, root: newest.document }, request))) context.setExitCode(1);

@@ -63,6 +63,10 @@ export interface Application extends Place, Findings {
   /** This becomes the name of the bundle. */
   name: string;
   tool: "Flux" | "Argo CD";
+  /** This is empty in the import of a single cluster. */
+  cluster: string;
+  /** Identifies the cluster that gets the objects, if the old tool itself runs in another one. */
+  target?: string | undefined;
   /** Lists the old tool's objects that install it, each as `Kind namespace/name`. */
   ids: string[];
   dependsOn: string[];
@@ -79,7 +83,7 @@ export interface Application extends Place, Findings {
 
 export function newApplication(name: string, tool: Application["tool"], { file, line }: Place): Application {
   const content = { objects: [], releases: [], fixed: [], namespaces: [], ignored: [] };
-  return { name, tool, file, line, ids: [], dependsOn: [], ...content, problems: [], notes: [] };
+  return { name, tool, cluster: "", file, line, ids: [], dependsOn: [], ...content, problems: [], notes: [] };
 }
 
 export function addFindings(to: Application, { problems = [], notes = [], fixed = [] }: OldObject): void {

@@ -36,6 +36,14 @@ export async function attempt<T>({ problems }: Findings, work: () => T | Promise
   return result;
 }
 
+/** Like `attempt`, for work that the applications of several clusters share. */
+export async function attemptAll<T>(all: readonly Findings[], work: () => T | Promise<T>): Promise<T | null> {
+  const problems: AppError[] = [];
+  const result = await attempt({ problems, notes: [] }, work);
+  for (const each of all) each.problems.push(...problems);
+  return result;
+}
+
 /**
  * Parses the `spec` of an object. Each setting that the schema lacks gets a note, unless `harmless`
  * matches its path, so that a setting from a newer Flux or Argo CD is never dropped silently.

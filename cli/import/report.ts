@@ -1,40 +1,46 @@
-/** This file says what an import has proved, what it has left out, and what to do next. */
+/** This file says what an import has proved, and what it has left out. */
+
 import type { AppError } from "../../shared/errors.ts";
-import { MAX_BUNDLES } from "../../shared/source/source.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { Application } from "./application.ts";
-import type { Converted } from "./convert/convert.ts";
+import { type Converted, isImported } from "./convert/convert.ts";
 import { verdictOf } from "./convert/verdict.ts";
 import { NeedsDecision } from "./findings.ts";
-import { DRAFTS_FOLDER, SECRETS_FILE } from "./write-files.ts";
+import { compareClusters } from "./fleet/cluster-folders.ts";
+import { equalGroups, labelOf } from "./fleet/variants.ts";
+import { DRAFTS_FOLDER, SITES_FILE } from "./write-files.ts";
 
-/** About this many passwords fit into a site record. */
-const MAX_SECRET_VALUES = 95;
+const NAMED_CLUSTERS = 5;
+const NAMED_PLACES = 10;
 
 export function report(
   applications: readonly Application[],
   converted: readonly Converted[],
   general: readonly AppError[],
 ): string[] {
-  const done = converted
-    .filter(({ application }) => application.problems.length === 0)
-    .toSorted((a, b) => (a.draft.name < b.draft.name ? -1 : 1));
+  const done = converted.filter(isImported);
   const failed = applications.filter(({ problems }) => problems.length > 0);
-  const notes = [...general, ...done.flatMap(({ application }) => application.notes)];
-  const hasDrafts = converted.some(({ application, draft }) => application.problems.length > 0 && draft.files.size > 0);
+  const failures = Map.groupBy(failed, ({ name }) => name);
+  const notes = [...general, ...done.flatMap((each) => each.applications).flatMap((each) => each.notes)];
+  const hasDrafts = converted.some((each) => !isImported(each) && each.draft.files.size > 0);
+  const clusters = [...new Set(applications.flatMap(({ cluster }) => cluster || []))].toSorted(compareClusters);
+  const partly = done.filter(({ draft }) => failures.has(draft.name)).length;
+  const total = count(new Set(applications.map(({ name }) => name)).size, "application");
+  const inPart = partly === 0 ? "" : `, and ${partly} more for only some clusters`;
   return [
-    ...section(
-      "Imported:",
-      done.flatMap(({ application, comparison }) => (comparison === null ? [] : verdictOf(application, comparison))),
-    ),
-    ...section("Left out or changed:", listed(notes)),
+    ...(clusters.length === 0 ? [] : [`Found ${count(clusters.length, "cluster")}: ${listFirst(clusters, 20)}.`, ""]),
+    ...section("Imported:", done.flatMap(proofsOf)),
+    ...section("Left out or changed:", listed(notes, clusters.length > 0)),
     ...section("Values that need your decision:", decisions(failed.flatMap(({ problems }) => problems))),
-    ...section("Not imported:", failed.flatMap(problemsOf)),
-    `Imported ${done.length} of ${count(applications.length, "application")}. Nothing was signed, committed or pushed.`,
+    ...section("Not imported:", [...failures.values()].flatMap(problemsOf)),
+    `Imported ${done.length - partly} of ${total}${inPart}. Nothing was signed, committed or pushed.`,
+    ...(clusters.length > 0 && done.length > 0
+      ? [`The sites, with their labels and values, are in ${SITES_FILE}.`]
+      : []),
     ...(failed.length === 0
       ? []
       : ["For the others, add the options or change the old checkout as shown above, and import again."]),
     ...(hasDrafts ? [`To finish one by hand instead, start from its draft in ${DRAFTS_FOLDER}.`] : []),
-    ...nextSteps(done),
   ];
 }
 
@@ -46,9 +52,31 @@ function count(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }
 
-function problemsOf({ name, problems }: Application): string[] {
+/** Clusters with the same result share their lines. */
+function proofsOf({ draft, comparisons }: Converted): string[] {
+  const groups = equalGroups([...comparisons], (each) => verdictOf(...each));
+  const sites = [...draft.sites.values()];
+  const values = sites.length > 1 ? [...(sites[0]?.values.keys() ?? [])] : [];
+  const variants = equalGroups(sites, ({ labels }) => labels).length;
+  return [
+    ...groups.flatMap((same) => verdictOf({ ...same[0][0], name: titleOf(same.map(([each]) => each)) }, same[0][1])),
+    ...(values.length > 0 ? [`  Each site has its own ${listFirst(values, 10)}.`] : []),
+    ...(variants > 1 ? [`  Overlays make ${variants} variants, which the label ${labelOf(draft.name)} selects.`] : []),
+  ];
+}
+
+function titleOf(members: readonly Application[]): string {
+  const clusters = members.flatMap(({ cluster }) => cluster || []);
+  return `${members[0]?.name}${clusters.length === 0 ? "" : ` in ${listFirst(clusters, NAMED_CLUSTERS)}`}`;
+}
+
+function problemsOf(members: readonly Application[]): string[] {
+  const [name, problems] = [titleOf(members), members.flatMap((each) => each.problems)];
   const names = new Set(problems.filter((each) => each instanceof NeedsDecision).map(({ variable }) => variable.name));
-  const others = listed(problems.filter((each) => !(each instanceof NeedsDecision)));
+  const others = listed(
+    problems.filter((each) => !(each instanceof NeedsDecision)),
+    members.length > 1,
+  );
   const title = names.size === 0 ? `${name}:` : `${name}: it needs your decision about ${[...names].join(", ")}.`;
   return [title, ...others.map((line) => `  ${line}`)];
 }
@@ -56,7 +84,11 @@ function problemsOf({ name, problems }: Application): string[] {
 /** Lists each variable once, with its places and the user's choices. */
 function decisions(problems: readonly AppError[]): string[] {
   const all = problems.filter((each) => each instanceof NeedsDecision);
-  return [...Map.groupBy(all, ({ variable }) => variable)].flatMap(([{ name, isSecret, source }, uses]) => [
+  const groups = equalGroups(all, ({ variable }) => [variable.name, variable.isSecret]).map((uses) => ({
+    ...uses[0].variable,
+    uses,
+  }));
+  return groups.flatMap(({ name, isSecret, source, uses }) => [
     `${name} ${isSecret ? "is secret" : "has no value in the checkout"}, and a site cannot insert it here:`,
     ...new Set(uses.map(({ where, message }) => `    ${where}, ${message}`)),
     `  -> if everyone who has the bundles may read it, add \`--public ${name}${source === undefined ? "=VALUE" : ""}\``,
@@ -70,43 +102,24 @@ function decisions(problems: readonly AppError[]): string[] {
 }
 
 /** Returns the text that goes with the draft of an application. */
-export function draftNotes(application: Application): string {
-  return [...decisions(application.problems), ...problemsOf(application), ...listed(application.notes), ""].join("\n");
+export function draftNotes(members: readonly Application[]): string {
+  const [problems, notes] = [members.flatMap((each) => each.problems), members.flatMap((each) => each.notes)];
+  return [...decisions(problems), ...problemsOf(members), ...listed(notes, false), ""].join("\n");
 }
 
-/** Findings with the same advice are listed together, each with all of its places. */
-function listed(findings: readonly AppError[]): string[] {
+/**
+ * Findings with the same advice are listed together. In a fleet, each names only its first places.
+ */
+function listed(findings: readonly AppError[], isFleet: boolean): string[] {
   return [...Map.groupBy(findings, ({ fix }) => fix)].flatMap(([fix, some]) => [
     ...[...Map.groupBy(some, ({ message }) => message)].flatMap(([message, same]) => {
       const places = [...new Set(same.map(({ where }) => where))];
+      const more = isFleet ? places.length - NAMED_PLACES : 0;
+      const named = more > 1 ? [...places.slice(0, NAMED_PLACES), `and ${more} more`] : places;
       return places.length === 1
         ? [`${places[0]}: ${message}`]
-        : [`In ${places.length} places, ${message}`, ...places.map((place) => `    ${place}`)];
+        : [`In ${places.length} places, ${message}`, ...named.map((place) => `    ${place}`)];
     }),
     `  -> ${fix ?? "correct this in the checkout"}`,
   ]);
-}
-
-export function limitWarnings(bundles: number, secretValues: number): string[] {
-  const ofBundles = `These are ${bundles} bundles, and a site reads at most ${MAX_BUNDLES}. Merge some of them, or give them to different sites with \`bundle add --selector\`.`;
-  const ofValues = `These bundles have ${secretValues} secret values, and a site has room for about ${MAX_SECRET_VALUES}. If \`secret set\` refuses them, keep some Secrets as files that SOPS encrypted, as docs/bundles/secrets.md shows.`;
-  return [...(bundles > MAX_BUNDLES ? [ofBundles] : []), ...(secretValues > MAX_SECRET_VALUES ? [ofValues] : [])];
-}
-
-function nextSteps(done: readonly Converted[]): string[] {
-  if (done.length === 0) return [];
-  const names = done.map(({ draft }) => draft.name).join(" ");
-  const secrets = done.flatMap(({ draft }) =>
-    [...draft.variables.values()].filter(({ source }) => source !== undefined),
-  );
-  const delegate = done.some(({ rights }) => rights.needsDelegate) ? " --delegate" : "";
-  const secondKey = done.some(({ rights }) => rights.delegation.threshold > 1) ? " --second-key FILE" : "";
-  return [
-    ...limitWarnings(done.length, secrets.length),
-    "",
-    `Next, stop ${done[0]?.application.tool} for these applications, as docs/start/migrate.md shows. Then start their dry run:`,
-    `  skerry bundle add ${names}`,
-    ...(secrets.length > 0 ? [`  skerry secret set --from-sops ${SECRETS_FILE}`] : []),
-    `  skerry release ${names}${delegate}${secondKey}`,
-  ];
 }

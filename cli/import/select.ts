@@ -29,14 +29,15 @@ export function select(applications: readonly Application[], names: readonly str
   };
   const unknown = names.filter((name) => matching(name).length === 0);
   if (unknown.length > 0) {
-    const fix = `choose from ${listFirst(applications.map(({ name }) => name).toSorted(), 200)}`;
+    const fix = `choose from ${listFirst([...new Set(applications.map(({ name }) => name))].toSorted(), 200)}`;
     const error = new AppError("not-found", `the repository has no application ${unknown.join(", ")}`, { fix });
     // The application may be part of something that could not be rendered.
     const unread = applications.filter(({ objects, releases }) => objects.length + releases.length === 0);
     throw combineErrors([...unread.flatMap(({ problems }) => problems), error]);
   }
-  const chosen = names.length === 0 ? applications : [...new Set(names.flatMap(matching))];
-  return chosen.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const bundles = new Set(names.flatMap(matching).map(({ name }) => name));
+  const chosen = applications.filter(({ name }) => names.length === 0 || bundles.has(name));
+  return chosen.toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
 }
 
 /** Returns the notes about files in the folders of the chosen applications. */
@@ -60,14 +61,37 @@ export function notesOnGone(earlier: ReadonlySet<string>, applications: readonly
   );
 }
 
+/** `requires` holds at all sites of a bundle, so it has only what all its clusters require. */
+export function sharedRequirements(
+  applications: readonly Application[],
+  available: ReadonlySet<string>,
+): Map<string, string[]> {
+  const byCluster = new Map(
+    [...Map.groupBy(applications, ({ cluster }) => cluster)].map(([cluster, own]) => {
+      const failed = own.filter(({ problems }) => cluster !== "" && problems.length > 0).map(({ name }) => name);
+      return [cluster, requirementsOf(own, new Set([...available].filter((name) => !failed.includes(name))))];
+    }),
+  );
+  const shared = new Map<string, string[]>();
+  for (const [name, members] of Map.groupBy(applications, (each) => each.name)) {
+    const lists = members.map(({ cluster }) => byCluster.get(cluster)?.get(name) ?? []);
+    const common = lists.reduce((a, b) => a.filter((each) => b.includes(each)));
+    shared.set(name, common);
+    for (const [index, member] of members.entries()) {
+      for (const other of lists[index]?.filter((each) => !common.includes(each)) ?? []) {
+        const message = `the dependency of ${name} on ${other} is left out, because only some clusters have it`;
+        member.notes.push(finding(member, message, "if all its sites can have both, add `requires`"));
+      }
+    }
+  }
+  return shared;
+}
+
 /**
  * Returns the bundles that each application requires. A site would wait forever for a bundle that
  * is not `available`, or in a cycle, so such a dependency only gets a note.
  */
-export function requirementsOf(
-  applications: readonly Application[],
-  available: ReadonlySet<string>,
-): Map<string, string[]> {
+function requirementsOf(applications: readonly Application[], available: ReadonlySet<string>): Map<string, string[]> {
   const requires = new Map<string, string[]>();
   const leadsTo = (from: string, to: string): boolean => {
     const reached = new Set([from]);

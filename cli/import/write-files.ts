@@ -1,6 +1,7 @@
 /** This file writes the results of an import, and never replaces what a person has changed. */
+
 import { rm } from "node:fs/promises";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import * as z from "zod/mini";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { textPattern } from "../../shared/documents/schema-types.ts";
@@ -11,13 +12,17 @@ import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
 import { STAGING_FOLDER } from "../build/staged-bundle.ts";
 import { yamlText } from "../build/yaml-text.ts";
 import { readBytesOrNull, readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
-import type { SecretSource } from "../sops/secret-sources.ts";
+import { cached } from "./cached.ts";
 import type { Files } from "./convert/draft.ts";
 import type { Owners } from "./convert/owners.ts";
+import { finding } from "./findings.ts";
+import { pathOf } from "./old/files.ts";
+import { clustersOutside, type OldRepository } from "./old/repository.ts";
 
 /** Git ignores this folder. The dot keeps its name apart from those of the built bundles. */
 const FOLDER = `${STAGING_FOLDER}/import.d`;
 export const SECRETS_FILE = `${FOLDER}/secrets.yaml`;
+export const SITES_FILE = `${FOLDER}/sites.csv`;
 export const DRAFTS_FOLDER = `${FOLDER}/drafts`;
 
 /** Maps each file to the hash of what the last import has made for it. */
@@ -28,11 +33,14 @@ const hashesFile = z.record(
 
 const OWNERS_FILE = `${FOLDER}/owners.json`;
 
-/** Returns the objects of the bundles that earlier imports have written, if these still exist. */
-export async function readOwners(fleet: string): Promise<Owners> {
+/** Returns the objects of the existing bundles that earlier imports have written, by cluster. */
+export async function readOwners(fleet: string): Promise<Map<string, Owners>> {
   const bundles = await listFolder(join(fleet, "bundles"));
-  const owners: Owners = new Map(JSON.parse((await readTextOrEmpty(join(fleet, OWNERS_FILE))) || "[]"));
-  return new Map([...owners].filter(([, { bundle }]) => bundles.includes(bundle)));
+  const owners = new Map<string, Owners>();
+  for (const [name, owner, cluster = ""] of JSON.parse((await readTextOrEmpty(join(fleet, OWNERS_FILE))) || "[]")) {
+    if (bundles.includes(owner.bundle)) cached(owners, cluster, () => new Map()).set(name, owner);
+  }
+  return owners;
 }
 
 export class Output {
@@ -46,8 +54,11 @@ export class Output {
     this.#journal = journal;
   }
 
-  /** Throws `busy` if both a person and the old repository have changed the same file. */
-  async addBundle(name: string, files: Files): Promise<void> {
+  /**
+   * Throws `busy` if both a person and the old repository have changed the same file, or if the
+   * bundle was imported for other clusters. Returns a note if it replaces files from elsewhere.
+   */
+  async addBundle(name: string, files: Files, old: OldRepository): Promise<AppError[]> {
     const record = `${FOLDER}/written/${name}.yaml`;
     const before = readYamlWithLines(
       (await readTextOrEmpty(join(this.#fleet, record))) || "{}",
@@ -71,12 +82,37 @@ export class Output {
         fix: "take what you need from the draft, or delete the bundle and its rollout file",
       });
     }
+    const notes = changes.size === 0 ? [] : await this.#setOrigin(name, old);
     for (const [path, content] of changes) this.#changes.set(path, content);
     // The hashes come last, so that an interrupted import can be run again.
     this.#changes.set(
       record,
       yamlText(Object.fromEntries([...files].map(([path, content]) => [path, hashOf(content)]))),
     );
+    return notes;
+  }
+
+  /** Records the folder that a changed bundle comes from, and compares it with the earlier one. */
+  async #setOrigin(name: string, old: OldRepository): Promise<AppError[]> {
+    const file = `${FOLDER}/written/${name}.origin`;
+    const [before, origin] = [await readTextOrEmpty(join(this.#fleet, file)), join(old.checkout, old.entry)];
+    const isUpdate = before === origin || (before === "" && old.clusterFolders.size === 0);
+    const replaces = !isUpdate && !(await this.#isGone(name, "bundle.yaml"));
+    const earlier = before && pathOf(relative(old.checkout, before));
+    const from = earlier === "." ? "the whole repository" : earlier || "a folder that it did not record";
+    const message = `an earlier import wrote this bundle from ${from}`;
+    const unread = clustersOutside(old, earlier);
+    if (replaces && clustersOutside(old, old.entry).some((folder) => !unread.includes(folder))) {
+      throw new AppError("busy", `${message}, and its sites would get the content of ${old.entry} instead`, {
+        where: `bundles/${name}`,
+        fix: "import a folder that has all these clusters, or delete the bundle and its rollout file",
+      });
+    }
+    this.#changes.set(file, origin);
+    const place = { file: `bundles/${name}/bundle.yaml`, line: 1 };
+    return replaces
+      ? [finding(place, `${message}, and this import has replaced it`, "read the changes before you release")]
+      : [];
   }
 
   /** A single manifest that a person has deleted stays deleted, but a whole bundle comes back. */
@@ -92,15 +128,17 @@ export class Output {
   }
 
   /** Lists only the bundles of this import, so that no value is set back after a rotation. */
-  setSecrets(bundles: Record<string, Record<string, SecretSource>>): void {
-    this.#changes.set(
-      SECRETS_FILE,
-      Object.keys(bundles).length === 0 ? null : yamlText({ kind: "SecretSources/v1", bundles }),
-    );
+  setSecrets(sources: object | null): void {
+    this.#changes.set(SECRETS_FILE, sources && yamlText({ kind: "SecretSources/v1", ...sources }));
   }
 
-  setOwners(owners: Owners): void {
-    this.#changes.set(OWNERS_FILE, JSON.stringify([...owners]));
+  setSites(csv: string): void {
+    this.#changes.set(SITES_FILE, csv);
+  }
+
+  setOwners(owners: ReadonlyMap<string, Owners>): void {
+    const entries = [...owners].flatMap(([cluster, own]) => [...own].map((entry) => [...entry, cluster]));
+    this.#changes.set(OWNERS_FILE, JSON.stringify(entries));
   }
 
   async write(): Promise<void> {

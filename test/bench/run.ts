@@ -16,6 +16,7 @@ import { gitIdle } from "./git-idle.ts";
 import { history } from "./history.ts";
 import { IDLE_HELP, idle } from "./idle.ts";
 import { imageUpdate } from "./image-update.ts";
+import { importBench } from "./import.ts";
 import { joinBench } from "./join.ts";
 import { mirrorBench } from "./mirror.ts";
 import { noop } from "./noop.ts";
@@ -54,6 +55,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "first-sync": firstSync,
   mirror: mirrorBench,
   verify,
+  import: importBench,
   join: joinBench,
   "secret-set": secretSet,
   "secret-history": secretHistory,

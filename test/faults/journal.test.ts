@@ -86,6 +86,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/import/old/kustomize.ts": "temporary files",
   "cli/import/run-import.ts": "temporary files",
   "cli/policies/policy-tool.ts": "temporary files",
+  "cli/import/argo/template.ts": "temporary files",
   "cli/build/content/workspace.ts": "temporary files",
   "cli/hub-client.ts": "a request to the hub, which stores it before it answers",
   "cli/images/hub-images.ts": "an upload, which goes on where the hub's copy ends",

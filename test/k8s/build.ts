@@ -14,8 +14,8 @@ export type KubernetesRelease = keyof typeof KUBERNETES;
 const STAGES_FILE = "kwok-stages.yaml";
 
 /**
- * Stages of kwok: nodes report that they run; pods start, complete where they belong to a Job, and are
- * deleted at once.
+ * Stages of kwok: nodes report that they run; pods start, complete where they belong to a Job, and
+ * are deleted at once.
  */
 const STAGES = [
   "node/fast/node-initialize.yaml",

@@ -6,8 +6,8 @@ import { releaseNamed } from "./binaries.ts";
 import { startControlPlane } from "./cluster.ts";
 
 /**
- * `npm run test:k8s [-- --kubernetes oldest|newest] [--sites N] [--long] [FILTER...]`: the tests on a
- * real control plane. Exits 1 where a test failed, none ran, or there is no control plane.
+ * `npm run test:k8s [-- --kubernetes oldest|newest] [--sites N] [--long] [FILTER...]`: the tests on
+ * a real control plane. Exits 1 where a test failed, none ran, or there is no control plane.
  */
 
 async function main(): Promise<Counts> {

@@ -3,7 +3,7 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
-import { type SiteRecord } from "../../../shared/documents/site-record.ts";
+import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { shellLine } from "../../../shared/shell-line.ts";

@@ -1,14 +1,17 @@
 /** This file follows Argo CD's Applications from the first ones, and returns what they install. */
+
 import * as z from "zod/mini";
 import { type KubeObject, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { type Application, newApplication, type OldObject } from "../application.ts";
+import { cached } from "../cached.ts";
 import { attempt, finding, readSpec } from "../findings.ts";
-import { leavesOf } from "../json-leaves.ts";
-import { noteUnreached, ofOneCluster, pathsOf, uninstalled, writtenObjects } from "../old/entry-points.ts";
+import { isUsualFolder } from "../fleet/cluster-folders.ts";
+import { noteUnreached, pathsOf, startsOf, writtenObjects } from "../old/entry-points.ts";
 import { isWithin, pathOf } from "../old/files.ts";
 import { kustomize } from "../old/kustomize.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { generateApplications } from "./application-set.ts";
+import { targetOf } from "./cluster-list.ts";
 import { addIgnoredFields, ignoreDifferences } from "./ignore-differences.ts";
 import { addSource, gitReferenceOf, manifestsIn, type Source, sourceSchema } from "./sources.ts";
 import { waveOf } from "./sync-waves.ts";
@@ -27,29 +30,63 @@ const schema = z.partial(
 const HARMLESS =
   /^(?:project|info|revisionHistoryLimit|syncPolicy\.(?:automated|retry)|sources?\.(?:name|helm\.(?:version|passCredentials|skipTests)))$/;
 
-/** If `names` is not empty, the search ends as soon as it has found these Applications. */
 export async function argoApplications(old: OldRepository, names: readonly string[]): Promise<Application[]> {
   const written = await writtenObjects(old, "Application.argoproj.io", "ApplicationSet.argoproj.io");
-  const queue = (await entryPointsOf(old, written)).map((from) => ({
-    from,
-    ids: [] as string[],
-    dependsOn: [] as string[],
-  }));
-  const reached: OldObject[] = [];
+  const starts = await argoStarts(old, written);
+  const isOneCluster =
+    starts.length === 1 &&
+    old.argoClusters.length === 0 &&
+    written.every((each) => destinationOf(old, each) === undefined);
   const applications: Application[] = [];
-  const isWanted = ({ from }: { from: OldObject }): boolean => names.includes(from.object.metadata.name);
+  const reached: OldObject[] = [];
+  for (const { cluster, entryPoints } of starts) {
+    for (const [from, application] of await follow(old, entryPoints, written, isOneCluster ? names : [])) {
+      applications.push({ ...application, cluster });
+      reached.push(from);
+    }
+  }
+  if (reached.length > 0 && names.length === 0) noteUnreached(old, written, reached);
+  return applications;
+}
+
+function destinationOf({ argoClusters }: OldRepository, { object }: OldObject): string | undefined {
+  const template = object.kind === "ApplicationSet" ? objectAt(objectAt(object, "spec"), "template") : object;
+  const { name, server } = objectAt(objectAt(template, "spec"), "destination");
+  return targetOf(argoClusters, String(name ?? ""), String(server ?? ""));
+}
+
+interface Queued extends Pick<Application, "ids" | "dependsOn" | "target"> {
+  from: OldObject;
+}
+
+/** If `names` is not empty, the search ends as soon as it has found these Applications. */
+async function follow(
+  old: OldRepository,
+  entryPoints: readonly OldObject[],
+  written: readonly OldObject[],
+  names: readonly string[],
+): Promise<Map<OldObject, Application>> {
+  const queue = entryPoints.map((from): Queued => ({ from, ids: [], dependsOn: [] }));
+  const reached = new Map<string, OldObject[]>();
+  const applications = new Map<OldObject, Application>();
+  const isWanted = ({ from }: Queued): boolean => names.includes(from.object.metadata.name);
   for (let next = queue.find(isWanted) ?? queue[0]; next !== undefined; next = queue.find(isWanted) ?? queue[0]) {
     queue.splice(queue.indexOf(next), 1);
     const { from, dependsOn } = next;
-    if (reached.some((each) => isSame(each, from))) continue;
-    reached.push(from);
+    // An Application that was installed in another cluster is read by the Argo CD of that cluster.
+    const target = (from.object.kind === "Application" ? destinationOf(old, from) : undefined) ?? next.target;
+    const twins = cached(reached, `${target} ${idOf(from)}`, () => []);
+    if (twins.some((each) => isSame(each, from))) continue;
+    twins.push(from);
     const application = {
       ...newApplication(from.object.metadata.name, "Argo CD", from),
       ids: [...next.ids, idOf(from)],
       dependsOn,
+      target,
+      problems: [...(from.problems ?? [])],
       notes: [...(from.notes ?? [])],
     };
-    const read = () => (from.object.kind === "ApplicationSet" ? generate : render)(old, from, application);
+    const read = () => (from.object.kind === "ApplicationSet" ? generateApplications : render)(old, from, application);
     const children = (await attempt(application, read)) ?? [];
     if (application.problems.length > 0 && children.length === 0)
       children.push(...(await writtenChildren(old, from, written)));
@@ -62,22 +99,22 @@ export async function argoApplications(old: OldRepository, names: readonly strin
         ),
       );
     }
-    applications.push(application);
+    applications.set({ ...from }, application);
+    const waves = Map.groupBy(children, ({ object }) => waveOf(object));
     for (const child of children) {
-      const earlier = children.filter(({ object }) => waveOf(object) < waveOf(child.object));
-      const previous = earlier.filter(({ object }) => earlier.every((each) => waveOf(each.object) <= waveOf(object)));
+      const previous = waves.get(Math.max(...[...waves.keys()].filter((wave) => wave < waveOf(child.object)))) ?? [];
       queue.push({
         from: child,
+        target,
         ids: application.ids,
         dependsOn: previous.length === 0 ? dependsOn : previous.map(idOf),
       });
     }
     const isOpen = (name: string): boolean =>
-      applications.every((each) => each.name !== name) ||
+      [...applications.values()].every((each) => each.name !== name) ||
       queue.some(({ ids }) => ids.some((id) => id.endsWith(`/${name}`)));
     if (names.length > 0 && !names.some(isOpen)) return applications;
   }
-  if (reached.length > 0) noteUnreached(old, written, reached);
   return applications;
 }
 
@@ -98,7 +135,10 @@ function installsOthers({ object }: OldObject): boolean {
   return isOfArgo(object) && object.kind !== "AppProject";
 }
 
-async function entryPointsOf(old: OldRepository, written: readonly OldObject[]): Promise<OldObject[]> {
+async function argoStarts(
+  old: OldRepository,
+  written: readonly OldObject[],
+): Promise<{ cluster: string; entryPoints: OldObject[] }[]> {
   const { files, sources, entry } = old;
   sources.recognize(written.flatMap(gitSourcesOf).map(gitReferenceOf));
   // The user's folder may be a chart or a kustomization that a person installs to start Argo CD.
@@ -114,22 +154,30 @@ async function entryPointsOf(old: OldRepository, written: readonly OldObject[]):
       parameters: [],
       skipCrds: true,
     };
-    return (await old.charts.render(release)).wanted
+    const entryPoints = (await old.charts.render(release)).wanted
       .map((object) => ({ object, file: chart, line: 1 }))
       .filter(installsOthers);
+    return [{ cluster: "", entryPoints }];
   }
   const file = written.length === 0 ? undefined : files.kustomizationIn(entry);
   const built = file === undefined ? [] : (await kustomize(old, entry, (own) => own, { file, line: 1 })).objects;
-  if (built.some(installsOthers)) return built.filter(installsOthers);
   const isPatch = ({ object }: OldObject): boolean =>
     ["project", "destination", "generators"].every((key) => !(key in objectAt(object, "spec")));
-  const candidates = written.filter((each) => isWithin(each.file, entry) && !isPatch(each));
-  return ofOneCluster(old, await uninstalled(old, candidates, (each) => foldersOf(old, each)));
+  const starts = await startsOf(
+    old,
+    written.filter((each) => !isPatch(each)),
+    {
+      // The user may name a folder whose Applications a parent elsewhere installs.
+      foldersOf: (each) => (isWithin(each.appliedBy, entry) ? foldersOf({ ...old, notes: [] }, each) : []),
+      ofOverlay: (objects, folder, isBase) => (isBase && !isUsualFolder(folder) ? [] : objects.filter(installsOthers)),
+    },
+  );
+  return built.some(installsOthers) ? [{ cluster: "", entryPoints: built.filter(installsOthers) }] : starts;
 }
 
 /** Returns the files and folders of the checkout that an Application or ApplicationSet reads. */
-function foldersOf(old: OldRepository, from: OldObject): string[] {
-  return (from.object.kind === "ApplicationSet" ? generateApplications(old, from) : [from])
+async function foldersOf(old: OldRepository, from: OldObject): Promise<string[]> {
+  return (from.object.kind === "ApplicationSet" ? await generateApplications(old, from) : [from])
     .flatMap(gitSourcesOf)
     .filter(({ repoURL }) => old.sources.isOwn(repoURL))
     .flatMap((source) => {
@@ -161,13 +209,6 @@ async function writtenChildren(
     .map((each) => ({ ...each, notes: [finding(each, message, "read the dry run before the takeover")] }));
 }
 
-async function generate(old: OldRepository, set: OldObject, { notes }: Application): Promise<OldObject[]> {
-  for (const { leaf, path } of leavesOf(set.object)) {
-    if (path.slice(-2).join() === "git,revision") await old.sources.requireRevision(String(leaf ?? ""), set, notes);
-  }
-  return generateApplications(old, set);
-}
-
 /** Fills `application`, and returns the Applications and ApplicationSets that it installs. */
 async function render(old: OldRepository, from: OldObject, application: Application): Promise<OldObject[]> {
   const {
@@ -177,13 +218,8 @@ async function render(old: OldRepository, from: OldObject, application: Applicat
     syncPolicy = {},
     ...spec
   } = readSpec(schema, from, HARMLESS, application.notes);
-  const { namespace, server, name: cluster = server ?? "in-cluster" } = destination;
-  application.namespace = namespace || "default";
+  application.namespace = destination.namespace || "default";
   if (sources.length === 0) throw finding(from, "the Application has no source", "add spec.source");
-  if (!/^in-cluster$|^https:\/\/kubernetes\.default\.svc\b/.test(cluster)) {
-    const message = `Argo CD installs this in the cluster ${cluster}, but the rollout selects all sites that have the bundle`;
-    application.notes.push(finding(from, message, "choose the sites with `skerry bundle add --selector`"));
-  }
   for (const option of syncPolicy.syncOptions?.filter((each) =>
     /^(?:Force=true|(?:Prune|Delete)=(?:false|confirm))$/.test(each),
   ) ?? []) {

@@ -2,7 +2,7 @@
 import { AppError } from "../../../shared/errors.ts";
 import { withDetails } from "../../error-details.ts";
 import { problemOf } from "../../secrets/read-input.ts";
-import { type Application, formatPlace } from "../application.ts";
+import { type Application, formatPlace, type Variable } from "../application.ts";
 import { finding, gap, NeedsDecision } from "../findings.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { STAND_IN_IN_BASE64 } from "../old/variables.ts";
@@ -12,22 +12,17 @@ import type { BundleChart } from "./installed.ts";
 /** Finds now the values that `secret set` or a site would refuse later. */
 export async function checkValues(
   { variables }: OldRepository,
-  { name: bundle, problems, notes }: Application,
-  draft: Draft,
+  { name: bundle, cluster, problems, notes }: Application,
+  used: ReadonlyMap<string, Variable>,
 ): Promise<void> {
-  for (const [name, variable] of draft.variables) {
+  for (const [name, variable] of used) {
     const value = await variables.plaintextOf(variable);
     if (value === undefined) {
       const message = `only the clusters have the value of ${name}, and sites refuse the bundle without it`;
       const command = `run \`skerry secret set ${bundle} ${name}\``;
-      notes.push(
-        gap(
-          `the value of ${name}`,
-          variable,
-          message,
-          variable.isSecret ? command : "set it under `values` in the site records",
-        ),
-      );
+      const inList = `fill in the column value:${bundle}/${name} in the list of sites`;
+      const fix = cluster === "" ? "set it under `values` in the site records" : inList;
+      notes.push(gap(`the value of ${name}`, variable, message, variable.isSecret ? command : fix));
     } else if (!(value instanceof AppError)) {
       const why = variable.isSecret ? problemOf(value) : null;
       const fix = "keep this Secret as a file that SOPS encrypts, as docs/bundles/secrets.md shows";
@@ -75,8 +70,9 @@ export async function checkConditions(
 /** A patch or a copy of a chart's object would keep a stand-in that the chart has transformed. */
 export function checkCopies({ variables }: OldRepository, application: Application, { copies, files }: Draft): void {
   const made = [...files.values()].filter((content) => typeof content === "string");
-  const fromCharts = JSON.stringify([copies.map(({ object }) => object), files.get("patches.yaml")]);
+  const patches = [...files].filter(([file]) => /^(?:patches|overlays)\b/.test(file));
+  const fromCharts = JSON.stringify([copies.map(({ object }) => object), patches]);
   if (variables.usedIn(made).length === 0 && !fromCharts.includes(STAND_IN_IN_BASE64)) return;
   const message = "a chart transforms a secret value in an object that a patch then renames or changes";
-  application.problems.push(finding(application, message, "make this change in the chart's values instead"));
+  throw finding(application, message, "make this change in the chart's values instead");
 }

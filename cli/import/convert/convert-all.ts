@@ -1,13 +1,15 @@
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { definedScope } from "../../build/content/default-namespace.ts";
 import type { CliContext } from "../../context.ts";
-import { type Application, dnsName, newApplication } from "../application.ts";
-import { attempt, gap } from "../findings.ts";
+import { type Application, newApplication, takeName } from "../application.ts";
+import { attempt, attemptAll, gap } from "../findings.ts";
+import { withoutCluster } from "../fleet/same-applications.ts";
 import type { RenderedRelease } from "../old/charts.ts";
 import { writtenObjects } from "../old/entry-points.ts";
 import { mergeAll } from "../old/helm-values.ts";
-import { type Conversion, type Converted, convert } from "./convert.ts";
-import { type Installation, installedBy, nameOf } from "./installed.ts";
+import { type Conversion, type Converted, convert, type Prepared, prepare } from "./convert.ts";
+import type { Member } from "./forms.ts";
+import { installedBy, nameOf } from "./installed.ts";
 
 /** An application whose charts cannot be rendered has a problem, and is not among the results. */
 export async function convertAll(
@@ -31,49 +33,65 @@ export async function convertAll(
     if (charts.every((each) => each !== null)) rendered.set(application, charts);
   }
   const written = await writtenObjects(old, "CustomResourceDefinition.apiextensions.k8s.io");
-  const objects = [...written, ...all.flatMap((each) => each.objects)].map(({ object }) => object);
-  objects.push(...[...rendered.values()].flat().flatMap((chart) => chart.rendered));
-  const scopes = new Map(objects.flatMap(definedScope));
-  const installations = new Map<Application, Installation>();
+  const objectsOf = (application: Application): KubeObject[] => [
+    ...application.objects.map(({ object }) => object),
+    ...(rendered.get(application) ?? []).flatMap((chart) => chart.rendered),
+  ];
+  const scopes = new Map([...written.map(({ object }) => object), ...all.flatMap(objectsOf)].flatMap(definedScope));
+  const members: Member[] = [];
   for (const [application, charts] of rendered) {
     const installation = await attempt(application, () => installedBy(old, application, charts, scopes));
     if (installation === null) continue;
-    installations.set(application, installation);
+    members.push({ application, ...installation });
     // A bundle of an earlier import keeps its objects, unless its application has lost them.
     const names = new Set(installation.objects.map(({ object }) => nameOf(object)));
-    for (const [name, { bundle }] of owners) if (bundle === application.name && !names.has(name)) owners.delete(name);
+    const own = owners.get(application.cluster);
+    for (const [name, { bundle }] of own ?? []) if (bundle === application.name && !names.has(name)) own?.delete(name);
   }
   const converted: Converted[] = [];
-  const add = async (application: Application, installation: Installation): Promise<void> => {
-    const work = () => attempt(application, () => convert(conversion, application, installation));
-    const result = await progress.during(`proving ${application.name}`, work);
-    if (result !== null) converted.push(result);
+  const add = async (some: readonly Member[]): Promise<void> => {
+    for (const [name, same] of Map.groupBy(some, ({ application }) => application.name)) {
+      const work = async (): Promise<void> => {
+        const prepared: Prepared[] = [];
+        for (const each of same) prepared.push(await prepare(conversion, each));
+        converted.push(await convert(conversion, prepared));
+      };
+      await progress.during(`proving ${name}`, () =>
+        attemptAll(
+          same.map(({ application }) => application),
+          work,
+        ),
+      );
+    }
   };
-  for (const each of installations) await add(...each);
-  const proved = chosen.filter(({ problems }) => problems.length === 0);
-  for (const each of namespaceApplications(proved, new Set(objects.map(nameOf))))
-    await add(each, { objects: each.objects, charts: [] });
-  return converted;
+  await add(members);
+  const namespaces = [...Map.groupBy(all, ({ cluster }) => cluster).values()].flatMap((own) => {
+    const proved = own.filter((each) => rendered.has(each) && each.problems.length === 0);
+    return namespaceApplications(proved, new Set(own.flatMap(objectsOf).map(nameOf)));
+  });
+  await add(namespaces.map((application) => ({ application, objects: application.objects, charts: [] })));
+  return converted.toSorted((a, b) => (a.draft.name < b.draft.name ? -1 : 1));
 }
 
 /** A Namespace that the old tool creates becomes a bundle, because applications may share it. */
 function namespaceApplications(applications: readonly Application[], declared: ReadonlySet<string>): Application[] {
+  const taken = new Set<string>();
   const added = new Map<string, Application>();
   for (const application of applications) {
     for (const object of application.namespaces) {
       const id = nameOf(object);
       if (declared.has(id) || /^(?:default$|kube-)/.test(object.metadata.name)) continue;
       const merged = mergeAll([added.get(id)?.objects[0]?.object, object]) as KubeObject;
-      const own =
-        added.get(id) ?? newApplication(dnsName(`${object.metadata.name}-namespace`), application.tool, application);
-      const notes = [
-        gap(
-          "the labels and annotations of the Namespace",
-          application,
-          `${application.tool} creates a Namespace that is in no file`,
-        ),
-      ];
-      added.set(id, { ...own, notes, ids: [id], objects: [{ file: "namespace.yaml", line: 1, object: merged }] });
+      const title = withoutCluster(`${object.metadata.name}-namespace`, application.cluster);
+      const own = added.get(id) ?? newApplication(takeName(title, taken), application.tool, application);
+      const message = `${application.tool} creates a Namespace that is in no file`;
+      added.set(id, {
+        ...own,
+        cluster: application.cluster,
+        notes: [gap("the labels and annotations of the Namespace", application, message)],
+        ids: [id],
+        objects: [{ file: "namespace.yaml", line: 1, object: merged }],
+      });
       application.dependsOn = [...application.dependsOn, id];
     }
   }

@@ -1,16 +1,21 @@
-/** This file turns one application into a bundle, and proves that the two have the same objects. */
+/** This file turns one application into a bundle, and compares the two for each cluster. */
 
+import { isDeepStrictEqual } from "node:util";
 import type { AppError } from "../../../shared/errors.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { checkMarksOfOtherTools } from "../../build/checks/other-tools.ts";
 import { withDetails } from "../../error-details.ts";
 import { type Application, formatPlace } from "../application.ts";
-import { phasesOf, withoutWaves } from "../argo/sync-waves.ts";
+import { phasesOf, stageOf, waveOf, withoutWaves } from "../argo/sync-waves.ts";
+import { cached } from "../cached.ts";
 import { attempt, finding, gap } from "../findings.ts";
+import { equalGroups } from "../fleet/variants.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { checkConditions, checkCopies, checkValues } from "./check-values.ts";
 import { type Comparison, compare } from "./compare.ts";
 import { type Draft, draftOf } from "./draft.ts";
-import { asFile, type Installation, type Installed } from "./installed.ts";
+import { type Member, type Method } from "./forms.ts";
+import { asFile, type Installed, nameOf } from "./installed.ts";
 import { type Owners, takeObject } from "./owners.ts";
 import { misplacedSecrets, movedIntoSecrets } from "./secret-uses.ts";
 import { buildDraft, type Rights, rightsFor, type Trial } from "./trial-build.ts";
@@ -19,73 +24,153 @@ export interface Conversion extends Trial {
   old: OldRepository;
   /** Lists the variables that `--into-secret` names. */
   intoSecret: readonly string[];
-  owners: Owners;
+  /** The keys are the names of the clusters. */
+  owners: Map<string, Owners>;
+  /** This is the number of clusters in a fleet, and 0 in the import of a single cluster. */
+  clusters: number;
 }
 
 export interface Converted {
-  application: Application;
+  /** Lists the applications of the clusters that the draft is for. */
+  applications: Application[];
   draft: Draft;
   rights: Rights;
-  /** This is null if the application has problems. */
-  comparison: Comparison | null;
+  comparisons: Map<Application, Comparison>;
 }
 
-export async function convert(
-  conversion: Conversion,
-  application: Application,
-  { objects: all, charts }: Installation,
-): Promise<Converted> {
-  const { old, owners } = conversion;
+export function isImported({ applications }: Converted): boolean {
+  return applications.every(({ problems }) => problems.length === 0);
+}
+
+export interface Prepared extends Member {
+  /** Holds the objects as the old tool has installed them. */
+  before: Installed[];
+  /** The sync waves of these objects become phases. */
+  ordered: KubeObject[];
+}
+
+/** Does all that concerns only one cluster. */
+export async function prepare(
+  { old, owners, intoSecret }: Conversion,
+  { application, objects: all, charts }: Member,
+): Promise<Prepared> {
   const { variables } = old;
-  const { name, problems, notes } = application;
+  const { name, cluster, problems, notes } = application;
+  const own = cached(owners, cluster, () => new Map());
   const installed = all.filter((each) =>
-    takeObject(owners, application, { ...each, object: variables.named(variables.resolve(each.object)) }),
+    takeObject(own, application, { ...each, object: variables.named(variables.resolve(each.object)) }),
   );
   const chosen = variables
     .usedIn(installed.map(({ object }) => object))
-    .filter((each) => each.isSecret && conversion.intoSecret.includes(each.name));
+    .filter((each) => each.isSecret && intoSecret.includes(each.name));
   const moved = chosen.length === 0 ? installed : movedIntoSecrets(installed, chosen, name);
   problems.push(...misplacedSecrets(old, moved));
   for (const chart of charts) await checkConditions(old, application, chart);
   const isArgo = application.tool === "Argo CD";
-  const { phases, divided } = phasesOf(isArgo ? moved.flatMap((each) => (each.isHelmHook ? [] : [each.object])) : []);
   const objects = moved.map((each) =>
     isArgo && each.chart === undefined ? { ...each, object: withoutWaves(each.object) } : each,
   );
-  const expected = objects.map(({ object }) => variables.resolve(object));
-  const rights = rightsFor(name, expected);
-  const before = installed.map((each) => ({ ...each, object: variables.resolve(each.object) }));
-  const prove = async (draft: Draft): Promise<{ draft: Draft; comparison: Comparison | null; errors: AppError[] }> => {
-    const errors: AppError[] = [];
-    const build = () =>
-      buildDraft(conversion, draft, rights.delegation, [...expected, ...charts.flatMap(({ built }) => built)]);
-    const built = problems.length > 0 ? null : await attempt({ problems: errors, notes }, build);
-    return { draft, comparison: built && compare(before, built), errors };
+  notes.push(...objects.filter(({ chart }) => !chart).flatMap(notesOnMarks));
+  return {
+    application,
+    objects,
+    charts,
+    before: installed.map((each) => ({ ...each, object: variables.resolve(each.object) })),
+    ordered: isArgo ? moved.flatMap((each) => (each.isHelmHook ? [] : [each.object])) : [],
   };
-  let result = await prove(draftOf(old, application, { objects, charts, phases }, application.fixed));
-  // If a chart computes with a variable, which a site cannot do, its value goes into the files.
-  const plain = [...result.draft.variables.values()].filter(({ value }) => value !== undefined);
-  const faultsOf = ({ comparison }: typeof result): number =>
-    comparison?.differences.flat().length ?? Number.POSITIVE_INFINITY;
-  if (problems.length === 0 && plain.length > 0 && faultsOf(result) > 0) {
-    const second = await prove(
-      draftOf(old, application, { objects, charts, phases }, [...application.fixed, ...plain]),
-    );
-    if (result.comparison === null || faultsOf(second) < faultsOf(result)) {
-      result = second;
-      application.fixed.push(...plain);
-    }
-  }
-  const { draft, comparison, errors } = result;
-  problems.push(
-    ...errors.map((error) =>
-      withDetails(error, { message: `${error.message}, in ${error.where}`, where: formatPlace(application) }),
-    ),
+}
+
+/**
+ * The methods that give the most readable bundle come first. The later ones are for charts that
+ * compute with a variable, which a site cannot do, and for clusters with different charts.
+ */
+const METHODS: readonly Method[] = [
+  { keepsVariables: true, extracts: ["objects", "values"], patchesCharts: false },
+  { keepsVariables: false, extracts: ["objects"], patchesCharts: false },
+  { keepsVariables: false, extracts: ["objects"], patchesCharts: true },
+  { keepsVariables: false, extracts: [], patchesCharts: true },
+];
+
+interface Try extends Pick<Converted, "draft" | "comparisons"> {
+  method: Method;
+  errors: AppError[];
+  /** This counts the differences in all clusters, and is infinite if the build has failed. */
+  faults: number;
+}
+
+/** A cluster in which the application has a problem does not hold back the other clusters. */
+export async function convert(conversion: Conversion, all: readonly Prepared[]): Promise<Converted> {
+  const { old } = conversion;
+  const sound = all.filter(({ application }) => application.problems.length === 0);
+  const byCharts = equalGroups(sound.length > 0 ? sound : all, ({ charts }) =>
+    charts.map(({ release, locked }) => [release.chart, locked]),
   );
-  if (problems.length === 0) checkCopies(old, application, draft);
-  await checkValues(old, application, draft);
-  notes.push(...notesOn(application, draft, divided), ...objects.filter(({ chart }) => !chart).flatMap(notesOnMarks));
-  return { application, draft, rights, comparison: problems.length > 0 ? null : comparison };
+  const members = byCharts.flat() as [Prepared, ...Prepared[]];
+  const applications = members.map(({ application }) => application);
+  const [{ application: first }] = members;
+  const ordered = equalGroups(
+    members.flatMap((each) => each.ordered),
+    nameOf,
+  );
+  const { phases, divided } = phasesOf(ordered.map(([object]) => object));
+  const content = { members, phases, isEverywhere: members.length >= conversion.clusters };
+  const expected = members.flatMap(({ objects }) => objects.map(({ object }) => old.variables.resolve(object)));
+  const rights = rightsFor(first.name, expected);
+  const withImages = [...expected, ...members.flatMap(({ charts }) => charts.flatMap(({ built }) => built))];
+  const tries: Try[] = [];
+  for (const method of METHODS.filter(({ patchesCharts }) => patchesCharts || byCharts.length === 1)) {
+    const draft = draftOf(old, content, method);
+    if (tries.some((each) => isDeepStrictEqual(each.draft, draft))) continue;
+    const errors: AppError[] = [];
+    const prove = async (): Promise<Converted["comparisons"]> => {
+      const objectsOf = await buildDraft(conversion, draft, rights.delegation, withImages);
+      return new Map(
+        members.map(({ application, before }) => [application, compare(before, objectsOf(application.cluster))]),
+      );
+    };
+    const comparisons = sound.length === 0 ? null : await attempt({ problems: errors, notes: [] }, prove);
+    const faults =
+      comparisons === null
+        ? Number.POSITIVE_INFINITY
+        : [...comparisons.values()].flatMap(({ differences }) => differences.flat()).length;
+    tries.push({ method, draft, comparisons: comparisons ?? new Map(), errors, faults });
+    if (faults === 0 || sound.length === 0) break;
+  }
+  // The last method has the fewest variables, so its errors are those of the objects themselves.
+  const { method, draft, comparisons, errors } = tries.reduce((best, next) =>
+    next.faults < best.faults || best.errors.length > 0 ? next : best,
+  );
+  const problems = errors.map((error) =>
+    withDetails(error, { message: `${error.message}, in ${error.where}`, where: formatPlace(first) }),
+  );
+  if (comparisons.size > 0) await attempt({ problems, notes: [] }, () => checkCopies(old, first, draft));
+  for (const each of applications)
+    await checkValues(old, { ...each, problems }, draft.sites.get(each.cluster)?.variables ?? new Map());
+  for (const each of applications) each.problems.push(...problems);
+  if (!method.keepsVariables) first.fixed.push(...(tries[0]?.draft.sites.get("")?.variables.values() ?? []));
+  first.notes.push(...notesOn(first, draft, divided), ...notesOnClusters(members, method, ordered));
+  return { applications, draft, rights, comparisons };
+}
+
+/** Each list in `ordered` has the forms of one object. */
+function notesOnClusters(
+  members: readonly [Prepared, ...Prepared[]],
+  { patchesCharts }: Method,
+  ordered: readonly [KubeObject, ...KubeObject[]][],
+): AppError[] {
+  const [{ application }] = members;
+  const notes = ordered
+    .filter((same) => equalGroups(same, (each) => [stageOf(each), waveOf(each)]).length > 1)
+    .map(([object]) =>
+      finding(
+        application,
+        `the sync wave of ${nameOf(object)} differs between clusters, and a bundle has one order`,
+        "check the phases",
+      ),
+    );
+  if (!patchesCharts || members.every(({ charts }) => charts.length === 0)) return notes;
+  const message = `Helm values cannot express how the clusters differ, so ${application.name} has the charts of ${application.cluster}, and patches for the other clusters`;
+  return [...notes, finding(application, message, "before you upgrade such a chart, replace its patches with values")];
 }
 
 function notesOnMarks(each: Installed): AppError[] {
@@ -96,7 +181,9 @@ function notesOnMarks(each: Installed): AppError[] {
 }
 
 function notesOn(application: Application, draft: Draft, divided: readonly string[]): AppError[] {
-  const fixed = new Set(application.fixed.filter(({ value }) => value !== undefined).map(({ name }) => name));
+  const fixed = new Set(
+    application.fixed.filter(({ value }) => value !== undefined && application.cluster === "").map(({ name }) => name),
+  );
   const note = (message: string, fix: string): AppError => finding(application, message, fix);
   return [
     ...[...fixed].map((name) =>

@@ -1,19 +1,22 @@
 /** This file makes the files of a bundle from the objects and charts of an application. */
+
 import { posix } from "node:path";
 import { isCollection, isMap, visit } from "yaml";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { LabelSelector, Labels } from "../../../shared/documents/schema-types.ts";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { isSecret, type Json, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import type { Value } from "../../../shared/render/variable-values.ts";
 import { KUBE_VERSION } from "../../build/content/helm.ts";
 import { formatLock, type LockedChart } from "../../build/images/lock-file.ts";
 import { yamlText } from "../../build/yaml-text.ts";
-import { type Application, dnsName, takeName, type Variable } from "../application.ts";
-import { mapTexts } from "../json-leaves.ts";
-import { mergedValues } from "../old/helm-values.ts";
-import type { OldRepository } from "../old/repository.ts";
-import { typed } from "../old/variables.ts";
-import { type BundleChart, type Installed, nameOf } from "./installed.ts";
-import { patchFor } from "./patches.ts";
+import { dnsName, takeName, type Variable } from "../application.ts";
+import type { ByCluster } from "../fleet/site-values.ts";
+import { equalGroups, labelOf, selectorOf } from "../fleet/variants.ts";
+import { clustersOutside, type OldRepository } from "../old/repository.ts";
+import { type Form, formsOf, type Member, type Method, typeOf } from "./forms.ts";
+import { type Installed } from "./installed.ts";
+import { manifestsOf, patchOverlays, valuesOverlays, variantsOf } from "./overlays.ts";
 import { clusterScopedKinds } from "./scope.ts";
 import { yamlTextLike } from "./yaml-text-like.ts";
 
@@ -30,47 +33,46 @@ export interface Draft {
   /** Holds the settings of bundle.yaml that do not depend on the proof or on other bundles. */
   settings: object;
   charts: Record<string, LockedChart>;
-  /** The keys are the names in the bundle, which are unique there. */
-  variables: Map<string, Variable>;
+  selector: LabelSelector;
+  /** The keys are the names of the clusters. */
+  sites: Map<string, DraftSite>;
   plainSecrets: Installed[];
   /** These objects of charts have another name or namespace, so the bundle has copies of them. */
   copies: Installed[];
   ignored: IgnoreRule[];
 }
 
-export interface Content {
-  objects: readonly Installed[];
-  charts: readonly BundleChart[];
-  phases: NonNullable<BundleManifest["phases"]>;
+export interface DraftSite {
+  labels: Labels;
+  /** Holds the values for the site record. A value is undefined if only the cluster knows it. */
+  values: Map<string, Value | undefined>;
+  /** Holds the cluster's own variables, by their names in the bundle. */
+  variables: Map<string, Variable>;
 }
 
-/** The bundle has the values of the `fixed` variables in its files, and declares all others. */
-export function draftOf(
-  old: OldRepository,
-  application: Application,
-  { objects, charts, phases }: Content,
-  fixed: readonly Variable[],
-): Draft {
-  const ofCharts = new Map(charts.flatMap(({ built }) => built.map((object) => [nameOf(object), object])));
-  const wanted = new Map(objects.map(({ object }) => [nameOf(object), object]));
-  const manifests = objects.filter(({ object }) => !ofCharts.has(nameOf(object)));
-  const patches = [...ofCharts].flatMap(([name, object]) => patchFor(object, wanted.get(name)));
-  const values = charts.map(({ release }) => mergedValues(release));
-  const taken = new Set<string>();
-  const used = old.variables.usedIn([manifests.map(({ object }) => object), patches, values]);
-  const names = new Map(
-    used
-      .filter((each) => each.value === undefined || !fixed.includes(each))
-      .map((each) => [each, takeName(each.name, taken, "_")]),
-  );
-  /** Text that a site would take for a variable or an escape gets one more `$`. */
-  const asSource = <T extends Json>(json: T, escaped: RegExp): T => {
-    const plain = old.variables.resolve(json, (each) => (names.has(each) ? undefined : each.value));
-    return old.variables.resolve(
-      mapTexts(plain, (text) => text.replaceAll(escaped, "$$$&")),
-      (each) => `\${${names.get(each)}}`,
-    );
-  };
+export interface Content {
+  members: readonly [Member, ...Member[]];
+  phases: NonNullable<BundleManifest["phases"]>;
+  /** This is false if the fleet also has clusters that are not among the members. */
+  isEverywhere: boolean;
+}
+
+export function draftOf(old: OldRepository, { members, phases, isEverywhere }: Content, method: Method): Draft {
+  const [
+    {
+      application: { name: bundle, cluster },
+      charts,
+    },
+  ] = members;
+  const { forms, values } = formsOf(old.variables, members, method);
+  const variants = variantsOf(forms);
+  const byName = manifestsOf(variants);
+  const manifests = [...byName.values()];
+  const patched = patchOverlays(bundle, variants, byName);
+  const patches = patched.flatMap((overlay) => overlay.patches);
+  const objects = members.flatMap((member) => member.objects);
+  const allCharts = members.flatMap((member) => member.charts);
+  const all = [...objects.map(({ object }) => object), ...allCharts.flatMap(({ built }) => built)];
   const files: Files = new Map(charts.flatMap((chart) => chart.files));
   const fileNames = new Set<string>();
   for (const [file, some] of Map.groupBy(manifests, (each) => each.file)) {
@@ -78,28 +80,27 @@ export function draftOf(
       /^(?:kustomization)?$/,
       "generated",
     );
-    const texts = some
-      .toSorted((a, b) => a.line - b.line)
-      .map((each) => yamlTextLike(asSource(each.object, /\$\{/g), old.files, [each]));
+    const texts = some.toSorted((a, b) => a.line - b.line).map((each) => yamlTextLike(each.object, old.files, [each]));
     files.set(`manifests/${takeName(title, fileNames)}.yaml`, texts.join("---\n"));
   }
-  if (patches.length > 0)
-    files.set("patches.yaml", patches.map((patch) => yamlText(asSource(patch, /\$\{/g))).join("---\n"));
-  const entries = charts.map(({ release, path, skipHooks }, index) => {
+  for (const each of patched) files.set(each.file, each.patches.map((patch) => yamlText(patch)).join("---\n"));
+  const ofValues: object[] = [];
+  const entries = charts.map(({ release, path }, index) => {
     const { chart, name: releaseName, namespace } = release;
     const file = charts.length === 1 ? "values.yaml" : `${releaseName}.values.yaml`;
-    // The build keeps a `$${` from a repository's chart, and treats that of a folder as an escape.
-    const escaped = new RegExp(
-      String.raw`\$\{(?:${[...taken, "(?!)"].join("|")})\}${typeof chart === "string" ? String.raw`|\$\$\{` : ""}`,
-      "g",
-    );
-    files.set(file, yamlTextLike(asSource(values[index] ?? {}, escaped), old.files, release.values));
+    const { common, overlays } = valuesOverlays(bundle, variants, index);
+    files.set(file, yamlTextLike(common, old.files, release.values));
+    for (const each of overlays) {
+      const own = `values/${charts.length === 1 ? "" : `${releaseName}/`}${each.file}`;
+      files.set(own, yamlText(each.values));
+      ofValues.push({ sites: each.sites, values: own, ...(charts.length > 1 && { releaseName }) });
+    }
     return withoutEmpty({
       helm: typeof chart === "string" ? path : chart,
       releaseName,
       namespace,
       values: file,
-      skipHooks,
+      skipHooks: [...new Set(members.flatMap((member) => member.charts[index]?.skipHooks ?? []))],
     });
   });
   const kubeVersion = charts
@@ -110,51 +111,97 @@ export function draftOf(
   const hasPlainValue = (object: KubeObject): boolean =>
     isSecret(object) &&
     !Object.values({ ...objectAt(object, "data"), ...objectAt(object, "stringData") }).every(isSealed);
-  const plain = [...wanted.values(), ...ofCharts.values()].filter(hasPlainValue);
-  const declared = [...names].toSorted(([, a], [, b]) => (a < b ? -1 : 1));
+  const plain = all.filter(hasPlainValue);
+  const secrets = new Set(
+    forms.flatMap(({ variables }) => [...variables].flatMap(([name, each]) => (each.isSecret ? name : []))),
+  );
+  const hasUnread = cluster !== "" && clustersOutside(old, old.entry).length > 0;
+  const declared = [...values]
+    .filter(([name]) => !secrets.has(name))
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, own]) => {
+      // Other clusters may get the bundle later, and must then not inherit the value of these.
+      const mayDiffer =
+        hasUnread || ((!isEverywhere || own.includes(undefined)) && old.variables.hasSeveralValues(name));
+      return declarationOf(name, own, forms, mayDiffer);
+    });
+  const variantOf = new Map(variants.flatMap(({ name, forms: same }) => same.map((form) => [form, name])));
+  // A site without the label of a variant must not get the files as they are, which are one
+  // variant.
+  const selector =
+    cluster === ""
+      ? {}
+      : selectorOf(
+          bundle,
+          variants.map(({ name }) => name),
+        );
   const settings = {
     content: withoutEmpty({
       ...(entries.length === 1 ? entries[0] : { charts: entries }),
       kubeVersion: kubeVersion === KUBE_VERSION ? undefined : kubeVersion,
-      apiVersions: [...new Set(charts.flatMap((chart) => chart.apiVersions))],
+      apiVersions: [...new Set(allCharts.flatMap((chart) => chart.apiVersions))],
       manifests: manifests.length === 0 ? undefined : "manifests",
     }),
-    scope: [{ sites: {} }],
-    variables: Object.fromEntries(
-      declared.flatMap(([each, name]) => (each.isSecret ? [] : [[name, declarationOf(each)]])),
-    ),
-    secretVariables: declared.flatMap(([each, name]) => (each.isSecret ? [name] : [])),
+    scope: [{ sites: selector }],
+    variables: Object.fromEntries(declared.map(({ name, declaration }) => [name, declaration])),
+    secretVariables: [...secrets].toSorted(),
     plainSecrets: [
       ...new Set(
         [...plain, ...patches.filter(isSecret)].map(refOf).map(({ namespace, name }) => `${namespace}/${name}`),
       ),
     ],
-    clusterScoped: clusterScopedKinds([...wanted.values(), ...ofCharts.values()]),
-    overlays: patches.length === 0 ? [] : [{ sites: {}, patch: "patches.yaml" }],
+    clusterScoped: clusterScopedKinds(all),
+    overlays: [...ofValues, ...patched.map(({ sites, file }) => ({ sites, patch: file }))],
     phases,
     restartOnChange: true,
   };
   return {
-    name: application.name,
+    name: bundle,
     files,
     settings,
     charts: Object.assign({}, ...charts.map(({ locked }) => locked)),
-    variables: new Map(declared.map(([each, name]) => [name, each])),
+    selector,
+    sites: new Map(
+      forms.map((form, index) => {
+        const own = new Map(declared.flatMap(({ name, bySite }) => (bySite === null ? [] : [[name, bySite[index]]])));
+        const labels = { [labelOf(bundle)]: variantOf.get(form) ?? "" };
+        return [form.member.application.cluster, { labels, values: own, variables: form.variables }];
+      }),
+    ),
     plainSecrets: objects.filter(({ object }) => hasPlainValue(object)),
     copies: manifests.filter(({ chart }) => chart !== undefined),
-    ignored: objects.flatMap(({ object }) =>
-      ignoreRule(
-        object,
-        application.ignored.flatMap((pathsOf) => pathsOf(object)),
+    ignored: distinct(
+      members.flatMap(({ application: { ignored }, objects: own }) =>
+        own.flatMap(({ object }) =>
+          ignoreRule(
+            object,
+            ignored.flatMap((pathsOf) => pathsOf(object)),
+          ),
+        ),
       ),
     ),
   };
 }
 
-function declarationOf({ value }: Variable): object {
-  if (value === undefined) return {};
-  const type = typeof typed(value);
-  return { ...(type !== "string" && { type: type === "number" ? "integer" : type }), default: typed(value) };
+/** A variable has either a default that is right for all clusters, or a value for each site. */
+function declarationOf(
+  name: string,
+  values: ByCluster<Value>,
+  forms: readonly Form[],
+  mayDiffer: boolean,
+): { name: string; declaration: object; bySite: ByCluster<Value> | null } {
+  const isUsed = (index: number): boolean => values[index] !== undefined || forms[index]?.variables.has(name) === true;
+  const used = new Set(values.filter((_, index) => isUsed(index)));
+  const first = values.find((each) => each !== undefined);
+  if (used.size === 1 && first !== undefined && !mayDiffer)
+    return { name, declaration: { ...typeOf(first), default: first }, bySite: null };
+  // A site needs a value even for a variable that none of its objects has.
+  const unused = typeof first === "number" ? 0 : typeof first === "boolean" ? false : "unused";
+  return { name, declaration: typeOf(first), bySite: values.map((value, index) => (isUsed(index) ? value : unused)) };
+}
+
+function distinct(rules: readonly IgnoreRule[]): IgnoreRule[] {
+  return equalGroups(rules, (rule) => rule).map(([rule]) => rule);
 }
 
 /** A bundle cannot ignore its own label, so a pointer that covers all labels is divided. */
@@ -197,7 +244,7 @@ export function filesOf(draft: Draft, { requires = [], takeover = [], images = {
     name: draft.name,
     version: FIRST_VERSION,
     ...draft.settings,
-    drift: withoutEmpty({ ignore: [...draft.ignored, ...takeover] }),
+    drift: withoutEmpty({ ignore: [...draft.ignored, ...distinct(takeover)] }),
   });
   const text = yamlText(settings, (document) => {
     visit(document, (_, node, parents) => {

@@ -5,16 +5,24 @@ import {
   type Json,
   type JsonObject,
   type KubeObject,
+  objectAt,
   refOf,
 } from "../../../shared/kubernetes/kube-object.ts";
+import { isRestartable } from "../../../shared/render/config-readers.ts";
 
-/** Returns the overlay that turns an object of a chart into `wanted`, or that leaves it out. */
+/** Returns the overlay that turns an object into `wanted`, or that leaves it out. */
 export function patchFor(built: KubeObject, wanted: KubeObject | undefined): KubeObject[] {
   const { apiVersion, kind, name, namespace } = refOf(built);
-  const patch = operations(built, wanted, "");
+  const patch = operations(annotated(built), wanted && annotated(wanted), "");
   return patch.length === 0
     ? []
     : [{ apiVersion, kind, metadata: { name, ...(namespace !== "" && { namespace }) }, patch }];
+}
+
+/** The build adds an annotation to each workload, so a patch must not replace all annotations. */
+function annotated(object: KubeObject): KubeObject {
+  const metadata = { ...object.metadata, annotations: objectAt(object.metadata, "annotations") };
+  return isRestartable(refOf(object)) ? { ...object, metadata } : object;
 }
 
 /** Kustomize drops some empty fields, which makes no difference to the API server. */

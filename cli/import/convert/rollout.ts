@@ -1,18 +1,27 @@
+import { isMap } from "yaml";
+import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { nameInYaml } from "../../build/yaml-text.ts";
+import { nameInYaml, yamlText } from "../../build/yaml-text.ts";
 import { FIRST_VERSION } from "./draft.ts";
 
 /**
  * Returns the rollout file of the takeover. The hub refuses a wave that matches no site, so a fleet
  * without lab sites starts with any one site. An approval is needed only if further sites follow.
  */
-export function rolloutYaml(bundle: string, sites: readonly SiteRecord[]): string {
+export function rolloutYaml(
+  bundle: string,
+  sites: readonly Pick<SiteRecord, "labels">[],
+  selector: LabelSelector,
+): string {
   const labSites = sites.filter(({ labels }) => labels["ring"] === "lab").length;
   const approval = sites.length === Math.max(labSites, 1) ? "" : ", approve: 1";
+  const inOneLine = yamlText(selector, ({ contents }) => {
+    if (isMap(contents)) contents.flow = true;
+  });
   return `kind: Rollout/v1
 bundle: ${nameInYaml(bundle)}
 version: ${FIRST_VERSION}
-sites: {}
+sites: ${inOneLine.trim()}
 prepare: { ready: 100%, approveTakeover: true } # a site that would change waits for a person
 windows: [{ cron: "0 2 * * *", for: 3h, zone: UTC }] # no takeover before the night
 waves:

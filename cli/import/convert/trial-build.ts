@@ -1,4 +1,5 @@
 /** This file builds a draft as a release would, and renders it with the code of the sites. */
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { applyOverlays } from "../../../shared/render/overlays.ts";
@@ -41,15 +42,16 @@ export function rightsFor(name: string, objects: readonly KubeObject[]): Rights 
 }
 
 /**
- * Returns the objects of a site whose secret variables have their stand-ins as values. The images
- * of `expected` get a placeholder digest, so that the import needs no registry.
+ * Returns a function that renders the objects of a site, with a stand-in for each value that the
+ * import does not know. The images of `expected` get a placeholder digest, so that the import needs
+ * no registry.
  */
 export async function buildDraft(
   { repository, root }: Trial,
   draft: Draft,
   delegation: Delegation,
   expected: readonly KubeObject[],
-): Promise<KubeObject[]> {
+): Promise<(cluster: string) => KubeObject[]> {
   const images = Object.fromEntries(
     unpinnedImages(expected.map(asFile)).map(({ image }) => [image, PLACEHOLDER_DIGEST]),
   );
@@ -73,10 +75,17 @@ export async function buildDraft(
     );
   const { overlays = [], variables, secretVariables } = built.manifest;
   const declared = Object.entries(allVariables(variables, secretVariables));
-  const values = new Map(
-    declared.map(([name, each]) => [name, each.default ?? draft.variables.get(name)?.standIn ?? ""]),
-  );
-  return applyOverlays(built.sources, overlays, overlays).map((file) =>
-    renderObject(file.object, values, draft.name, file.path),
-  );
+  return (cluster) => {
+    const site = draft.sites.get(cluster);
+    const values = new Map(
+      declared.map(([name, each]) => [
+        name,
+        site?.values.get(name) ?? each.default ?? site?.variables.get(name)?.standIn ?? "",
+      ]),
+    );
+    const selected = overlays.filter(({ sites }) => matchesLabels(sites, site?.labels ?? {}));
+    return applyOverlays(built.sources, overlays, selected).map((file) =>
+      renderObject(file.object, values, draft.name, file.path),
+    );
+  };
 }

@@ -1,47 +1,115 @@
 /** This file follows Flux's Kustomizations from the first one, and returns what they install. */
+
 import { posix } from "node:path";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { AppError } from "../../../shared/errors.ts";
-import { formatRef, groupKindOf, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { formatRef, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { type Application, addFindings, newApplication, type OldObject } from "../application.ts";
+import { cached } from "../cached.ts";
 import { attempt, finding } from "../findings.ts";
-import { noteUnreached, ofOneCluster, uninstalled, writtenObjects } from "../old/entry-points.ts";
-import { isWithin, pathOf } from "../old/files.ts";
+import { noteUnreached, writtenObjects } from "../old/entry-points.ts";
+import { withParents } from "../old/files.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { Cluster, FLUX_NAMESPACE, idOf } from "./cluster.ts";
 import { addHelmRelease } from "./helm-release.ts";
 import { renderKustomization } from "./kustomization.ts";
 import { hasMark } from "./post-build.ts";
-import { HELM_RELEASE, isHelmRelease, splitApplications } from "./split.ts";
+import { HELM_RELEASE, isCollection, isHelmRelease, splitApplications } from "./split.ts";
+import { fluxStarts, isKustomization, KUSTOMIZATION } from "./starts.ts";
 
-const KUSTOMIZATION = "Kustomization.kustomize.toolkit.fluxcd.io";
+/** Holds all objects that one Kustomization applies, and the cluster to which it applies them. */
+interface Rendered extends Application {
+  appliedTo: Cluster;
+}
 
 export async function fluxApplications(old: OldRepository): Promise<Application[]> {
   const written = await writtenObjects(old, KUSTOMIZATION, HELM_RELEASE);
-  const entryPoints = await entryPointsOf(old, written);
-  if (entryPoints.length === 0) return [];
-  const cluster = new Cluster(old);
-  const rendered = await renderAll(cluster, entryPoints);
+  const starts = await fluxStarts(old, written);
+  if (starts.length === 0) return [];
+  const entryPoints: OldObject[] = [];
+  const rendered: Rendered[] = [];
+  for (const { cluster, entryPoints: own } of starts) {
+    // Beside the folders of clusters, a Kustomization that none of them installs is a disabled one.
+    const isUsed = (each: OldObject): boolean =>
+      cluster !== "" || starts.length === 1 || targetOf(each, "") !== undefined;
+    entryPoints.push(...own.filter(isUsed));
+    rendered.push(...(await renderAll(new Cluster(old, cluster), own.filter(isUsed))));
+  }
+  const byCluster = Map.groupBy(rendered, ({ appliedTo }) => appliedTo);
+  const applications: Application[] = [];
+  for (const [cluster, own] of byCluster)
+    applications.push(...(await applicationsOf(cluster, own, byCluster.size > 1)));
+  // Without a first Kustomization in Git, nothing says that Flux applies the files next to the
+  // others.
+  const folders = new Set(
+    entryPoints.flatMap(({ file, object }) => (object.metadata.name === FLUX_NAMESPACE ? [] : [posix.dirname(file)])),
+  );
+  const read = new Set([...byCluster.keys()].flatMap(({ readByFlux }) => [...readByFlux]));
+  const others = old.files
+    .search(/^kind:/m)
+    .filter((file) => withParents(file).some((each) => folders.has(each) && (each !== "." || !file.includes("/"))))
+    .flatMap((file) => old.files.objects(file))
+    .filter((each) => each.object.metadata.name !== "" && !read.has(idOf(each)) && reasonToLeaveOut(each) === null);
+  noteUnreached(old, [...written, ...others], [...entryPoints, ...rendered.flatMap(({ objects }) => objects)]);
+  return applications;
+}
+
+/**
+ * Returns a path that identifies the cluster of a `kubeConfig`, and ends with the best name for it.
+ */
+function targetOf({ object }: OldObject, hub: string): string | undefined {
+  const config = objectAt(objectAt(object, "spec"), "kubeConfig");
+  const { name, key } = { ...objectAt(config, "configMapRef"), ...objectAt(config, "secretRef") };
+  if (name === undefined) return undefined;
+  const parts = [name, key].map((each) =>
+    String(each ?? "")
+      .replaceAll(/-?kube-?config-?|\.(?:ya?ml|conf)$/g, "")
+      .replace(/^(?:cluster|config|value|admin)$/, ""),
+  );
+  return [hub, refOf(object).namespace || FLUX_NAMESPACE, ...parts].filter(Boolean).join("/");
+}
+
+async function applicationsOf(
+  cluster: Cluster,
+  rendered: readonly Application[],
+  isFleet: boolean,
+): Promise<Application[]> {
+  const { old } = cluster;
   const all = rendered.flatMap(({ objects }) => objects);
   // If two Kustomizations apply an object, it goes to the later one, which is the more specific.
-  const owned = new Set(new Map(all.map((each) => [formatRef(refOf(each.object)), each])).values());
-  const applications = rendered.flatMap((whole) => {
+  const last = new Map(all.map((each) => [formatRef(refOf(each.object)), each]));
+  const owned = new Set(last.values());
+  for (const whole of rendered) {
+    for (const { object } of whole.objects.filter((each) => !owned.has(each) && each.object.kind !== "Namespace")) {
+      const name = formatRef(refOf(object));
+      if (equalJson(object, last.get(name)?.object)) continue;
+      const message = `the ${name} of ${whole.name} is left out, because another Kustomization applies it with other content`;
+      old.notes.push(finding(whole, message, "if they are for different clusters, move each into clusters/NAME"));
+    }
+  }
+  const applications = rendered.flatMap((whole): Application[] => {
     if (whole.problems.length > 0) return [{ ...whole, objects: [] }];
     const isParent =
       whole.name === FLUX_NAMESPACE ||
       whole.objects.some((each) => isKustomization(each) && !whole.ids.includes(idOf(each)));
     const own = whole.objects.filter((each) => owned.has(each) && !isKustomization(each));
-    const parts = splitApplications(
-      whole.name,
+    const byTarget = Map.groupBy(
       own.filter((each) => reasonToLeaveOut(each) === null),
-      isParent,
+      (each) => (isHelmRelease(each) ? targetOf(each, cluster.name) : undefined) ?? whole.target,
+    );
+    const parts = [...byTarget].flatMap(([target, some]) =>
+      splitApplications(whole.name, some, isParent || (isFleet && isCollection(whole.name, some))).map(
+        (part) => [...part, target] as const,
+      ),
     );
     if (parts.length === 0) old.notes.push(...whole.notes);
-    return parts.map(([name, objects]) => {
+    return parts.map(([name, objects, target]) => {
       const place = name === whole.name ? whole : (objects.find(isHelmRelease) ?? objects[0] ?? whole);
       const ids = [...whole.ids, ...objects.filter(isHelmRelease).map((each) => idOf(each))];
       return {
         ...newApplication(name, "Flux", place),
+        cluster: cluster.name,
+        target,
         ids,
         dependsOn: [...whole.dependsOn],
         notes: [...whole.notes],
@@ -62,62 +130,22 @@ export async function fluxApplications(old: OldRepository): Promise<Application[
   }
   const isConverted = (each: OldObject): boolean => isKustomization(each) || cluster.readByFlux.has(idOf(each));
   old.notes.push(...[...owned].flatMap((each) => (isConverted(each) ? null : reasonToLeaveOut(each)) ?? []));
-  // Without a first Kustomization in Git, nothing says that Flux applies the files next to the
-  // others.
-  const folders = entryPoints.flatMap(({ file, object }) =>
-    object.metadata.name === FLUX_NAMESPACE ? [] : [posix.dirname(file)],
-  );
-  const nearby = old.files
-    .search(/^kind:/m)
-    .filter((file) => folders.some((each) => (each === "." ? !file.includes("/") : isWithin(file, each))));
-  const others = nearby
-    .flatMap((file) => old.files.objects(file))
-    .filter((each) => each.object.metadata.name !== "" && !isConverted(each) && reasonToLeaveOut(each) === null);
-  noteUnreached(old, [...written, ...others], [...entryPoints, ...all]);
   return applications;
 }
 
-function isKustomization({ object }: OldObject): boolean {
-  return groupKindOf(object) === KUSTOMIZATION;
+interface Queued extends Pick<Application, "ids" | "dependsOn" | "target"> {
+  from: OldObject;
+  /** The Kustomization is in this cluster, where Flux also looks up its sources and variables. */
+  cluster: Cluster;
 }
 
-async function entryPointsOf(old: OldRepository, written: readonly OldObject[]): Promise<OldObject[]> {
-  const candidates = written.filter((each) => isKustomization(each) && "sourceRef" in objectAt(each.object, "spec"));
-  for (const instance of await writtenObjects(old, "FluxInstance.fluxcd.controlplane.io")) {
-    const { path } = objectAt(objectAt(instance.object, "spec"), "sync");
-    const isHere = typeof path === "string" && old.files.below(pathOf(path)).length > 0;
-    if (isHere && isWithin(instance.file, pathOf(path))) candidates.push(firstKustomization(path, instance));
-  }
-  const bootstrap = candidates.filter(({ object }) => object.metadata.name === FLUX_NAMESPACE);
-  if (bootstrap.some(({ file }) => isWithin(file, old.entry))) return ofOneCluster(old, bootstrap);
-  const folderOf = ({ object }: OldObject): string => pathOf(String(objectAt(object, "spec")["path"] ?? ""));
-  // A Kustomization that reads the top of another repository does not install this one.
-  const foldersOf = (each: OldObject): string[] =>
-    folderOf(each) === "." && !bootstrap.includes(each) ? [] : [folderOf(each)];
-  if (candidates.length > 0) return ofOneCluster(old, await uninstalled(old, candidates, foldersOf));
-  // The only Kustomization may have been created in the cluster, with `flux create kustomization`.
-  const first = written.find(({ file }) => isWithin(file, old.entry));
-  return first === undefined ? [] : [firstKustomization(old.entry, first)];
-}
-
-function firstKustomization(path: string, from: OldObject): OldObject {
-  const spec = { path, sourceRef: { kind: "GitRepository", name: FLUX_NAMESPACE } };
-  const object = {
-    apiVersion: "kustomize.toolkit.fluxcd.io/v1",
-    kind: "Kustomization",
-    metadata: { name: FLUX_NAMESPACE },
-    spec,
-  };
-  return { ...from, object };
-}
-
-/** Returns one application for each Kustomization, with all the objects that it applies. */
-async function renderAll(cluster: Cluster, entryPoints: readonly OldObject[]): Promise<Application[]> {
-  const queue = entryPoints.map((from) => ({ from, ids: [] as string[], dependsOn: [] as string[] }));
-  const rendered = new Map<string, Application>();
+async function renderAll(hub: Cluster, entryPoints: readonly OldObject[]): Promise<Rendered[]> {
+  const queue = entryPoints.map((from): Queued => ({ from, cluster: hub, ids: [], dependsOn: [] }));
+  const clusters = new Map<string | undefined, Cluster>([[undefined, hub]]);
+  const rendered = new Map<string, Rendered>();
   /** An entry point may patch itself, and is then rendered once more. */
   const unpatched = new Map(entryPoints.map((each) => [idOf(each), each.object["spec"] ?? null]));
-  const hasVariables = ({ from }: { from: OldObject }): boolean =>
+  const hasVariables = ({ from, cluster }: Queued): boolean =>
     objectsAt(objectAt(objectAt(from.object, "spec"), "postBuild"), "substituteFrom").every(({ kind, name }) =>
       cluster.has(idOf(from, { kind: String(kind), name: String(name) })),
     );
@@ -127,29 +155,38 @@ async function renderAll(cluster: Cluster, entryPoints: readonly OldObject[]): P
     next = queue.find(hasVariables) ?? queue[0]
   ) {
     queue.splice(queue.indexOf(next), 1);
+    const { cluster } = next;
     const from = { ...next.from, object: cluster.old.variables.resolve(next.from.object) };
-    const whole = { ...newApplication(from.object.metadata.name, "Flux", from), ids: [...next.ids, idOf(from)] };
-    rendered.set(idOf(from), whole);
+    const target = targetOf(from, hub.name) ?? next.target;
+    const appliedTo = cached(clusters, target, () => new Cluster(hub.old, hub.name));
+    const whole = {
+      ...newApplication(from.object.metadata.name, "Flux", from),
+      ids: [...next.ids, idOf(from)],
+      cluster: hub.name,
+      target,
+      appliedTo,
+    };
+    rendered.set(`${next.target} ${idOf(from)}`, whole);
     addFindings(whole, from);
     const { spec, objects = [] } = (await attempt(whole, () => renderKustomization(cluster, from, whole.notes))) ?? {};
     const patched = objects.find(
       (each) => idOf(each) === idOf(from) && !equalJson(each.object["spec"] ?? null, unpatched.get(idOf(from)) ?? null),
     );
-    if (unpatched.delete(idOf(from)) && patched !== undefined) {
+    if (unpatched.delete(idOf(from)) && patched !== undefined && appliedTo === cluster) {
       queue.unshift({ ...next, from: patched });
       continue;
     }
-    cluster.apply(objects);
+    appliedTo.apply(objects);
     whole.objects = objects;
     whole.dependsOn = [
       ...next.dependsOn,
       ...(spec?.dependsOn ?? []).map((each) => idOf(from, { ...each, kind: "Kustomization" })),
     ];
     // With `wait`, whatever depends on a Kustomization also waits for those that it installs.
-    const inherited = { ids: spec?.wait ? whole.ids : [], dependsOn: whole.dependsOn };
+    const inherited = { ids: spec?.wait ? whole.ids : [], dependsOn: whole.dependsOn, cluster: appliedTo, target };
     queue.push(
       ...objects
-        .filter((each) => isKustomization(each) && !rendered.has(idOf(each)))
+        .filter((each) => isKustomization(each) && !rendered.has(`${target} ${idOf(each)}`))
         .map((each) => ({ from: each, ...inherited })),
     );
   }

@@ -3,9 +3,10 @@ import * as z from "zod/mini";
 import type { AppError } from "../../../shared/errors.ts";
 import { objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { OldObject } from "../application.ts";
+import { cached } from "../cached.ts";
 import { finding, gap } from "../findings.ts";
 import { unsealObject } from "../old/encrypted.ts";
-import { isWithin, pathOf } from "../old/files.ts";
+import { isWithin, pathOf, withParents } from "../old/files.ts";
 import type { OldRepository } from "../old/repository.ts";
 
 export const FLUX_NAMESPACE = "flux-system";
@@ -25,11 +26,14 @@ export function idOf(from: OldObject, { kind, name, namespace }: Reference = ref
 /** Holds the objects that Flux has applied so far, in which its controllers look up references. */
 export class Cluster {
   readonly old: OldRepository;
+  readonly name: string;
   /** Holds the ids of the objects from which Flux itself reads variables, values or addresses. */
   readonly readByFlux = new Set<string>();
   readonly #objects = new Map<string, OldObject>();
 
-  constructor(old: OldRepository) {
+  /** `name` is empty if the repository has only one cluster. */
+  constructor(old: OldRepository, name = "") {
+    this.name = name;
     this.old = old;
   }
 
@@ -101,6 +105,9 @@ export class Cluster {
       unknown(`has the setting spec.${key}, which the import does not follow`);
     if (isGit && source.name === FLUX_NAMESPACE) {
       sources.recognize([git]);
+      // The clusters of a fleet may follow different branches, and only one can be checked out.
+      const top = this.name !== "" ? await sources.otherBranch(git.revision) : null;
+      if (top !== null) return { top, folder: pathOf(top, path), ignore: String(ignore) };
       await sources.requireRevision(git.revision, found, notes);
     }
     const top = isGit && source.name !== FLUX_NAMESPACE ? await sources.topOf(git, from, notes) : ".";
@@ -128,13 +135,25 @@ export class Cluster {
     );
   }
 
-  /** Returns nothing if several files match, unless only one of them is in the user's folder. */
+  /**
+   * Returns nothing if several files match, unless only one of them is in the folder of this
+   * cluster or in the user's. A file of another cluster never matches, because it has that
+   * cluster's values.
+   */
   #written(kind: string, matches: (each: OldObject) => boolean): OldObject | undefined {
-    const { files, entry } = this.old;
-    const all = files
-      .search(new RegExp(`kind: ${kind.replaceAll(/\W/g, "")}\\b`))
-      .flatMap((file) => files.objects(file));
-    const found = all.filter((each) => each.object.kind === kind && matches(each));
-    return [found.filter(({ file }) => isWithin(file, entry)), found].find((some) => some.length === 1)?.[0];
+    const { files, entry, clusterFolders } = this.old;
+    const names = new Set(clusterFolders.values());
+    const ownerOf = (file: string): string | undefined =>
+      withParents(file).flatMap((path) => clusterFolders.get(path) ?? [])[0] ??
+      file.split(/[/.]/).findLast((part) => names.has(part));
+    const all = files.search(new RegExp(`kind: ${kind.replaceAll(/\W/g, "")}\\b`));
+    const byOwner = cached(this.old.filesByCluster, kind, () => Map.groupBy(all, ownerOf));
+    const [own = [], shared = []] = [this.name, undefined].map((owner) =>
+      byOwner
+        .get(owner)
+        ?.flatMap((file) => files.objects(file))
+        .filter((each) => each.object.kind === kind && matches(each)),
+    );
+    return [own, shared.filter(({ file }) => isWithin(file, entry)), shared].find((some) => some.length === 1)?.[0];
   }
 }

@@ -84,7 +84,7 @@ async function preferFlux(
     const message = `the import expected another ${name} than \`flux build\` renders, and has followed Flux, without variables`;
     return gap(`${name} in other versions of Flux`, place, message, "check that your `flux` has the clusters' version");
   };
-  for (const printed of parseObjects(withPlaintextNames(output, imitated, notes), "flux build")) {
+  for (const printed of old.files.printed(withPlaintextNames(output, imitated, notes), "flux build")) {
     const name = formatRef(refOf(printed));
     const own = unmatched.get(name);
     unmatched.delete(name);

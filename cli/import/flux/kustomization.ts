@@ -1,5 +1,5 @@
 /** This file renders one Kustomization as Flux's kustomize-controller does. */
-import { join, posix } from "node:path";
+import { posix } from "node:path";
 import * as z from "zod/mini";
 import type { AppError } from "../../../shared/errors.ts";
 import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
@@ -35,7 +35,7 @@ const optionalSettings = z.object({
 });
 const schema = z.object({ sourceRef: reference, ...patchSettings.shape, ...z.partial(optionalSettings).shape });
 const HARMLESS =
-  /^(?:interval|retryInterval|timeout|decryption|healthChecks|deletionPolicy|validation|sourceRef\.apiVersion)$/;
+  /^(?:interval|retryInterval|timeout|decryption|healthChecks|deletionPolicy|validation|kubeConfig|sourceRef\.apiVersion)$/;
 
 /** Flux never reads these files. */
 const IGNORED = `.github/ .circleci/ .travis.yml .gitlab-ci.yml appveyor.yml .drone.yml cloudbuild.yaml
@@ -123,11 +123,10 @@ export function withPatches(given: JsonObject, settings: z.infer<typeof patchSet
 /** Without a kustomization, Flux takes all YAML files, and each folder that has a kustomization. */
 async function scan(files: OldFiles, top: string, folder: string, ignore: string): Promise<string[]> {
   const patterns = [...IGNORED, ...ignore.split("\n").map((line) => line.trim())].filter((line) => /^[^#]/.test(line));
-  const listed = await files.list(join(files.top, top), [
+  const visible = await files.visible(top, [
     "--exclude-per-directory=.sourceignore",
     ...patterns.map((each) => `--exclude=${each}`),
   ]);
-  const visible = new Set(listed.map((file) => pathOf(top, file)));
   const resources = files.below(folder).flatMap((file) => {
     if (!visible.has(file) || !/\.ya?ml$|\/Kustomization$/.test(file)) return [];
     const parts = posix.relative(folder, file).split("/");

@@ -8,9 +8,8 @@ import { formatPlace, type OldObject, type Variable } from "../application.ts";
 import { attempt, finding, gap, gapsIn, NeedsDecision } from "../findings.ts";
 import { leavesOf } from "../json-leaves.ts";
 import { entriesOf, unsealObject } from "../old/encrypted.ts";
-import { parseObjects } from "../old/files.ts";
 import { type Built } from "../old/kustomize.ts";
-import type { OldRepository } from "../old/repository.ts";
+import type { Built, OldRepository } from "../old/repository.ts";
 import { type Cluster, idOf, reference } from "./cluster.ts";
 import { envsubst, type Use } from "./envsubst.ts";
 
@@ -102,7 +101,7 @@ export async function substituted(
         "",
       );
     };
-    return parseObjects(envsubst(text, valueOf), `${formatPlace(built)}, after postBuild`)[0] ?? built.object;
+    return old.files.printed(envsubst(text, valueOf), `${formatPlace(built)}, after postBuild`)[0] ?? built.object;
   };
   // The parser's error is dropped, because it could quote a decrypted value.
   const tryRender = (inserted: ReadonlyMap<Variable, string>) =>

@@ -13,6 +13,16 @@ export function isHelmRelease({ object }: OldObject): boolean {
   return groupKindOf(object) === HELM_RELEASE;
 }
 
+function folderOf({ file }: OldObject): string {
+  return posix.dirname(file).replace(PART, "");
+}
+
+/** In a fleet, a Kustomization such as `apps` lists the applications that one cluster has. */
+export function isCollection(name: string, objects: readonly OldObject[]): boolean {
+  const main = objects.filter((each) => isHelmRelease(each) || podTemplatesOf(each.object).length > 0);
+  return /\b(?:apps|applications|workloads|infra|infrastructure)\b/.test(name) && main.length > 0;
+}
+
 /**
  * Divides the objects of a Kustomization into applications, and names them. A Kustomization is one
  * application, unless it installs other Kustomizations, or HelmReleases from several folders. Then
@@ -23,7 +33,6 @@ export function splitApplications(
   objects: readonly OldObject[],
   isParent: boolean,
 ): [name: string, objects: OldObject[]][] {
-  const folderOf = ({ file }: OldObject): string => posix.dirname(file).replace(PART, "");
   const withReleases = new Set(objects.filter(isHelmRelease).map(folderOf));
   if (withReleases.size <= 1 && !isParent) return objects.length === 0 ? [] : [[name, [...objects]]];
   const withWorkloads = objects.filter(({ object }) => podTemplatesOf(object).length > 0).map(folderOf);

@@ -1,6 +1,7 @@
 /**
  * This file renders a Helm release from the old tool's own inputs, as the reference of the proof.
  */
+
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import satisfies from "semver/functions/satisfies.js";
@@ -30,6 +31,7 @@ import { CommitTree } from "../../repositories/commit-tree.ts";
 import { selectChart } from "../../repositories/select-chart.ts";
 import { Selection } from "../../repositories/selection.ts";
 import { formatPlace, type Place, type Release } from "../application.ts";
+import { cached } from "../cached.ts";
 import { gap } from "../findings.ts";
 import { mentionedApis, presentApis, usedApis } from "./cluster-apis.ts";
 import { isWithin, type OldFiles, OTHER_REPOSITORIES, parseObjects, pathOf } from "./files.ts";
@@ -58,7 +60,9 @@ export class Charts {
   readonly #variables: Variables;
   readonly #env: CliContext["env"];
   readonly #pulled = new Map<string, ReturnType<typeof pullChart>>();
-  readonly #rendered = new Map<Release, Promise<RenderedRelease>>();
+  readonly #rendered = new Map<string, Promise<RenderedRelease>>();
+  readonly #charts = new Map<string, Chart>();
+  readonly #texts = new Map<Chart, ChartFiles>();
   readonly #usedApis: ReadonlySet<string>;
 
   constructor(files: OldFiles, variables: Variables, env: CliContext["env"]) {
@@ -68,16 +72,20 @@ export class Charts {
     this.#usedApis = usedApis(files);
   }
 
-  render(release: Release): Promise<RenderedRelease> {
-    const rendered = this.#rendered.get(release) ?? this.#render(release);
-    this.#rendered.set(release, rendered);
-    return rendered;
+  /** Helm runs only once for clusters that give a chart the same values. */
+  async render(release: Release): Promise<RenderedRelease> {
+    const key = JSON.stringify({ ...release, values: release.values.map(({ values }) => values) });
+    return { ...(await cached(this.#rendered, key, () => this.#render(release))), release };
   }
 
   async #render(release: Release): Promise<RenderedRelease> {
-    const chart = await this.#read(release);
-    for (const [path, bytes] of chart.files) requireBoundedChartFile(path, bytes);
-    const texts = new Map(chart.files.flatMap(([path, bytes]) => textsIn(path, bytes, 0)));
+    const key = JSON.stringify([release.chart, release.name, release.withoutDefaults]);
+    const chart = this.#charts.get(key) ?? (await this.#read(release));
+    this.#charts.set(key, chart);
+    const texts = cached(this.#texts, chart, () => {
+      for (const [path, bytes] of chart.files) requireBoundedChartFile(path, bytes);
+      return new Map(chart.files.flatMap(([path, bytes]) => textsIn(path, bytes, 0)));
+    });
     const kubeVersion = lowestKubernetes(mappingIn(texts.get(`${chart.path}/Chart.yaml`)));
     const home = await mkdtemp(join(this.#files.home, "chart-"));
     const template = await this.#prepare(release, chart, kubeVersion, home);

@@ -1,11 +1,14 @@
-/** This file finds the Kustomizations and Applications that a person has applied to the cluster. */
+/** This file finds the Kustomizations and Applications that a person has applied to clusters. */
+
 import { posix } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
-import { formatRef, groupKindOf, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { groupKindOf, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { OldObject } from "../application.ts";
+import { cached } from "../cached.ts";
 import { attempt, finding } from "../findings.ts";
-import { isWithin } from "./files.ts";
-import { includedPaths, kustomizationsFrom } from "./kustomize.ts";
+import { clusterFolders } from "../fleet/cluster-folders.ts";
+import { isWithin, pathOf, withParents } from "./files.ts";
+import { includedPaths, kustomizationOf, kustomizationsFrom, kustomize } from "./kustomize.ts";
 import type { OldRepository } from "./repository.ts";
 
 /** Returns the objects of these kinds as the files have them. A kind includes its API group. */
@@ -22,44 +25,114 @@ export async function writtenObjects({ files, notes }: OldRepository, ...kinds: 
 }
 
 /** Returns these folders and all that their kustomizations include. Rendering reports any error. */
-export async function pathsOf({ files }: OldRepository, folders: () => string[]): Promise<string[]> {
+export async function pathsOf(
+  { files }: OldRepository,
+  folders: () => string[] | Promise<string[]>,
+): Promise<string[]> {
   const withIncluded = (folder: string): string[] => [
     folder,
     ...[...kustomizationsFrom(files, folder)].flatMap((each) => includedPaths(...each)),
   ];
-  return (await attempt({ problems: [], notes: [] }, () => folders().flatMap(withIncluded))) ?? [];
+  return (await attempt({ problems: [], notes: [] }, async () => (await folders()).flatMap(withIncluded))) ?? [];
 }
 
-/** Returns the candidates that no other one installs. `foldersOf` says what a candidate reads. */
-export async function uninstalled(
-  old: OldRepository,
-  candidates: readonly OldObject[],
-  foldersOf: (candidate: OldObject) => string[],
-): Promise<OldObject[]> {
-  const paths = new Map<OldObject, string[]>();
-  for (const candidate of candidates) paths.set(candidate, await pathsOf(old, () => foldersOf(candidate)));
-  const installs = (parent: OldObject, { file }: OldObject): boolean =>
-    paths.get(parent)?.some((path) => isWithin(file, path)) === true;
-  return candidates.filter((each) => candidates.every((other) => !installs(other, each) || installs(each, other)));
+export interface EntryPoint extends OldObject {
+  /** This is the kustomization that has taken the object from a base, or else the object's file. */
+  appliedBy: string;
 }
 
-/**
- * Returns the entry points in the user's folder. Throws `usage` if they are of several clusters.
- */
-export function ofOneCluster({ entry }: OldRepository, entryPoints: readonly OldObject[]): OldObject[] {
-  const chosen = entryPoints.filter(({ file }) => isWithin(file, entry));
-  const twins = [...Map.groupBy(chosen, ({ object }) => formatRef(refOf(object))).values()]
-    .map(foldersOf)
-    .find((each) => each.length > 1);
-  if (twins !== undefined) {
-    const fix = `import one of them, by naming its folder: ${twins.join(", ")}`;
-    throw new AppError("usage", "the repository describes several clusters", { fix });
+/** Holds the entry points of one installation of Flux or Argo CD. */
+export interface Start {
+  /** This is empty for the entry points that are in no cluster's folder. */
+  cluster: string;
+  entryPoints: EntryPoint[];
+}
+
+interface Tool {
+  /** Such an object is an entry point even if another cluster takes its folder as a base. */
+  isBootstrap?(candidate: OldObject): boolean;
+  /** Returns the files and folders that an object installs. */
+  foldersOf(candidate: EntryPoint): string[] | Promise<string[]>;
+  /** Chooses the entry points among the objects of an overlay, which others may use as a base. */
+  ofOverlay(objects: readonly OldObject[], folder: string, isBase: boolean): OldObject[];
+}
+
+/** Returns the entry points in the user's folder, and adds all clusters to `old.clusterFolders`. */
+export async function startsOf(old: OldRepository, candidates: readonly OldObject[], tool: Tool): Promise<Start[]> {
+  const first = await uninstalled(
+    old,
+    candidates.map((each) => ({ ...each, appliedBy: each.file })),
+    tool,
+  );
+  const all = await uninstalled(old, await withOverlays(old, first, tool), tool);
+  const folders = clusterFolders(
+    all.map(({ object, appliedBy }) => ({
+      id: `${object.kind} ${refOf(object).namespace}/${object.metadata.name}`,
+      file: appliedBy,
+    })),
+  );
+  if (new Set(folders.values()).size < 2) folders.clear();
+  const chosen = all.filter(({ appliedBy }) => isWithin(appliedBy, old.entry));
+  const starts = Map.groupBy(
+    chosen,
+    ({ appliedBy }) => withParents(appliedBy).flatMap((path) => folders.get(path) ?? [])[0] ?? "",
+  );
+  if ([...starts.keys()].some(Boolean)) for (const each of folders) old.clusterFolders.set(...each);
+  return [...starts].map(([cluster, entryPoints]) => ({ cluster, entryPoints }));
+}
+
+/** Returns the candidates that no other one installs. */
+async function uninstalled(old: OldRepository, candidates: readonly EntryPoint[], tool: Tool): Promise<EntryPoint[]> {
+  const readers = new Map<string, Set<EntryPoint>>();
+  for (const candidate of candidates) {
+    for (const path of await pathsOf(old, () => tool.foldersOf(candidate)))
+      cached(readers, path, () => new Set()).add(candidate);
   }
-  return chosen;
+  const parentsOf = ({ appliedBy }: EntryPoint): EntryPoint[] =>
+    withParents(appliedBy).flatMap((path) => [...(readers.get(path) ?? [])]);
+  return candidates.filter(
+    (each) => tool.isBootstrap?.(each) || parentsOf(each).every((parent) => parentsOf(parent).includes(each)),
+  );
 }
 
-function foldersOf(objects: readonly OldObject[]): string[] {
-  return [...new Set(objects.map(({ file }) => posix.dirname(file).replace(/\/flux-system$/, "")))];
+/** Replaces the candidates in a base by what each overlay of that base makes of them. */
+async function withOverlays(old: OldRepository, candidates: readonly EntryPoint[], tool: Tool): Promise<EntryPoint[]> {
+  const { files, entry } = old;
+  const byFile = Map.groupBy(candidates, ({ file }) => file);
+  const overlays = new Map<string, string[]>();
+  for (const file of candidates.length === 0 ? [] : files.below(".")) {
+    const folder = posix.dirname(file);
+    const paths = files.kustomizationIn(folder) === file ? (await pathsOf(old, () => [folder])).slice(1) : [];
+    const hasBase = paths.some((path) => byFile.has(path) && !isWithin(path, folder));
+    if (hasBase && kustomizationOf(files, folder)["kind"] !== "Component") overlays.set(file, paths);
+  }
+  const included = new Set([...overlays.values()].flat());
+  const replaced = new Set(included);
+  const found: EntryPoint[] = [];
+  for (const [file, paths] of overlays) {
+    const folder = posix.dirname(file);
+    for (const { path } of objectsAt(kustomizationOf(files, folder), "patches"))
+      replaced.add(pathOf(folder, String(path)));
+    const problems: AppError[] = [];
+    const build = () => kustomize(old, folder, (own) => own, { file, line: 1 });
+    // Of the clusters outside the user's folder, only the names are needed.
+    const built = isWithin(file, entry) ? await attempt({ problems, notes: [] }, build) : null;
+    const objects = built?.objects ?? paths.flatMap((path) => byFile.get(path) ?? []);
+    const chosen = tool.ofOverlay(objects, folder, included.has(folder) && folder !== entry);
+    found.push(...chosen.map((each) => ({ ...each, problems, appliedBy: file })));
+  }
+  // A base can also be a cluster itself, and the user may have named a base.
+  const isNamed = found.every(({ appliedBy }) => !isWithin(appliedBy, entry));
+  const isKept = (each: EntryPoint): boolean =>
+    !replaced.has(each.file) ||
+    (isNamed && isWithin(each.file, entry)) ||
+    withParents(each.file).some(
+      (folder) =>
+        included.has(folder) &&
+        !overlays.has(files.kustomizationIn(folder) ?? "") &&
+        tool.ofOverlay([each], folder, true).length > 0,
+    );
+  return [...candidates.filter(isKept), ...found];
 }
 
 export function noteUnreached(
@@ -67,15 +140,11 @@ export function noteUnreached(
   written: readonly OldObject[],
   reached: readonly OldObject[],
 ): void {
+  // A patch has the kind and name of the object that it changes.
+  const known = new Set(reached.flatMap(({ file, object }) => [file, `${object.kind} ${object.metadata.name}`]));
   for (const each of written.filter(({ file }) => isWithin(file, entry))) {
     const { kind, metadata } = each.object;
-    // A patch has the kind and name of the object that it changes.
-    if (
-      reached.some(
-        ({ file, object }) => file === each.file || (object.kind === kind && object.metadata.name === metadata.name),
-      )
-    )
-      continue;
+    if (known.has(each.file) || known.has(`${kind} ${metadata.name}`)) continue;
     const fix =
       "if a cluster runs it, correct any problem of its parent, or add its file to the parent in the checkout";
     notes.push(finding(each, `the ${kind} is left out, because nothing that was imported installs it`, fix));

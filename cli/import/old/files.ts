@@ -1,5 +1,6 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join, posix } from "node:path";
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { decodeText } from "../../../shared/files/decode-text.ts";
 import { isJsonObject, type KubeObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
@@ -7,8 +8,10 @@ import { MANIFEST_MAX_BYTES, readYamlAsKubectl, requireFileSize } from "../../..
 import type { YamlDocument } from "../../../shared/yaml/yaml-reader.ts";
 import { KUSTOMIZATION_NAMES } from "../../build/content/kustomize-inputs.ts";
 import { MANIFEST } from "../../build/content/read-content.ts";
+import { splitDocuments } from "../../build/content/tool-output.ts";
 import { runGit } from "../../git/run-git.ts";
 import { formatPlace, type OldObject, type Place } from "../application.ts";
+import { cached } from "../cached.ts";
 
 /** Other repositories that the old one refers to are copied into this folder. */
 export const OTHER_REPOSITORIES = ".repositories";
@@ -28,6 +31,10 @@ export class OldFiles {
   /** Holds the sizes of the files that are too large. Only an application that needs one fails. */
   readonly #oversized = new Map<string, number>();
   readonly #documents = new Map<string, YamlDocument[]>();
+  readonly #byContent = new Map<string, YamlDocument[]>();
+  readonly #below = new Map<string, string[]>();
+  readonly #searches = new Map<string, string[]>();
+  readonly #lists = new Map<string, Promise<Set<string>>>();
 
   constructor(home: string) {
     this.home = home;
@@ -51,6 +58,7 @@ export class OldFiles {
       if (statSync(file).isFile()) {
         this.#copyFile(file, as);
         this.#originals.set(as, file);
+        for (const path of withParents(as)) cached(this.#below, path, () => []).push(as);
         return;
       }
       for (const below of depth < 2 ? listed.filter((each) => each.startsWith(`${target}/`)) : []) {
@@ -76,6 +84,13 @@ export class OldFiles {
     return (await runGit(folder, ["ls-files", "-z", "--others", ...exclusions], { env })).toString().split("\0");
   }
 
+  /** Returns the files of a repository in the copy that these exclusions leave. */
+  visible(top: string, exclusions: readonly string[]): Promise<ReadonlySet<string>> {
+    const list = async () =>
+      new Set((await this.list(join(this.top, top), exclusions)).map((file) => pathOf(top, file)));
+    return cached(this.#lists, JSON.stringify([top, exclusions]), list);
+  }
+
   has(file: string): boolean {
     return this.#originals.has(file);
   }
@@ -85,7 +100,7 @@ export class OldFiles {
   }
 
   below(folder: string): string[] {
-    return [...this.#originals.keys()].filter((file) => isWithin(file, folder));
+    return this.#below.get(folder) ?? [];
   }
 
   /** Returns the path of the file outside the copy, which the import never changes. */
@@ -102,10 +117,17 @@ export class OldFiles {
   }
 
   documents(file: string, from?: Place): YamlDocument[] {
-    const found =
-      this.#documents.get(file) ?? readYamlAsKubectl(decodeText(this.bytes(file, from), file), file).documents;
-    this.#documents.set(file, found);
-    return found;
+    return cached(this.#documents, file, () => this.#parse(decodeText(this.bytes(file, from), file), file));
+  }
+
+  /** Returns the objects in a tool's output. Callers share them, and must not change them. */
+  printed(output: string, where: string): KubeObject[] {
+    return splitDocuments(output).flatMap((text) => this.#parse(text, where).flatMap(({ value }) => objectsIn(value)));
+  }
+
+  /** Each cluster has its own copy of large files, such as Flux's CRDs. */
+  #parse(text: string, where: string): YamlDocument[] {
+    return cached(this.#byContent, sha256Hex(text), () => readYamlAsKubectl(text, where).documents);
   }
 
   /** A repository also has templates and other files that are not valid YAML. */
@@ -126,8 +148,10 @@ export class OldFiles {
 
   /** Returns the YAML and JSON files of the old repository that match. */
   search(pattern: RegExp): string[] {
-    return this.below(".").filter(
-      (file) => MANIFEST.test(file) && this.isReadable(file) && pattern.test(String(this.bytes(file))),
+    return cached(this.#searches, String(pattern), () =>
+      this.below(".").filter(
+        (file) => MANIFEST.test(file) && this.isReadable(file) && pattern.test(String(this.bytes(file))),
+      ),
     );
   }
 
@@ -145,6 +169,11 @@ export class OldFiles {
 
 export function isWithin(path: string, folder: string): boolean {
   return folder === "." ? !isWithin(path, OTHER_REPOSITORIES) : `${path}/`.startsWith(`${folder}/`);
+}
+
+/** Returns a path, and then each folder that it is within. */
+export function withParents(path: string): string[] {
+  return [".", "/", OTHER_REPOSITORIES].includes(path) ? [path] : [path, ...withParents(posix.dirname(path))];
 }
 
 /** Joins the parts of a path, and leaves no `/` at its end. */

@@ -7,6 +7,7 @@ import { withDetails } from "../../error-details.ts";
 import { repositoryName } from "../../git/repository.ts";
 import { gitText, gitTextOrNull, withoutCredentials } from "../../git/run-git.ts";
 import { dnsName, formatPlace, type Place, takeName } from "../application.ts";
+import { cached } from "../cached.ts";
 import { finding, gap } from "../findings.ts";
 import { isWithin, type OldFiles, OTHER_REPOSITORIES, pathOf } from "./files.ts";
 
@@ -22,6 +23,7 @@ export class GitSources {
   readonly #files: OldFiles;
   readonly #checkout: string;
   readonly #folders = new Map<string, Promise<string>>();
+  readonly #answers = new Map<string, Promise<string | null>>();
   readonly #names = new Set<string>();
   /** This is the name by which the manifests refer to the checkout's own repository. */
   #own: string | undefined;
@@ -71,6 +73,13 @@ export class GitSources {
     return folder;
   }
 
+  /** Returns the top folder of a revision that the checkout has, unless that is checked out. */
+  async otherBranch(revision: string): Promise<string | null> {
+    const { branch, commit, isCheckedOut } = await this.#resolve(revision.replace(/^refs\/heads\//, "") || "HEAD");
+    if (isCheckedOut || !branch || commit === null) return null;
+    return cached(this.#folders, commit, () => this.#fetch(this.#checkout, commit));
+  }
+
   /** Throws if the checkout is on another branch than the one that the clusters follow. */
   async requireRevision(given: string, place: Place, notes: AppError[]): Promise<void> {
     const revision = given.replace(/^refs\/heads\//, "") || "HEAD";
@@ -82,7 +91,8 @@ export class GitSources {
   }
 
   async #resolve(revision: string): Promise<{ branch: string | null; commit: string | null; isCheckedOut: boolean }> {
-    const git = (...args: string[]): Promise<string | null> => gitTextOrNull(this.#checkout, args);
+    const git = (...args: string[]): Promise<string | null> =>
+      cached(this.#answers, args.join(" "), () => gitTextOrNull(this.#checkout, args));
     const branch = revision === "HEAD" ? null : await git("branch", "--show-current");
     if (branch === null || branch === revision) return { branch, commit: null, isCheckedOut: true };
     const commitOf = (name: string) => git("rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`);

@@ -20,7 +20,7 @@ import { chartAt } from "./charts.ts";
 import { type OldFiles, parseObjects, pathOf } from "./files.ts";
 import { withPlaintextHashes } from "./generated-secrets.ts";
 import { mergeAll, readValuesFile } from "./helm-values.ts";
-import type { OldRepository } from "./repository.ts";
+import type { Built, OldRepository } from "./repository.ts";
 
 const ORIGIN = "config.kubernetes.io/origin";
 const ORIGIN_LINES = /^( *)config\.kubernetes\.io\/origin: .*\n(?:\1 .*\n)*/m;
@@ -28,15 +28,6 @@ const LISTS = ["resources", "bases", "components"];
 
 /** An object of this kind takes the place of a download that failed, and carries its error. */
 export const MISSING_KIND = "MissingDownload";
-
-export interface Built {
-  /** Flux replaces variables in `text`, which is the object as kustomize printed it. */
-  objects: (OldObject & { text: string })[];
-  /** Each entry of `helmCharts` becomes a release. */
-  releases: Release[];
-  /** Lists the files of the checkout that kustomize has read. */
-  inputs: ReadonlySet<string>;
-}
 
 /** Maps each file that the import has added to a kustomization to what the file stands for. */
 type Added = Map<string, Place & { release?: Release; problems?: AppError[] }>;
@@ -51,6 +42,9 @@ export async function kustomize(
   const { files } = old;
   const added: Added = new Map();
   const top = { ...edit(kustomizationOf(files, folder)), buildMetadata: ["originAnnotations"] };
+  const key = JSON.stringify([folder, top]);
+  const known = old.built.get(key);
+  if (known !== undefined) return known;
   const inputs = boundedInputs(files, folder, top);
   for (const [each, kustomization] of kustomizationsFrom(files, folder, top)) {
     const file = files.kustomizationIn(each) ?? pathOf(each, "kustomization.yaml");
@@ -66,7 +60,7 @@ export async function kustomize(
     const origin = mappingIn(String(mappingIn(ORIGIN_LINES.exec(document)?.[0])[ORIGIN]));
     const file = pathOf(folder, String(origin["path"] ?? origin["configuredIn"]));
     const text = document.replace(ORIGIN_LINES, "").replace(/^ {2}annotations:\n(?= {2}\S)/m, "");
-    return parseObjects(text, `kustomize build ${folder}`).map((object) => {
+    return files.printed(text, `kustomize build ${folder}`).map((object) => {
       const found = files.has(file) ? placeOf(files, file, object) : { file: place.file, line: place.line };
       return { object, text, ...found, ...added.get(file) };
     });
@@ -75,7 +69,9 @@ export async function kustomize(
   for (const release of releases) {
     release.postRender = async () => all.flatMap((each) => (each.release === release ? [each.object] : []));
   }
-  return { objects: all.filter(({ release }) => release === undefined), releases, inputs };
+  const built = { objects: all.filter(({ release }) => release === undefined), releases, inputs };
+  old.built.set(key, built);
+  return built;
 }
 
 /** Applies the patches and images of a kustomization to objects, as Flux's post renderer does. */

@@ -1,9 +1,30 @@
+import type { Labels } from "../../../shared/documents/schema-types.ts";
 import type { AppError } from "../../../shared/errors.ts";
 import type { CliContext } from "../../context.ts";
+import type { OldObject, Release } from "../application.ts";
 import type { Charts } from "./charts.ts";
-import type { OldFiles } from "./files.ts";
+import { isWithin, type OldFiles } from "./files.ts";
 import type { GitSources } from "./git-sources.ts";
 import type { Variables } from "./variables.ts";
+
+/** Describes a cluster that is registered in Argo CD. */
+export interface ArgoCluster {
+  name: string;
+  server: string;
+  project: string;
+  labels: Labels;
+  annotations: Record<string, string>;
+}
+
+/** Holds the output of kustomize. */
+export interface Built {
+  /** Flux replaces variables in `text`, which is the object as kustomize printed it. */
+  objects: (OldObject & { text: string })[];
+  /** Each entry of `helmCharts` becomes a release. */
+  releases: Release[];
+  /** Lists the files of the checkout that kustomize has read. */
+  inputs: ReadonlySet<string>;
+}
 
 /** Holds what all steps of one import share. */
 export interface OldRepository {
@@ -11,9 +32,24 @@ export interface OldRepository {
   sources: GitSources;
   variables: Variables;
   charts: Charts;
+  /** This is the absolute path of the top folder. */
+  checkout: string;
   /** This is the folder that the user named, relative to the top of the repository. */
   entry: string;
+  /** Maps the folders of all clusters of the repository to their names, once these are found. */
+  clusterFolders: Map<string, string>;
+  /** Lists the files with objects of a kind, by kind and by the cluster that they belong to. */
+  filesByCluster: Map<string, Map<string | undefined, string[]>>;
+  /** Holds the list of `--clusters`. */
+  argoClusters: readonly ArgoCluster[];
+  /** Holds the results of kustomize, by folder and settings. */
+  built: Map<string, Built>;
   env: CliContext["env"];
   /** Lists what the import leaves out, if that belongs to no single application. */
   notes: AppError[];
+}
+
+/** Returns the folders of the clusters that an import of `entry` does not read. */
+export function clustersOutside({ clusterFolders }: OldRepository, entry: string): string[] {
+  return [...clusterFolders.keys()].filter((folder) => !isWithin(folder, entry) && !isWithin(entry, folder));
 }

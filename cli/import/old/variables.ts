@@ -52,6 +52,10 @@ export class Variables {
     return this.add({ ...variable, isSecret: false, value, source: undefined });
   }
 
+  hasSeveralValues(name: string): boolean {
+    return this.#all.filter((each) => each.name === name).length > 1;
+  }
+
   /** Decrypts in memory. The error is returned, because an import also works without the key. */
   async plaintextOf({ source, value }: Variable): Promise<string | AppError | undefined> {
     if (source === undefined) return value;

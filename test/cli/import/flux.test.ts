@@ -299,7 +299,6 @@ test("can be run again, follows the old repository, and keeps what a person has 
   });
   sh("git init --quiet");
   const north = ["import", "../old/clusters/north"];
-  expect(await ada.refused(IMPORT)).toMatch(/^usage: .*clusters\/north, clusters\/south/);
   expect(await ada.refused([...north, "tll"])).toMatch(/^not-found: .*no application tll; choose from till/);
   expect(await ada.refused(["import", "../old/till"])).toMatch(/^not-found: .*no application/);
   expect(await ada.refused(["import", "../none"])).toMatch(/^not-found: there is no such folder/);

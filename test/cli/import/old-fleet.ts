@@ -106,13 +106,13 @@ export async function oldFleet(files: Record<string, string>) {
       for (const line of output.match(/(?<=^ {2}skerry ).*/gm) ?? [])
         await ada.ok([...line.replace("FILE", "../bob").split(" "), ...ADA]);
     },
-    atSite: async (bundle: string) =>
-      byName((await fleet.ok("bundle", "render", `${bundle}@1.0.0`, "--site", "s-1")).join("\n---\n")),
-    secretsAtSite: (bundle: string) =>
+    atSite: async (bundle: string, site = "s-1") =>
+      byName((await fleet.ok("bundle", "render", `${bundle}@1.0.0`, "--site", site)).join("\n---\n")),
+    secretsAtSite: (bundle: string, site = "s-1") =>
       Object.fromEntries(
-        Object.entries(sealedValuesOf(recordOf("s-1"), bundle)).map(([name, { sealed }]) => [
+        Object.entries(sealedValuesOf(recordOf(site), bundle)).map(([name, { sealed }]) => [
           name,
-          openValue(sealed, { site: "s-1", bundle, name }, boxOf("s-1")),
+          openValue(sealed, { site, bundle, name }, boxOf(site)),
         ]),
       ),
   };

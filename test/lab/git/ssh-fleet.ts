@@ -122,21 +122,26 @@ export async function releaseOverSsh(undo: Undo, fleet: SshFleet): Promise<void>
 
 /** Starts an agent for the cluster, and accepts it as a site. */
 export async function joinSite(fleet: SshFleet, cluster: Cluster, site = "shop-1"): Promise<Program> {
-  const { clone, run } = fleet;
+  const { run } = fleet;
   await waitFor(() => run(`skerry join create ${site}`), SLOWLY);
+  const agent = startMachine(fleet, cluster, site, site);
+  await waitFor(async () => expect(await run(`skerry site accept --batch ${site}`)).toContain("published"), SLOWLY);
+  return agent;
+}
+
+/** Starts an agent with the join file that a batch has for its site. */
+export function startMachine(fleet: SshFleet, cluster: Cluster, batch: string, site: string): Program {
   const agentConfig = join(fleet.sshd.folder, `${site}.yaml`);
   writeFileSync(
     agentConfig,
-    `join: ${clone}/joins/${site}/${site}.yaml
+    `join: ${fleet.clone}/joins/${batch}/${site}.yaml
 dataDir: ${site}
 kube: { server: "${cluster.server}", tokenFile: ${cluster.agentTokenFile}${cluster.caFile === null ? "" : `, caFile: ${cluster.caFile}`} }
 reconnect: { within: 0s, atMost: 1s }
 page: none
 `,
   );
-  const agent = fleet.start("skerry-agent", agentConfig);
-  await waitFor(async () => expect(await run(`skerry site accept --batch ${site}`)).toContain("published"), SLOWLY);
-  return agent;
+  return fleet.start("skerry-agent", agentConfig);
 }
 
 /** The machine of the tests may have no synchronized clock, which `doctor` also reports. */

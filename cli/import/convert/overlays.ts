@@ -1,0 +1,112 @@
+/** This file divides the forms of an application into what the bundle has for all, and overlays. */
+import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { takeName } from "../application.ts";
+import { commonValues, equalGroups, ownValues, selectorOf } from "../fleet/variants.ts";
+import type { Form } from "./forms.ts";
+import { type Installed, nameOf } from "./installed.ts";
+import { patchFor } from "./patches.ts";
+
+/** The forms of a variant are equal, so the first stands for all. */
+export interface Variant {
+  name: string;
+  forms: [Form, ...Form[]];
+}
+
+interface Overlay {
+  sites: LabelSelector;
+  file: string;
+}
+
+export function variantsOf(forms: readonly Form[]): Variant[] {
+  const groups = equalGroups(forms, ({ wanted, built, values }) => {
+    const patches = [...built].flatMap(([name, object]) => patchFor(object, wanted.get(name)));
+    return [Object.fromEntries([...wanted].filter(([name]) => !built.has(name))), patches, values];
+  });
+  return groups.map((same) => ({
+    name: groups.length === 1 ? "enabled" : `like-${same[0].member.application.cluster}`,
+    forms: same,
+  }));
+}
+
+/** An overlay cannot add an object, so the manifests have the objects of all variants. */
+export function manifestsOf(variants: readonly Variant[]): Map<string, Installed> {
+  const manifests = new Map<string, Installed>();
+  for (const { member, wanted, built } of variants.map(({ forms }) => forms[0])) {
+    for (const each of member.objects) {
+      const name = nameOf(each.object);
+      if (!built.has(name) && !manifests.has(name))
+        manifests.set(name, { ...each, object: wanted.get(name) ?? each.object });
+    }
+  }
+  return manifests;
+}
+
+/**
+ * A site gets at most one patch for each object, so the order of these overlays does not matter.
+ */
+export function patchOverlays(
+  bundle: string,
+  variants: readonly Variant[],
+  manifests: ReadonlyMap<string, Installed>,
+): (Overlay & { patches: KubeObject[] })[] {
+  const all = variants.flatMap(({ name: variant, forms: [{ built, wanted }] }) =>
+    [
+      ...[...built].flatMap(([name, object]) => patchFor(object, wanted.get(name))),
+      ...[...manifests].flatMap(([name, { object }]) => patchFor(object, wanted.get(name)).map(withoutValueTests)),
+    ].map((patch) => ({ variant, patch })),
+  );
+  const patches = equalGroups(all, ({ patch }) => patch).map((same) => ({
+    patch: same[0].patch,
+    names: same.map(({ variant }) => variant),
+  }));
+  const taken = new Set<string>();
+  return equalGroups(patches, ({ names }) => names).map((same) => {
+    const { names } = same[0];
+    const own = new Set(names);
+    const others = variants.flatMap(({ name }) => (own.has(name) ? [] : name));
+    const isMost = others.length < names.length;
+    return {
+      sites: isMost ? selectorOf(bundle, others, "NotIn") : selectorOf(bundle, names),
+      file:
+        others.length === 0
+          ? "patches.yaml"
+          : `overlays/${takeName(isMost ? `not-${titleOf(others)}` : titleOf(names), taken)}.yaml`,
+      patches: same.map(({ patch }) => patch),
+    };
+  });
+}
+
+/** People edit manifests, and a variant's own value still holds after such an edit. */
+function withoutValueTests(patch: KubeObject): KubeObject {
+  const operations = objectsAt(patch, "patch");
+  return {
+    ...patch,
+    patch: operations.filter(({ op, path }, index) => op !== "test" || operations[index + 1]?.["path"] !== path),
+  };
+}
+
+/** Returns the values of the chart at this position. */
+export function valuesOverlays(
+  bundle: string,
+  variants: readonly Variant[],
+  chart: number,
+): { common: JsonObject; overlays: (Overlay & { values: JsonObject })[] } {
+  const valuesOf = ({ forms }: Variant): JsonObject => forms[0].values[chart] ?? {};
+  const common = commonValues(variants.map(valuesOf));
+  const groups = equalGroups(variants, valuesOf);
+  const namesOf = (some: readonly Variant[]): string[] => some.map(({ name }) => name);
+  const overlays = groups.map((same, index) => ({
+    // The build also renders for sites that no overlay selects, and the common values may not be
+    // enough for the chart. So the first overlay selects all sites that the others leave.
+    sites:
+      index === 0 ? selectorOf(bundle, namesOf(groups.slice(1).flat()), "NotIn") : selectorOf(bundle, namesOf(same)),
+    file: `${titleOf(namesOf(same))}.yaml`,
+    values: ownValues(valuesOf(same[0]), common),
+  }));
+  return { common, overlays: overlays.filter(({ values }) => Object.keys(values).length > 0) };
+}
+
+function titleOf([first, ...others]: readonly string[]): string {
+  return `${first}${others.length === 0 ? "" : `-and-${others.length}-more`}`;
+}
