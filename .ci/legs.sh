@@ -49,6 +49,7 @@ install_packages() {
   need sbin/nginx nginx-light
   need bin/promtool prometheus
   need lib/postgresql postgresql
+  need sbin/pgbouncer pgbouncer
   need sbin/sshd openssh-server
   need bin/gpg-agent gnupg
   need bin/zsh zsh
@@ -77,7 +78,7 @@ install_packages() {
     $sudo apt-get update -qq
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
     # Debian starts the servers that it has just installed. The tests start their own.
-    for service in mosquitto docker-registry nginx postgresql prometheus containerd squid haproxy; do
+    for service in mosquitto docker-registry nginx postgresql prometheus containerd squid haproxy pgbouncer; do
       [[ " ${missing[*]}" != *" $service"* ]] || $sudo service $service stop >/dev/null 2>&1 || true
     done
     if [[ " ${missing[*]}" = *" openssh-server"* ]]; then

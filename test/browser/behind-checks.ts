@@ -1,4 +1,5 @@
 import { strict as assert } from "node:assert";
+import { lostDecisions } from "../../hub/fleet/lost-decisions.ts";
 import type { BehindReason, StableVersion, Standing } from "../../hub/rollout/standing.ts";
 import { availableVerbs } from "../../hub/rollout/verb-rules.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
@@ -84,6 +85,17 @@ export const BEHIND_CHECKS: readonly Check[] = [
       await lookAt(stage, page, "behind-restore");
       await page.getByRole("dialog").getByRole("link", { name: "s-0010" }).click();
       await counts(page.locator("dialog[open]"), 0);
+    },
+  },
+  {
+    what: "a hub that may have lost decisions says since when, and offers to resume",
+    run: async (stage) => {
+      const restored = lostDecisions("this hub was restored from a copy", Date.UTC(2026, 11, 1));
+      stage.hub.show({ ...withLateShops({}), restored });
+      const page = await stage.open();
+      await page.getByText("a pause or a revert since 2026-12-01T00:00:00Z may have been lost").waitFor();
+      await page.getByRole("button", { name: "Resume all" }).waitFor();
+      await lookAt(stage, page, "lost-decisions");
     },
   },
 ];

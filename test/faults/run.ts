@@ -1,7 +1,9 @@
 /**
- * `npm run faults [-- kill|field] [--points N|all] [--program agent|hub|skerry] [--story NAME] [--seed
- * S]`. `kill`: each program is killed at each of its effects, started again, and must lose nothing.
+ * `npm run faults [-- kill|field|production] [--points N|all] [--program agent|hub|skerry] [--story
+ * NAME] [--seed S]`.
+ * `kill`: each program is killed at each of its effects, started again, and must lose nothing.
  * `field`: a site that has joined survives faults of disks and clocks, and power cuts.
+ * `production`: each part of the production set-up fails in the middle of a rollout.
  */
 import { parseArgs } from "node:util";
 import { MEMORY_FOLDER } from "../support/memory-folder.ts";
@@ -23,6 +25,8 @@ import {
   twice,
 } from "./kill.ts";
 import { placeOf } from "./killing-journal.ts";
+import { playProduction } from "./production/play.ts";
+import { PRODUCTION_STORIES } from "./production/stories.ts";
 import { FIELD_STORIES, STORIES } from "./stories.ts";
 import { bundleVictims } from "./victims.ts";
 
@@ -40,22 +44,25 @@ const { values, positionals } = parseArgs({
 const [what] = positionals;
 const isField = what === "field" || (what === undefined && values.program === undefined);
 const fieldStories = FIELD_STORIES.filter(({ story }) => isField && story === (values.story ?? story));
+const productionStories = PRODUCTION_STORIES.filter(
+  ({ story }) => what === "production" && (values.story?.split(",").includes(story) ?? true),
+);
 const scenarios = STORIES.filter(
   ({ program, story }) =>
     (what ?? "kill") === "kill" &&
     (values.program === undefined || program === values.program) &&
     (values.story === undefined || story === values.story),
 );
-if (scenarios.length + fieldStories.length === 0) {
+if (scenarios.length + fieldStories.length + productionStories.length === 0) {
   process.stderr.write(
-    "usage: npm run faults [-- kill|field] [--points N|all] [--program NAME] [--story NAME] [--seed S]\n",
+    "usage: npm run faults [-- kill|field|production] [--points N|all] [--program NAME] [--story NAME] [--seed S]\n",
   );
   process.exit(2);
 }
 process.env["TMPDIR"] = MEMORY_FOLDER;
 const victims = await bundleVictims();
 try {
-  const counts = await playField(fieldStories, victims);
+  const counts = await (what === "production" ? playProduction(productionStories) : playField(fieldStories, victims));
   if (scenarios.length > 0) {
     const kills = await playKills();
     for (const result of ["passed", "failed", "skipped"] as const) counts[result] += kills[result];

@@ -19,6 +19,8 @@ export interface RabbitNode {
   isRunning(): boolean;
   /** As if the machine lost its power. */
   kill(): Promise<void>;
+  /** Starts the node again after `kill`. */
+  start(): Promise<void>;
 }
 
 export interface RabbitCluster {
@@ -70,26 +72,32 @@ async function startNode(
   mkdirSync(home);
   cpSync(join(dir, ".erlang.cookie"), join(home, ".erlang.cookie"));
   writeFileSync(join(home, "rabbitmq.conf"), configuration(port, options));
-  const server = spawn(program("rabbitmq-server"), {
-    // A process group, because the server is a child of a shell.
-    detached: true,
-    stdio: "ignore",
-    env: {
-      PATH: `${program("")}${delimiter}${process.env["PATH"]}`,
-      HOME: home,
-      ERL_EPMD_PORT: String(epmdPort),
-      ERL_EPMD_ADDRESS: "127.0.0.1",
-      RABBITMQ_NODENAME: name,
-      RABBITMQ_DIST_PORT: String(distributionPort),
-      RABBITMQ_MNESIA_BASE: join(home, "data"),
-      RABBITMQ_LOG_BASE: join(home, "log"),
-      RABBITMQ_CONFIG_FILE: join(home, "rabbitmq.conf"),
-      RABBITMQ_ENABLED_PLUGINS_FILE: join(dir, "plugins"),
-      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: "+S 1 -kernel inet_dist_use_interface {127,0,0,1}",
-    },
-  });
+  const spawnServer = (): ChildProcess =>
+    spawn(program("rabbitmq-server"), {
+      // A process group, because the server is a child of a shell.
+      detached: true,
+      stdio: "ignore",
+      env: {
+        PATH: `${program("")}${delimiter}${process.env["PATH"]}`,
+        HOME: home,
+        ERL_EPMD_PORT: String(epmdPort),
+        ERL_EPMD_ADDRESS: "127.0.0.1",
+        RABBITMQ_NODENAME: name,
+        RABBITMQ_DIST_PORT: String(distributionPort),
+        RABBITMQ_MNESIA_BASE: join(home, "data"),
+        RABBITMQ_LOG_BASE: join(home, "log"),
+        RABBITMQ_CONFIG_FILE: join(home, "rabbitmq.conf"),
+        RABBITMQ_ENABLED_PLUGINS_FILE: join(dir, "plugins"),
+        RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: "+S 1 -kernel inet_dist_use_interface {127,0,0,1}",
+      },
+    });
+  let server = spawnServer();
   await once(server, "spawn");
-  return { port, isRunning: () => isRunning(server), kill: () => kill(server, true) };
+  const start = async (): Promise<void> => {
+    server = spawnServer();
+    await waitFor(() => answers(port));
+  };
+  return { port, start, isRunning: () => isRunning(server), kill: () => kill(server, true) };
 }
 
 /** The block of the manual, with the places of this test. */

@@ -13,6 +13,8 @@ export interface Cable {
   cut(): void;
   /** Drops all data without closing, like a NAT that lost the connection. */
   silence(): void;
+  /** Ends the silence, and closes the connections, because they have lost data. */
+  repair(): void;
   end(): Promise<void>;
 }
 
@@ -52,6 +54,10 @@ export async function cable(target: () => number): Promise<Cable> {
     },
     silence() {
       silent = true;
+    },
+    repair() {
+      silent = false;
+      for (const socket of sockets) socket.destroy();
     },
     async end() {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
