@@ -68,8 +68,8 @@ export function sharedRequirements(
 ): Map<string, string[]> {
   const byCluster = new Map(
     [...Map.groupBy(applications, ({ cluster }) => cluster)].map(([cluster, own]) => {
-      const failed = own.filter(({ problems }) => cluster !== "" && problems.length > 0).map(({ name }) => name);
-      return [cluster, requirementsOf(own, new Set([...available].filter((name) => !failed.includes(name))))];
+      const failed = new Set(own.flatMap(({ name, problems }) => (cluster !== "" && problems.length > 0 ? name : [])));
+      return [cluster, requirementsOf(own, new Set([...available].filter((name) => !failed.has(name))))];
     }),
   );
   const shared = new Map<string, string[]>();

@@ -2,8 +2,7 @@ import path from "node:path";
 import { defineConfig } from "vitest/config";
 
 /** Tests that need a real control plane, which run.ts starts. */
-// oxlint-disable-next-line import/no-default-export, no-default-export -- vitest needs a default
-// export
+// oxlint-disable-next-line import/no-default-export, no-default-export -- vitest needs a default export
 export default defineConfig({
   test: {
     root: path.join(import.meta.dirname, "../.."),

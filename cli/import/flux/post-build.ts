@@ -8,7 +8,6 @@ import { formatPlace, type OldObject, type Variable } from "../application.ts";
 import { attempt, finding, gap, gapsIn, NeedsDecision } from "../findings.ts";
 import { leavesOf } from "../json-leaves.ts";
 import { entriesOf, unsealObject } from "../old/encrypted.ts";
-import { type Built } from "../old/kustomize.ts";
 import type { Built, OldRepository } from "../old/repository.ts";
 import { type Cluster, idOf, reference } from "./cluster.ts";
 import { envsubst, type Use } from "./envsubst.ts";
