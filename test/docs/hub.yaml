@@ -93,6 +93,7 @@ examples:
         externalBackups: false
       monitoring: { host: 10.0.0.5, port: 9090 }
       leaderUrl: "https://hub.internal:8443"
+      retention: 90d
       root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
       repository: { git: "https://git.example.com/shops/fleet.git", tokenFile: git-token }
       assignKey: assign
