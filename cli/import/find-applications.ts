@@ -32,7 +32,11 @@ export async function findApplications(old: OldRepository, path: string, names: 
   const fix =
     "name the top of the checkout, or the folder or chart that has a cluster's first Kustomization or Application";
   const error = new AppError("not-found", "Flux or Argo CD installs no application from here", { where: path, fix });
-  throw combineErrors([...old.notes.filter(({ code }) => code === "malformed"), error]);
+  const { malformed = [], others = [] } = Object.groupBy(old.notes, ({ code }) =>
+    code === "malformed" ? code : "others",
+  );
+  // What was left out is often the reason, so each kind gets one example.
+  throw combineErrors([...malformed, error, ...new Map(others.map((note) => [note.message, note])).values()]);
 }
 
 function inClusters({ argoClusters }: OldRepository, found: readonly Application[], hasFolders: boolean): Found {

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { type Application, newApplication } from "../../cli/import/application.ts";
 import { readClusterList, targetOf } from "../../cli/import/argo/cluster-list.ts";
-import { clusterFolders } from "../../cli/import/fleet/cluster-folders.ts";
+import { clusterFolders, foldersInConflict } from "../../cli/import/fleet/cluster-folders.ts";
 import { withSharedNames } from "../../cli/import/fleet/same-applications.ts";
 import { SiteList } from "../../cli/import/fleet/site-list.ts";
 import { SiteValues } from "../../cli/import/fleet/site-values.ts";
@@ -24,6 +24,32 @@ test.each([
   expect([...new Set(found.values())].join(" ")).toBe(expected);
 });
 
+test.each([
+  ["Service", "1 2 -", "s0 s1 s2"],
+  ["Service", "1 1", ""],
+  ["Service", "1 2 - -", ""],
+  ["Namespace", "1 2", ""],
+  ["HelmRepository", "1 2", ""],
+])("entry points that give one %s the contents %s are of the clusters '%s'", (kind, contents, expected) => {
+  const all = contents.split(" ").map((spec, index) => ({
+    file: `edge/s${index}/sync.yaml`,
+    object: { apiVersion: "v1", kind, metadata: { name: "till" }, spec },
+  }));
+  const [files, applied] = [all.map(({ file }) => file), all.filter(({ object }) => object.spec !== "-")];
+  expect([...foldersInConflict(files, applied).values()].join(" ")).toBe(expected);
+});
+
+test("one conflict between different applications does not make them two clusters", () => {
+  const files = ["till", "menu"];
+  const applied = files.flatMap((file) =>
+    [file, "shared"].map((name) => ({
+      file,
+      object: { apiVersion: "v1", kind: "Service", metadata: { name }, spec: file },
+    })),
+  );
+  expect(foldersInConflict(files, applied).size).toBe(0);
+});
+
 /** The text has the form `cluster:name:content`. */
 function applicationOf(text: string): Application {
   const [cluster = "", name = "", content = ""] = text.split(":");
@@ -38,6 +64,7 @@ test.each([
   ["s-1:s-1:till s-2:s-2:till", "till till"],
   ["east:till-prod:a west:till-test:a", "till till"],
   ["logs:logs-agent:a shop:logs-agent:b", "logs-agent logs-agent"],
+  ["a:shop:a b:shop-shared:b", "shop shop"],
   ["a:till:a a:a-till:b b:menu:c", "till till-2 menu"],
 ])("the applications %s get the bundles %s", (given, expected) => {
   expect(

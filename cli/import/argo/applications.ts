@@ -5,8 +5,16 @@ import { type KubeObject, objectAt, objectsAt, refOf } from "../../../shared/kub
 import { type Application, newApplication, type OldObject } from "../application.ts";
 import { cached } from "../cached.ts";
 import { attempt, finding, readSpec } from "../findings.ts";
-import { isUsualFolder } from "../fleet/cluster-folders.ts";
-import { noteUnreached, pathsOf, startsOf, writtenObjects } from "../old/entry-points.ts";
+import { type Applied, isUsualFolder } from "../fleet/cluster-folders.ts";
+import {
+  type EntryPoint,
+  hiddenStarts,
+  noteUnreached,
+  pathsOf,
+  type Start,
+  startsOf,
+  writtenObjects,
+} from "../old/entry-points.ts";
 import { isWithin, pathOf } from "../old/files.ts";
 import { kustomize } from "../old/kustomize.ts";
 import type { OldRepository } from "../old/repository.ts";
@@ -32,19 +40,33 @@ const HARMLESS =
 
 export async function argoApplications(old: OldRepository, names: readonly string[]): Promise<Application[]> {
   const written = await writtenObjects(old, "Application.argoproj.io", "ApplicationSet.argoproj.io");
-  const starts = await argoStarts(old, written);
+  return followStarts(old, await argoStarts(old, written), written, names);
+}
+
+async function followStarts(
+  old: OldRepository,
+  starts: readonly Start[],
+  written: readonly OldObject[],
+  names: readonly string[],
+): Promise<Application[]> {
   const isOneCluster =
     starts.length === 1 &&
     old.argoClusters.length === 0 &&
     written.every((each) => destinationOf(old, each) === undefined);
   const applications: Application[] = [];
   const reached: OldObject[] = [];
+  const applied: Applied[] = [];
   for (const { cluster, entryPoints } of starts) {
     for (const [from, application] of await follow(old, entryPoints, written, isOneCluster ? names : [])) {
       applications.push({ ...application, cluster });
       reached.push(from);
+      const { target, namespace = "", objects } = application;
+      for (const { object } of target === undefined ? objects : [])
+        applied.push({ file: from.appliedBy, object: { ...object, metadata: { namespace, ...object.metadata } } });
     }
   }
+  const hidden = hiddenStarts(old, starts, applied);
+  if (hidden !== null) return followStarts(old, hidden, written, names);
   if (reached.length > 0 && names.length === 0) noteUnreached(old, written, reached);
   return applications;
 }
@@ -56,19 +78,19 @@ function destinationOf({ argoClusters }: OldRepository, { object }: OldObject): 
 }
 
 interface Queued extends Pick<Application, "ids" | "dependsOn" | "target"> {
-  from: OldObject;
+  from: EntryPoint;
 }
 
 /** If `names` is not empty, the search ends as soon as it has found these Applications. */
 async function follow(
   old: OldRepository,
-  entryPoints: readonly OldObject[],
+  entryPoints: readonly EntryPoint[],
   written: readonly OldObject[],
   names: readonly string[],
-): Promise<Map<OldObject, Application>> {
+): Promise<Map<EntryPoint, Application>> {
   const queue = entryPoints.map((from): Queued => ({ from, ids: [], dependsOn: [] }));
   const reached = new Map<string, OldObject[]>();
-  const applications = new Map<OldObject, Application>();
+  const applications = new Map<EntryPoint, Application>();
   const isWanted = ({ from }: Queued): boolean => names.includes(from.object.metadata.name);
   for (let next = queue.find(isWanted) ?? queue[0]; next !== undefined; next = queue.find(isWanted) ?? queue[0]) {
     queue.splice(queue.indexOf(next), 1);
@@ -104,7 +126,7 @@ async function follow(
     for (const child of children) {
       const previous = waves.get(Math.max(...[...waves.keys()].filter((wave) => wave < waveOf(child.object)))) ?? [];
       queue.push({
-        from: child,
+        from: { ...child, appliedBy: from.appliedBy },
         target,
         ids: application.ids,
         dependsOn: previous.length === 0 ? dependsOn : previous.map(idOf),
@@ -135,10 +157,7 @@ function installsOthers({ object }: OldObject): boolean {
   return isOfArgo(object) && object.kind !== "AppProject";
 }
 
-async function argoStarts(
-  old: OldRepository,
-  written: readonly OldObject[],
-): Promise<{ cluster: string; entryPoints: OldObject[] }[]> {
+async function argoStarts(old: OldRepository, written: readonly OldObject[]): Promise<Start[]> {
   const { files, sources, entry } = old;
   sources.recognize(written.flatMap(gitSourcesOf).map(gitReferenceOf));
   // The user's folder may be a chart or a kustomization that a person installs to start Argo CD.
@@ -155,7 +174,7 @@ async function argoStarts(
       skipCrds: true,
     };
     const entryPoints = (await old.charts.render(release)).wanted
-      .map((object) => ({ object, file: chart, line: 1 }))
+      .map((object) => ({ object, file: chart, line: 1, appliedBy: chart }))
       .filter(installsOthers);
     return [{ cluster: "", entryPoints }];
   }
@@ -172,7 +191,8 @@ async function argoStarts(
       ofOverlay: (objects, folder, isBase) => (isBase && !isUsualFolder(folder) ? [] : objects.filter(installsOthers)),
     },
   );
-  return built.some(installsOthers) ? [{ cluster: "", entryPoints: built.filter(installsOthers) }] : starts;
+  const entryPoints = built.filter(installsOthers).map((each) => ({ ...each, appliedBy: entry }));
+  return entryPoints.length > 0 ? [{ cluster: "", entryPoints }] : starts;
 }
 
 /** Returns the files and folders of the checkout that an Application or ApplicationSet reads. */

@@ -1,5 +1,8 @@
 /** This file decides from the paths of the entry points which clusters a repository has. */
+
 import { posix } from "node:path";
+import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
+import { formatRef, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { dnsName, takeName } from "../application.ts";
 import { withParents } from "../old/files.ts";
 
@@ -49,6 +52,33 @@ export function clusterFolders(entryPoints: readonly { id: string; file: string 
     for (const [path, name] of shortNames([...found, ...neighbours])) names.set(path, name);
   }
   return names;
+}
+
+/** The entry point in this file installs the object, directly or through others. */
+export interface Applied {
+  file: string;
+  object: KubeObject;
+}
+
+/**
+ * Like `clusterFolders`, for entry points that install the same objects with different content.
+ * Applications of one cluster often repeat a Namespace or a source, and may have a few conflicts.
+ */
+export function foldersInConflict(files: readonly string[], applied: readonly Applied[]): Map<string, string> {
+  const content = applied.filter(({ object }) => !/^(?:Namespace|\w+Repository)$/.test(object.kind));
+  const byId = Map.groupBy(content, ({ object }) => formatRef(refOf(object)));
+  const repeated = new Set([...byId.values()].filter((same) => same.some(({ file }) => file !== same[0]?.file)).flat());
+  const isMostlyRepeated = (own: readonly Applied[]): boolean =>
+    own.filter((each) => repeated.has(each)).length * 2 > own.length;
+  if (![...Map.groupBy(content, ({ file }) => file).values()].some(isMostlyRepeated)) return new Map();
+  const conflicts = [...byId].flatMap(([id, same]) => {
+    const byFile = new Map(same.map(({ file, object }) => [file, stringifySorted(object)]));
+    return new Set(byFile.values()).size > 1 ? [...byFile.keys()].map((file) => ({ id, file })) : [];
+  });
+  const folders = clusterFolders(conflicts);
+  const inside = files.filter((file) => withParents(file).some((path) => folders.has(path)));
+  if (inside.length * 2 <= files.length) return new Map();
+  return clusterFolders([...conflicts, ...files.map((file) => ({ id: file, file }))]);
 }
 
 function withoutCommonEnd(paths: readonly string[]): readonly string[] {

@@ -17,7 +17,9 @@ export function withSharedNames(applications: readonly Application[]): Applicati
   const byKey = new Map<string, Set<Group>>();
   const keysOf = (each: Application): string[] => {
     const [name, content] = [titleOf(each), contentOf(each)];
-    return [`both ${name} ${content}`, content && `content ${content}`, `name ${each.name}`, `name ${name}`];
+    // A Kustomization is divided only in the clusters in which it has several applications.
+    const rest = hasWorkloads(each) ? "" : `rest ${name.replace(/-shared$/, "")}`;
+    return [`both ${name} ${content}`, content && `content ${content}`, `name ${each.name}`, `name ${name}`, rest];
   };
   for (const [cluster, own] of Map.groupBy(applications, (each) => each.cluster)) {
     const open = new Map(own.map((each) => [each, keysOf(each)]));
@@ -27,7 +29,7 @@ export function withSharedNames(applications: readonly Application[]): Applicati
       open.delete(application);
     };
     // The best matches come first, so that a weaker match cannot take the place of another.
-    for (const rank of [0, 1, 2, 3]) {
+    for (const rank of [0, 1, 2, 3, 4]) {
       for (const [application, keys] of open) {
         const group = [...(byKey.get(keys[rank] ?? "") ?? [])].find((each) => !each.has(cluster));
         if (group !== undefined) add(application, group);
@@ -76,4 +78,8 @@ function contentOf({ cluster, objects, releases }: Application): string {
   ]
     .toSorted()
     .join(" ");
+}
+
+function hasWorkloads({ objects, releases }: Application): boolean {
+  return releases.length > 0 || objects.some(({ object }) => podTemplatesOf(object).length > 0);
 }

@@ -7,7 +7,7 @@ import { formatRef, objectAt, objectsAt, refOf } from "../../../shared/kubernete
 import { type Application, addFindings, newApplication, type OldObject } from "../application.ts";
 import { cached } from "../cached.ts";
 import { attempt, finding } from "../findings.ts";
-import { noteUnreached, writtenObjects } from "../old/entry-points.ts";
+import { type EntryPoint, hiddenStarts, noteUnreached, type Start, writtenObjects } from "../old/entry-points.ts";
 import { withParents } from "../old/files.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { Cluster, FLUX_NAMESPACE, idOf } from "./cluster.ts";
@@ -18,7 +18,7 @@ import { HELM_RELEASE, isCollection, isHelmRelease, splitApplications } from "./
 import { fluxStarts, isKustomization, KUSTOMIZATION } from "./starts.ts";
 
 /** Holds all objects that one Kustomization applies, and the cluster to which it applies them. */
-interface Rendered extends Application {
+interface Rendered extends Application, Pick<EntryPoint, "appliedBy"> {
   appliedTo: Cluster;
 }
 
@@ -26,15 +26,7 @@ export async function fluxApplications(old: OldRepository): Promise<Application[
   const written = await writtenObjects(old, KUSTOMIZATION, HELM_RELEASE);
   const starts = await fluxStarts(old, written);
   if (starts.length === 0) return [];
-  const entryPoints: OldObject[] = [];
-  const rendered: Rendered[] = [];
-  for (const { cluster, entryPoints: own } of starts) {
-    // Beside the folders of clusters, a Kustomization that none of them installs is a disabled one.
-    const isUsed = (each: OldObject): boolean =>
-      cluster !== "" || starts.length === 1 || targetOf(each, "") !== undefined;
-    entryPoints.push(...own.filter(isUsed));
-    rendered.push(...(await renderAll(new Cluster(old, cluster), own.filter(isUsed))));
-  }
+  const { entryPoints, rendered } = await renderStarts(old, starts);
   const byCluster = Map.groupBy(rendered, ({ appliedTo }) => appliedTo);
   const applications: Application[] = [];
   for (const [cluster, own] of byCluster)
@@ -52,6 +44,26 @@ export async function fluxApplications(old: OldRepository): Promise<Application[
     .filter((each) => each.object.metadata.name !== "" && !read.has(idOf(each)) && reasonToLeaveOut(each) === null);
   noteUnreached(old, [...written, ...others], [...entryPoints, ...rendered.flatMap(({ objects }) => objects)]);
   return applications;
+}
+
+async function renderStarts(
+  old: OldRepository,
+  starts: readonly Start[],
+): Promise<{ entryPoints: OldObject[]; rendered: Rendered[] }> {
+  const entryPoints: OldObject[] = [];
+  const rendered: Rendered[] = [];
+  for (const { cluster, entryPoints: own } of starts) {
+    // Beside the folders of clusters, a Kustomization that none of them installs is a disabled one.
+    const isUsed = (each: OldObject): boolean =>
+      cluster !== "" || starts.length === 1 || targetOf(each, "") !== undefined;
+    entryPoints.push(...own.filter(isUsed));
+    rendered.push(...(await renderAll(new Cluster(old, cluster), own.filter(isUsed))));
+  }
+  const applied = rendered
+    .filter(({ target }) => target === undefined)
+    .flatMap(({ appliedBy: file, objects }) => objects.map(({ object }) => ({ file, object })));
+  const hidden = hiddenStarts(old, starts, applied);
+  return hidden === null ? { entryPoints, rendered } : renderStarts(old, hidden);
 }
 
 /**
@@ -133,14 +145,16 @@ async function applicationsOf(
   return applications;
 }
 
-interface Queued extends Pick<Application, "ids" | "dependsOn" | "target"> {
+interface Queued extends Pick<Rendered, "ids" | "dependsOn" | "target" | "appliedBy"> {
   from: OldObject;
   /** The Kustomization is in this cluster, where Flux also looks up its sources and variables. */
   cluster: Cluster;
 }
 
-async function renderAll(hub: Cluster, entryPoints: readonly OldObject[]): Promise<Rendered[]> {
-  const queue = entryPoints.map((from): Queued => ({ from, cluster: hub, ids: [], dependsOn: [] }));
+async function renderAll(hub: Cluster, entryPoints: readonly EntryPoint[]): Promise<Rendered[]> {
+  const queue = entryPoints.map(
+    (from): Queued => ({ from, appliedBy: from.appliedBy, cluster: hub, ids: [], dependsOn: [] }),
+  );
   const clusters = new Map<string | undefined, Cluster>([[undefined, hub]]);
   const rendered = new Map<string, Rendered>();
   /** An entry point may patch itself, and is then rendered once more. */
@@ -155,7 +169,7 @@ async function renderAll(hub: Cluster, entryPoints: readonly OldObject[]): Promi
     next = queue.find(hasVariables) ?? queue[0]
   ) {
     queue.splice(queue.indexOf(next), 1);
-    const { cluster } = next;
+    const { cluster, appliedBy } = next;
     const from = { ...next.from, object: cluster.old.variables.resolve(next.from.object) };
     const target = targetOf(from, hub.name) ?? next.target;
     const appliedTo = cached(clusters, target, () => new Cluster(hub.old, hub.name));
@@ -165,6 +179,7 @@ async function renderAll(hub: Cluster, entryPoints: readonly OldObject[]): Promi
       cluster: hub.name,
       target,
       appliedTo,
+      appliedBy,
     };
     rendered.set(`${next.target} ${idOf(from)}`, whole);
     addFindings(whole, from);
@@ -187,7 +202,7 @@ async function renderAll(hub: Cluster, entryPoints: readonly OldObject[]): Promi
     queue.push(
       ...objects
         .filter((each) => isKustomization(each) && !rendered.has(`${target} ${idOf(each)}`))
-        .map((each) => ({ from: each, ...inherited })),
+        .map((each) => ({ from: each, appliedBy, ...inherited })),
     );
   }
   return [...rendered.values()];

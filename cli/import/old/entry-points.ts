@@ -6,7 +6,7 @@ import { groupKindOf, objectsAt, refOf } from "../../../shared/kubernetes/kube-o
 import type { OldObject } from "../application.ts";
 import { cached } from "../cached.ts";
 import { attempt, finding } from "../findings.ts";
-import { clusterFolders } from "../fleet/cluster-folders.ts";
+import { type Applied, clusterFolders, foldersInConflict } from "../fleet/cluster-folders.ts";
 import { isWithin, pathOf, withParents } from "./files.ts";
 import { includedPaths, kustomizationOf, kustomizationsFrom, kustomize } from "./kustomize.ts";
 import type { OldRepository } from "./repository.ts";
@@ -64,13 +64,42 @@ export async function startsOf(old: OldRepository, candidates: readonly OldObjec
     candidates.map((each) => ({ ...each, appliedBy: each.file })),
     tool,
   );
-  const all = await uninstalled(old, await withOverlays(old, first, tool), tool);
-  const folders = clusterFolders(
-    all.map(({ object, appliedBy }) => ({
-      id: `${object.kind} ${refOf(object).namespace}/${object.metadata.name}`,
-      file: appliedBy,
-    })),
-  );
+  const all = withoutTemplates(old, await uninstalled(old, await withOverlays(old, first, tool), tool));
+  return inFolders(old, all, clusterFolders(all.map((each) => ({ id: idOf(each), file: each.appliedBy }))));
+}
+
+/**
+ * Entry points with different names may still belong to different clusters, which shows when they
+ * give one object different content. Returns those clusters, or null if nothing shows that.
+ */
+export function hiddenStarts(
+  old: OldRepository,
+  starts: readonly Start[],
+  applied: readonly Applied[],
+): Start[] | null {
+  if (starts.some(({ cluster }) => cluster !== "")) return null;
+  const all = starts.flatMap(({ entryPoints }) => entryPoints);
+  const resolved = applied.map(({ file, object }) => ({ file, object: old.variables.resolve(object) }));
+  const files = all.map(({ appliedBy }) => appliedBy);
+  const found = inFolders(old, all, foldersInConflict(files, resolved));
+  return found.length > 1 ? found : null;
+}
+
+/** Each cluster has one file from `flux bootstrap`, even if people have renamed its objects. */
+function idOf({ object, appliedBy }: EntryPoint): string {
+  if (posix.basename(appliedBy) === "gotk-sync.yaml") return "Kustomization flux-system/flux-system";
+  return `${object.kind} ${refOf(object).namespace}/${object.metadata.name}`;
+}
+
+/** People keep a copy of a cluster's entry point, from which they start new clusters. */
+function withoutTemplates({ entry }: OldRepository, all: readonly EntryPoint[]): EntryPoint[] {
+  const isTemplate = ({ appliedBy }: EntryPoint): boolean =>
+    /(?:^|[/_.-])templates?\//.test(posix.relative(entry, appliedBy));
+  const real = new Set(all.filter((each) => !isTemplate(each)).map(idOf));
+  return all.filter((each) => !isTemplate(each) || !real.has(idOf(each)));
+}
+
+function inFolders(old: OldRepository, all: readonly EntryPoint[], folders: Map<string, string>): Start[] {
   if (new Set(folders.values()).size < 2) folders.clear();
   const chosen = all.filter(({ appliedBy }) => isWithin(appliedBy, old.entry));
   const starts = Map.groupBy(
@@ -78,6 +107,7 @@ export async function startsOf(old: OldRepository, candidates: readonly OldObjec
     ({ appliedBy }) => withParents(appliedBy).flatMap((path) => folders.get(path) ?? [])[0] ?? "",
   );
   if ([...starts.keys()].some(Boolean)) for (const each of folders) old.clusterFolders.set(...each);
+  old.filesByCluster.clear();
   return [...starts].map(([cluster, entryPoints]) => ({ cluster, entryPoints }));
 }
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import maxSatisfying from "semver/ranges/max-satisfying.js";
 import validRange from "semver/ranges/valid.js";
 import { AppError } from "../../../shared/errors.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { withDetails } from "../../error-details.ts";
 import { repositoryName } from "../../git/repository.ts";
 import { gitText, gitTextOrNull, withoutCredentials } from "../../git/run-git.ts";
@@ -65,7 +66,7 @@ export class GitSources {
     const found = this.#folders.get(key) ?? (isOwn ? this.#local(revision) : this.#fetch(reference.url, revision));
     this.#folders.set(key, found);
     const folder = await found.catch((error: unknown) => {
-      const fix = `check that \`git ls-remote ${withoutCredentials(reference.url)}\` works, and has ${revision}`;
+      const fix = `check that \`git ls-remote ${shellLine(withoutCredentials(reference.url))}\` works, and has ${revision}`;
       throw withDetails(error, { where: formatPlace(place), fix });
     });
     const fix = "to follow that repository, name it in bundle.yaml, as docs/bundles/repositories.md shows";
@@ -86,7 +87,7 @@ export class GitSources {
     const { branch, commit, isCheckedOut } = await this.#resolve(revision);
     if (isCheckedOut) return;
     const message = `the clusters follow ${revision}, but the checkout is on ${branch || "another commit"}`;
-    if (branch && commit !== null) throw finding(place, message, `run \`git checkout ${revision}\` there`);
+    if (branch && commit !== null) throw finding(place, message, `run \`git checkout ${shellLine(revision)}\` there`);
     notes.push(gap(`the revision ${revision}`, place, message, "check that the checkout has what the clusters run"));
   }
 

@@ -34,6 +34,25 @@ function forSites(files: (site: string, number: number) => Record<string, string
 test.each<[string, Record<string, string>]>([
   ["files", forSites((site) => ({ [`stores/${site}.yaml`]: kustomization("till", "apps/till", withStore(site)) }))],
   [
+    "known only by their conflicts",
+    forSites((site) => ({ [`edge/${site}/all.yaml`]: kustomization(`${site}-till`, "apps/till", withStore(site)) })),
+  ],
+  [
+    "known only by the conflicts of their Applications",
+    forSites((site) => ({
+      [`edge/${site}/all.yaml`]: application(`${site}-till`, `source: { ${OWN_REPOSITORY}, path: own/${site} }`),
+      [`own/${site}/all.yaml`]: object("ConfigMap", "till", `data: { store: ${site} }`),
+    })),
+  ],
+  [
+    "bootstrapped under their own names, next to a template",
+    forSites((site) => ({
+      "edge/template/flux-system/gotk-sync.yaml": kustomization("new", "edge/NAME"),
+      [`edge/${site}/flux-system/gotk-sync.yaml`]: kustomization(site, `edge/${site}`),
+      [`edge/${site}/till.yaml`]: kustomization("till", "apps/till", withStore(site)),
+    })),
+  ],
+  [
     "overlays of a base",
     {
       "base/all.yaml": kustomization("flux-system", "none") + kustomization("till", "apps/till", withStore('"${ID}"')),
