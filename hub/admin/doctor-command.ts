@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
 import { formatError } from "../../shared/errors.ts";
 import { bad, type Finding, findingLines } from "../../shared/finding.ts";
@@ -69,11 +70,26 @@ async function examine(
     ...checkCertificate(config, root, Date.now()),
     ...(await checkPorts(config, isAnswering)),
   ];
-  return isAnswering ? combined(own, await findingsOfHub(config)) : own;
+  return isAnswering ? combined(own, await freshFindingsOfHub(config, own)) : own;
 }
 
 /** These checks had their names before the hub had states for its dependencies. */
 const CHECK_NAMES: Readonly<Record<string, string>> = { repository: "source", certificate: "TLS" };
+
+const POLL_SECONDS = 20;
+
+/**
+ * People run this command right after a repair, which the hub notices only at its next poll. Each
+ * question starts a poll, so the hub is asked again while only the hub sees such a problem.
+ */
+async function freshFindingsOfHub(config: HubConfig, own: readonly Finding[]): Promise<Finding[]> {
+  const failsPoll = ({ check, isOk }: Finding): boolean => !isOk && (check === "source" || check === "mirror");
+  for (let seconds = 0; ; seconds += 1) {
+    const findings = await findingsOfHub(config);
+    if (!findings.some(failsPoll) || own.some(failsPoll) || seconds === POLL_SECONDS) return findings;
+    await setTimeout(1_000);
+  }
+}
 
 async function findingsOfHub(config: HubConfig): Promise<Finding[]> {
   try {

@@ -8,9 +8,9 @@ import { hasToken } from "../request-guard.ts";
 /** Add this route before those that identify the caller, which need the database. */
 export function addDoctorRoute(app: Hono, { doctorToken, hub }: ApiOptions): void {
   if (doctorToken === undefined) return;
-  app.get(DOCTOR_PATH, async (context, next) =>
-    hasToken(context.req.header("authorization"), doctorToken)
-      ? json(context, { dependencies: dependencyViews(hub.read()) })
-      : next(),
-  );
+  app.get(DOCTOR_PATH, async (context, next) => {
+    if (!hasToken(context.req.header("authorization"), doctorToken)) return next();
+    hub.pollRepository();
+    return json(context, { dependencies: dependencyViews(hub.read()) });
+  });
 }
