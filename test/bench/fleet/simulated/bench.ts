@@ -24,7 +24,8 @@ export function growth(): number {
 export function simulated(count: number, bundles: number, runs: number): BenchResult {
   const before = machine();
   const tenth = Math.ceil(count / 10);
-  const pairs = Array.from({ length: runs }, () => ({ small: play(tenth, bundles), large: play(count, bundles) }));
+  // The large fleet goes first, so that its long set-up does not separate the two measurements.
+  const pairs = Array.from({ length: runs }, () => ({ large: play(count, bundles), small: play(tenth, bundles) }));
   const compare = (
     name: string,
     unit: Figure["unit"],
