@@ -256,8 +256,8 @@ keys:
     The file with the Job of this [action](../operate/actions.md). It must be outside of `content`. Actions need hub and
     agent 0.6.0.
   actions.NAME.sites: The sites that may run the action, and send its output to the hub.
-  actions.NAME.timeout: The site stops the action after this time, which is at most `1d`.
-  actions.NAME.minInterval: The least time between two starts at one site, which is at most `1d`.
+  actions.NAME.timeout: The site stops the action after this time.
+  actions.NAME.minInterval: The least time between two starts at one site.
   actions.NAME.maxPerDay: How often one site starts the action within a day.
   actions.NAME.parameters.NAME.enum: The accepted values. A parameter needs `enum` or `pattern`.
   actions.NAME.parameters.NAME.pattern: An anchored regular expression, with the same rules as the pattern of a variable.
