@@ -26,6 +26,10 @@ const path = z.string().check(z.minLength(1));
 /** With 0, the system picks a free port. */
 const port = z.int().check(z.gte(0), z.lte(65_535));
 const positiveDuration = duration.check(z.refine((text) => durationMs(text) > 0, "must be longer than 0"));
+/** A person who writes `6m` for six months must not lose the history of the fleet. */
+const retention = duration.check(
+  z.refine((text) => durationMs(text) >= durationMs("1d"), "must be at least 1d, because `m` means minutes"),
+);
 
 /** Says where the hub sends commit statuses. */
 const status = z.strictObject({
@@ -189,7 +193,7 @@ const keys = z.strictObject({
   /** Says how long a site may start an assignment without hearing from the hub again. */
   assignmentsExpire: z._default(positiveDuration, "30d"),
   /** Older runs and versions are deleted unless sites need them. By default, all are kept. */
-  retention: z.optional(positiveDuration),
+  retention: z.optional(retention),
   log: z._default(z.enum(LOG_LEVELS), "info"),
 });
 

@@ -53,7 +53,11 @@ export class Retention {
       if (this.#backlog.length > 0) return;
       this.#dueAt = clock.monotonic() + Math.min(INTERVAL_MS, retentionMs);
     }
-    const inUse = digestsInUse(needsOfSites(state.members), [...state.runs.values(), ...state.archive.values()]);
+    const runs = [...state.runs.values(), ...state.archive.values()];
+    // A database that is younger than the mirror does not know what offline sites run, and the hub
+    // cannot restore an image.
+    if (!runs.some(({ startedAt }) => startedAt < before)) return;
+    const inUse = digestsInUse(needsOfSites(state.members), runs);
     await mirror.retain({ before, isInUse: (digest) => inUse.has(shortenDigest(digest)) }).catch(warn);
   }
 

@@ -97,6 +97,7 @@ test.each([
 
 test.each([
   { name: "a poll of nothing", line: "poll: 0s", code: "schema" },
+  { name: "a retention of minutes, which was meant as months", line: "retention: 6m", code: "schema" },
   { name: "a key twice", line: "fleet: ships", code: "malformed" },
 ])("refused: $name", ({ line, code }) => {
   writeFileSync(file, [...LINES, line].join("\n"));

@@ -185,6 +185,21 @@ test("a restored hub deletes nothing until a person resumes, and finishes a dele
   expect([runs(), await lab.mirrored()]).toEqual([range(4, 12), range(4, 12)]);
 });
 
+test("a hub that starts on an empty database keeps the images of sites that have not come back yet", async () => {
+  lab.retentionMs = undefined;
+  await lab.start();
+  await releaseDaily(1, 12);
+  await lab.kill();
+  lab.loseStore();
+  for (const site of lab.sites.values()) site.dark = true;
+  lab.retentionMs = 3 * DAY_MS;
+  await lab.start();
+  await lab.play(2, DAY_MS);
+  expect([await lab.mirrored(), range(1, 12).filter(hasImage)]).toEqual([range(1, 12), range(1, 12)]);
+  await lab.play(2, DAY_MS);
+  expect(await lab.mirrored()).toEqual(range(10, 12));
+});
+
 test("a standby deletes what its leader has deleted, but not what a new leader has yet to get", async () => {
   const { clock, retentionMs, repository } = lab;
   const folder = join(lab.dir, "standby");
