@@ -124,6 +124,7 @@ async function openOld(
     clusterFolders: new Map(),
     filesByCluster: new Map(),
     built: new Map(),
+    downloads: new Map(),
     notes: [],
   };
 }

@@ -15,6 +15,7 @@ import { boundedInputs } from "../../build/content/kustomize-inputs.ts";
 import { runTool } from "../../build/content/run-tool.ts";
 import { splitDocuments } from "../../build/content/tool-output.ts";
 import { formatPlace, type OldObject, type Place, type Release } from "../application.ts";
+import { cached } from "../cached.ts";
 import { finding } from "../findings.ts";
 import { chartAt } from "./charts.ts";
 import { type OldFiles, parseObjects, pathOf } from "./files.ts";
@@ -192,11 +193,14 @@ async function downloaded(
   place: Place,
   number: number,
 ): Promise<{ text: string; meaning: Omit<OldObject, "object"> }> {
-  const folder = await mkdtemp(join(old.files.home, "download-"));
-  await writeFile(join(folder, "kustomization.yaml"), JSON.stringify({ resources: [url] }));
+  const download = async (): Promise<string> => {
+    const folder = await mkdtemp(join(old.files.home, "download-"));
+    await writeFile(join(folder, "kustomization.yaml"), JSON.stringify({ resources: [url] }));
+    return build(old, folder, place, { isTrusted: false });
+  };
   try {
     const notes = [finding(place, `the bundle has a copy of ${url}`, "replace these manifests when you upgrade")];
-    return { text: await build(old, folder, place, { isTrusted: false }), meaning: { ...place, notes } };
+    return { text: await cached(old.downloads, url, download), meaning: { ...place, notes } };
   } catch (cause) {
     const details = { where: formatPlace(place), fix: "check your access to it, or save it in the checkout", cause };
     const problems = [

@@ -44,6 +44,8 @@ export interface OldRepository {
   argoClusters: readonly ArgoCluster[];
   /** Holds the results of kustomize, by folder and settings. */
   built: Map<string, Built>;
+  /** Holds the remote resources by address, so that all clusters share one download of each. */
+  downloads: Map<string, Promise<string>>;
   env: CliContext["env"];
   /** Lists what the import leaves out, if that belongs to no single application. */
   notes: AppError[];

@@ -1,9 +1,12 @@
 /**
  * These tests import several clusters, run the printed commands, and render the published bundles.
  */
+import { once } from "node:events";
 import { readdirSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { chartYaml, DIGEST } from "../build/chart-fleet.ts";
 import {
   application,
@@ -236,4 +239,23 @@ test("each cluster gets the branch that it follows", async () => {
   sh(`git init -qb main; ${commit}; git branch live; sed -i s/winter/spring/ till/all.yaml; ${commit}`);
   await ada.ok(IMPORT);
   expect(fleet.read(LIST)).toMatch(/\ns-1,.*,spring\ns-2,.*,winter\n$/);
+});
+
+test("all clusters share one download of a remote resource", async () => {
+  let downloads = 0;
+  const server = createServer((_, response) => {
+    downloads += 1;
+    response.end(object("ConfigMap", "till"));
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/till.yaml`;
+  const { ada } = await oldFleet(
+    forSites((site) => ({
+      [`clusters/${site}/all.yaml`]: application("till", `source: { ${OWN_REPOSITORY}, path: own/${site} }`),
+      [`own/${site}/kustomization.yaml`]: `resources: ["${url}"]`,
+    })),
+  );
+  expect(await ada.ok(IMPORT)).toContain("till in s-1, s-2, s-3: 1 object");
+  expect(downloads).toBe(1);
 });
