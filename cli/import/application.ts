@@ -18,6 +18,8 @@ export interface Variable extends Place {
   value?: string | undefined;
   /** Says where the encrypted value is. Its file is relative to the top of the old repository. */
   source?: SecretSource | undefined;
+  /** Holds the entry of a Secret as SOPS has stored it, which includes the type of the value. */
+  ciphertext?: string | undefined;
 }
 
 /** A problem prevents the import of an application. A note only says what the user should know. */

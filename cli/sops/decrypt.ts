@@ -54,6 +54,16 @@ export function encryptedType(stored: unknown): string | undefined {
   return typeof stored === "string" ? /^ENC\[.*,type:(\w+)\]$/.exec(stored)?.[1] : undefined;
 }
 
+/** SOPS parses a value before it encrypts it, so the text of a number or a date is lost by now. */
+export function requireUnchangedBySops(stored: unknown, where: string): void {
+  const type = encryptedType(stored) ?? "str";
+  if (type === "str") return;
+  throw new AppError("schema", `SOPS stored the value as ${type}, which can change it: 0123 becomes 83`, {
+    where,
+    fix: "run `sops edit`, and write the value again in quotes",
+  });
+}
+
 /** Throws `config` without `sops`, `key` without a key, and `signature` for a wrong MAC. */
 export async function decrypt({ path, format }: SopsFile, output: SopsFormat, env: CliContext["env"]): Promise<string> {
   const program = await findTool(["sops"], env["PATH"] ?? "");

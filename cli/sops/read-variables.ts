@@ -7,7 +7,14 @@ import { AppError } from "../../shared/errors.ts";
 import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../shared/yaml/yaml-reader.ts";
 import type { CliContext } from "../context.ts";
-import { decrypt, encryptedType, readBoundedText, type SopsFile, sopsFormat } from "./decrypt.ts";
+import {
+  decrypt,
+  encryptedType,
+  readBoundedText,
+  requireUnchangedBySops,
+  type SopsFile,
+  sopsFormat,
+} from "./decrypt.ts";
 import { secretSource, sopsReader, valueAt } from "./secret-sources.ts";
 
 const SOURCES_KIND = "SecretSources/v1";
@@ -102,16 +109,9 @@ function encryptedVariables(
   );
 }
 
-/** SOPS parses a value before it encrypts it, so the text of a number or a date is lost by now. */
 function requireEncryptedText(stored: unknown, where: string): void {
-  const type = encryptedType(stored);
-  if (type === "str" || stored === "") return;
-  if (type !== undefined) {
-    throw new AppError("schema", `SOPS stored the value as ${type}, which can change it: 0123 becomes 83`, {
-      where,
-      fix: "run `sops edit`, and write the value again in quotes",
-    });
-  }
+  requireUnchangedBySops(stored, where);
+  if (encryptedType(stored) === "str" || stored === "") return;
   if (typeof stored === "object") throw new AppError("schema", "the value is not text", { where, fix: FORM });
   throw new AppError("schema", "the value is not encrypted", {
     where,

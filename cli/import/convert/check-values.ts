@@ -2,8 +2,9 @@
 import { AppError } from "../../../shared/errors.ts";
 import { withDetails } from "../../error-details.ts";
 import { problemOf } from "../../secrets/read-input.ts";
+import { requireUnchangedBySops } from "../../sops/decrypt.ts";
 import { type Application, formatPlace, type Variable } from "../application.ts";
-import { finding, gap, NeedsDecision } from "../findings.ts";
+import { attempt, finding, gap, NeedsDecision } from "../findings.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { STAND_IN_IN_BASE64 } from "../old/variables.ts";
 import type { Draft } from "./draft.ts";
@@ -16,6 +17,8 @@ export async function checkValues(
   used: ReadonlyMap<string, Variable>,
 ): Promise<void> {
   for (const [name, variable] of used) {
+    if (variable.isSecret)
+      await attempt({ problems, notes }, () => requireUnchangedBySops(variable.ciphertext, formatPlace(variable)));
     const value = await variables.plaintextOf(variable);
     if (value === undefined) {
       const message = `only the clusters have the value of ${name}, and sites refuse the bundle without it`;

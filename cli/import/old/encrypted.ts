@@ -94,7 +94,7 @@ export async function unsealObject(old: OldRepository, object: KubeObject, near:
     if (ciphertext === undefined) return [];
     const found = sourceOf(old.files, ciphertext, near);
     const title = found.source.secret ?? name.replace(GENERATED_HASH, "");
-    return [[key, old.variables.add({ ...found, name: `${title}_${key}`, isSecret: true }).standIn]];
+    return [[key, old.variables.add({ ...found, name: `${title}_${key}`, isSecret: true, ciphertext }).standIn]];
   });
   return withStringData(secret, entries);
 }

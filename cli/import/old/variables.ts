@@ -32,11 +32,11 @@ export class Variables {
     this.unusedNames = new Set(publicValues.keys());
   }
 
-  add({ name: title, file, line, isSecret, value, source }: NewVariable): Variable {
+  add({ name: title, file, line, isSecret, value, source, ciphertext }: NewVariable): Variable {
     const name = variableNameOf(title);
     const key = JSON.stringify([name, isSecret, value, source]);
     const standIn = `zq${this.#all.length}standin`.padEnd(STAND_IN_LENGTH, "x");
-    const variable = this.#byContent.get(key) ?? { name, file, line, isSecret, value, source, standIn };
+    const variable = this.#byContent.get(key) ?? { name, file, line, isSecret, value, source, ciphertext, standIn };
     if (variable.standIn === standIn) this.#all.push(variable);
     this.#byContent.set(key, variable);
     return variable;

@@ -79,6 +79,23 @@ test("an encrypted Secret is the same only for somebody who has the key", async 
   expect(await withoutKey.ok(IMPORT)).toContain(verdict("till", "encrypted values"));
 });
 
+test("a number that `secret set` would refuse stops only its application", async () => {
+  const { ada, follow, secretsAtSite, sh } = await oldFleet({
+    ...TILL,
+    "cluster/door.yaml": kustomization("door", "door"),
+    "door/all.yaml": object("Secret", "door", "stringData: { pin: 0123 }"),
+    "till/all.yaml": object("Secret", "till", 'stringData: { pin: "0123" }'),
+  });
+  sh(`for name in door till; do ${ENCRYPT_SECRET} $name/all.yaml; done`);
+  const { code, out } = await ada.run(IMPORT);
+  expect([code, out]).toEqual([
+    1,
+    expect.stringMatching(/Not imported:\n {2}door:\n.*door\/all\.yaml.*0123 becomes 83/),
+  ]);
+  await follow(out);
+  expect(secretsAtSite("till")).toEqual({ TILL_PIN: "0123" });
+});
+
 test.each([
   ["values: { a: 1 }", ".Values.a", undefined],
   ["valuesFrom: [{ kind: ConfigMap, name: store, optional: true }]", ".Values.a", "the ConfigMap shop/store"],
