@@ -54,6 +54,14 @@ export function encryptedType(stored: unknown): string | undefined {
   return typeof stored === "string" ? /^ENC\[.*,type:(\w+)\]$/.exec(stored)?.[1] : undefined;
 }
 
+/** SOPS stores a comment in a list as an item, which the decrypted file does not have. */
+export function withoutComments<T>(value: T): T {
+  const isComment = (item: unknown): boolean => typeof item === "string" && item.endsWith(",type:comment]");
+  return JSON.parse(JSON.stringify(value), (_, each) =>
+    Array.isArray(each) ? each.filter((item) => !isComment(item)) : each,
+  ) as T;
+}
+
 /** SOPS parses a value before it encrypts it, so the text of a number or a date is lost by now. */
 export function requireUnchangedBySops(stored: unknown, where: string): void {
   const type = encryptedType(stored) ?? "str";

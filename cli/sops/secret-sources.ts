@@ -14,6 +14,7 @@ import {
   readBoundedText,
   type SopsFormat,
   sopsFormat,
+  withoutComments,
 } from "./decrypt.ts";
 
 export const secretSource = z
@@ -89,7 +90,7 @@ async function openFile(path: string, env: CliContext["env"]): Promise<OpenFile>
   };
   const outputs: Partial<Record<SopsFormat, Promise<Content>>> = {};
   return {
-    stored: contentOf(stored),
+    stored: { ...contentOf(stored), documents: () => withoutComments(parseQuietly(stored, path)) },
     decrypted: (output = format) => (outputs[output] ??= decrypt({ path, format }, output, env).then(contentOf)),
   };
 }

@@ -10,6 +10,7 @@ import {
   refOf,
 } from "../../../shared/kubernetes/kube-object.ts";
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
+import { withoutComments } from "../../sops/decrypt.ts";
 import type { SecretSource } from "../../sops/secret-sources.ts";
 import type { Place } from "../application.ts";
 import { finding } from "../findings.ts";
@@ -46,14 +47,6 @@ function sourceOf(files: OldFiles, ciphertext: string, near: Place): Found {
     throw finding(place, "this encrypted object is not the first in its file", "move it into a file of its own");
   }
   return { ...place, source: { file, key: text.split("\n")[place.line - 1]?.split("=")[0]?.trim() ?? "" } };
-}
-
-/** SOPS stores a comment in a list as an item, which the decrypted file does not have. */
-function withoutComments<T extends Json>(value: T): T {
-  const isComment = (item: unknown): boolean => typeof item === "string" && item.endsWith(",type:comment]");
-  return JSON.parse(JSON.stringify(value), (_, each) =>
-    Array.isArray(each) ? each.filter((item) => !isComment(item)) : each,
-  ) as T;
 }
 
 /** Returns the entries of a ConfigMap or Secret that are text. */

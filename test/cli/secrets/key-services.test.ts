@@ -181,6 +181,19 @@ test("a value that a plain file points to is checked like one in an encrypted fi
   expect(await ada.refused(await set({ key: "tab" }))).toContain("too-large: the aliases");
 });
 
+test("a comment in a list does not move the check to another item", async (context) => {
+  const { fleet, ada, values, encrypt } = await company(context, ["sops"]);
+  const set = async (path: string) => {
+    const bundles = { pos: { DB_PASSWORD: { file: "pins.yaml", path } } };
+    await fleet.write("../sources.yaml", JSON.stringify({ kind: "SecretSources/v1", bundles }));
+    return from("../sources.yaml");
+  };
+  await encrypt("../pins.yaml", 'pins:\n  # The first till has this one.\n  - "0456"\n  - 0123\n');
+  await ada.ok(await set("/pins/0"));
+  expect(values()[0]).toBe("0456");
+  expect(await ada.refused(await set("/pins/1"))).toContain("stored the value as int");
+});
+
 test("bad input gets all errors at once, without a value, and changes nothing", async (context) => {
   const { fleet, ada, encrypt, declare } = await company(context, ["sops"]);
   await declare("PIN", "DAY", "EMPTY", "MAP");
