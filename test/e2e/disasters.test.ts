@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { HttpClient } from "../../shared/http/http-client.ts";
+import { mirrorPath, readVersionList } from "../../shared/source/mirror-layout.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { labClusters } from "../lab/demo/clusters.ts";
 import { type Program, startProgram } from "../lab/demo/program.ts";
@@ -209,13 +210,18 @@ test("the hub notices a damaged version and a damaged layer in its mirror", LONG
   await agent.stop();
   await release("mended");
   const version = /^version: (\S+)/m.exec(readFileSync(join(clone, "rollouts/pos.yaml"), "utf8"))?.[1];
+  const list = join(server, "data/mirror", mirrorPath.versions("pos"));
+  await waitFor(() => expect(readVersionList(readFileSync(list), list)[0]?.version).toBe(version));
+  // A running hub could repair the version before `doctor` has seen the damage.
+  await hub.stop();
   const folder = join(server, `data/mirror/bundles/pos/${version}`);
-  for (const name of await waitFor(() => readdirSync(folder))) writeFileSync(join(folder, name), Buffer.alloc(100));
+  for (const name of readdirSync(folder)) writeFileSync(join(folder, name), Buffer.alloc(100));
   const layer = `images/blobs/sha256/${"0".repeat(64)}`;
   put(join(server, "data/mirror", layer), "other bytes");
   const doctor = `skerry-hub doctor --config ${server}/hub.yaml | grep mirror`;
   expect(await run(doctor)).toMatch(new RegExp(`bundles/pos/${version} is damaged.*${layer} is damaged`, "s"));
 
+  await startHub();
   await startAgent();
   await arrives("mended");
   const pins = readFileSync(join(clone, "keys/hub.crt"), "utf8");
