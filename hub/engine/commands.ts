@@ -9,7 +9,7 @@ import { type BundleFacts, factsOfBundle } from "../rollout/bundle-facts.ts";
 import { resumeCatchUp } from "../rollout/catch-up.ts";
 import { hasPause, type Run } from "../rollout/run.ts";
 import { startRunOfRecords } from "../rollout/start-run.ts";
-import { refusalReason, whyNotNow } from "../rollout/verb-rules.ts";
+import { hasSteppedBackText, refusalReason, whyNotNow } from "../rollout/verb-rules.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 import { startNotices } from "./apply-changes.ts";
@@ -54,7 +54,11 @@ export function planCommand(command: RunCommand, state: EngineState, now: number
 function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run {
   const isSame = ({ rollout, target, keepsVersions }: Run) =>
     rollout === run.rollout && keepsVersions === run.keepsVersions && versionKey(target) === versionKey(run.target);
-  return [...runs.values()].findLast(isSame) ?? run;
+  const last = [...runs.values()].findLast(isSame) ?? run;
+  // A revert of a return lets sites go on to its version, which is the opposite of the request.
+  if (last.back && last.revert === undefined && !run.back)
+    throw new AppError("usage", hasSteppedBackText(last), { where: run.id });
+  return last;
 }
 
 function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: EngineState, now: number): PlannedCommand {

@@ -124,13 +124,15 @@ function whyNoRevert(run: Run): string | null {
   if (back && revert === undefined) {
     const isHeld =
       superseded === undefined && ((abort !== undefined && confirmedIn === undefined) || hasPause(run, "restore"));
-    return isHeld
-      ? null
-      : `the file has already stepped back to ${run.target.version}, which reverted the later versions; to go back further, name a lower version in the file`;
+    return isHeld ? null : hasSteppedBackText(run);
   }
   const isComplete =
     revert !== undefined && !isAutomatic(revert) && revert.isAborted !== true && phase.kind !== "paused";
   return isComplete ? `${id} is ${phase.kind === "reverting" ? "reverting" : "reverted"} already` : null;
+}
+
+export function hasSteppedBackText({ target }: Run): string {
+  return `the file has already stepped back to ${target.version}, which reverted the later versions; to go back further, name a lower version in the file`;
 }
 
 function hasSiteToRetry({ sites }: Run): boolean {

@@ -187,6 +187,28 @@ test("after a restore, an edit of another line does not start a version that was
   expect(words).toContain("pos 1.1.0 was reverted in run pos-2 by kim: wrong receipts");
 });
 
+test("the revert of an earlier run does not continue a return to the version of that run", async () => {
+  await lab.start();
+  lab.publish(3);
+  lab.deploy(rollout("1.2.0"));
+  await lab.pass(30);
+  for (const site of lab.sites.values()) site.dark = true;
+  lab.deploy(rollout("1.0.0"));
+  await lab.pass(6);
+  await lab.kill();
+  await lab.copyStore()(true);
+  await lab.start();
+  for (const site of lab.sites.values()) site.dark = false;
+  await lab.pass(6);
+  const revert = { verb: "revert", who: "kim", reason: "wrong prices" } as const;
+  await expect(lab.hub.act({ ...revert, run: "pos-1" })).rejects.toThrow("the file has already stepped back to 1.0.0");
+  await lab.pass(10);
+  expect(versions()).toEqual(["1.2.0", "1.2.0"]);
+  await lab.hub.act({ ...revert, run: "pos-4" });
+  await lab.pass(10);
+  expect(versions()).toEqual(["1.0.0", "1.0.0"]);
+});
+
 test("after each start, new runs wait until the sites are back, or for a minute", async () => {
   await lab.start();
   lab.publish(3);
