@@ -59,7 +59,7 @@ export function RunSites({ run }: { run: RunView }) {
               <TimeAgo at={since} />
             </td>
             <td class="reason">
-              <WithCode text={withoutTold(whyOf(run, site) ?? textOfCode({ outcome, code }), told)} />{" "}
+              <WithCode text={withoutTold(whyOf(run, site, { outcome, code }), told)} />{" "}
               {FAILED.has(outcome) && (
                 <a href={`${siteHref(site)}#bundle-${run.bundle}`} aria-label={`Logs of ${site}`}>
                   Logs
@@ -79,15 +79,20 @@ export function RunSites({ run }: { run: RunView }) {
   );
 }
 
+/** A missing approval comes first, so that an unrelated warning of the site cannot hide it. */
+function whyOf(
+  run: RunView,
+  id: string,
+  progress: { outcome: SiteOutcome; code: keyof typeof CODE_TEXT | null },
+): string {
+  if (awaitsApproval(progress)) return UNAPPROVED_TEXT;
+  return reasonOfSite(run, id) ?? (progress.code === null ? "" : CODE_TEXT[progress.code]);
+}
+
 /** Returns the site's reason for this bundle, or else its most important other reason. */
-function whyOf(run: RunView, id: string): string | null {
+function reasonOfSite(run: RunView, id: string): string | null {
   const site = siteById.value.get(id);
   if (site === undefined) return null;
   const reasons = reasonsOf(site).map(({ text }) => text);
   return reasons.find((text) => text.startsWith(`${run.bundle}: `))?.slice(run.bundle.length + 2) ?? reasons[0] ?? null;
-}
-
-function textOfCode(progress: { outcome: SiteOutcome; code: keyof typeof CODE_TEXT | null }): string {
-  if (awaitsApproval(progress)) return UNAPPROVED_TEXT;
-  return progress.code === null ? "" : CODE_TEXT[progress.code];
 }
