@@ -96,6 +96,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
       await page.getByText("a pause or a revert since 2026-12-01T00:00:00Z may have been lost").waitFor();
       await page.getByRole("button", { name: "Resume all" }).waitFor();
       await lookAt(stage, page, "lost-decisions");
+      stage.hub.show({ restored: undefined } as object);
     },
   },
 ];
