@@ -7,7 +7,7 @@ import { applyAction, supersededBy } from "../rollout/apply-action.ts";
 import { isStop } from "../rollout/blockers.ts";
 import { type BundleFacts, factsOfBundle } from "../rollout/bundle-facts.ts";
 import { resumeCatchUp } from "../rollout/catch-up.ts";
-import { hasPause, type Run } from "../rollout/run.ts";
+import { hasPause, isUnrevertedReturn, type Run } from "../rollout/run.ts";
 import { startRunOfRecords } from "../rollout/start-run.ts";
 import { hasSteppedBackText, refusalReason, whyNotNow } from "../rollout/verb-rules.ts";
 import { notice } from "../store/notice.ts";
@@ -56,8 +56,7 @@ function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run 
     rollout === run.rollout && keepsVersions === run.keepsVersions && versionKey(target) === versionKey(run.target);
   const last = [...runs.values()].findLast(isSame) ?? run;
   // A revert of a return lets sites go on to its version, which is the opposite of the request.
-  if (last.back && last.revert === undefined && !run.back)
-    throw new AppError("usage", hasSteppedBackText(last), { where: run.id });
+  if (isUnrevertedReturn(last) && !run.back) throw new AppError("usage", hasSteppedBackText(last), { where: run.id });
   return last;
 }
 

@@ -5,7 +5,7 @@ import { withApproval } from "./approvals.ts";
 import { type Blocker, isResumable } from "./blockers.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { scopeOfPerson, withRevert } from "./revert.ts";
-import { enterWave, hasPause, openWave, type Run, withoutPauses, withPause } from "./run.ts";
+import { enterWave, hasPause, isUnrevertedReturn, openWave, type Run, withoutPauses, withPause } from "./run.ts";
 import { nextRetry, siteState } from "./sites/evidence.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 import { withoutRestorePause } from "./start-run.ts";
@@ -71,7 +71,7 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
       return { run: { ...pastItsGate(), sites }, news };
     }
     case "revert":
-      if (run.back && run.revert === undefined)
+      if (isUnrevertedReturn(run))
         return { run: { ...run, confirmedIn: facts.hub.term }, news: `${id}: the return continued` };
       return {
         run: withRevert(

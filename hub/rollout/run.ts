@@ -178,6 +178,11 @@ export function isStopped({ revert, abort }: Pick<Run, "revert" | "abort">): boo
   return revert !== undefined || abort !== undefined;
 }
 
+/** Returns true for a return that nobody has reverted. A revert then only lets it continue. */
+export function isUnrevertedReturn({ back, revert }: Pick<Run, "back" | "revert">): boolean {
+  return back && revert === undefined;
+}
+
 /** Returns the index of the open wave, even while the run is paused, or null if no wave is open. */
 export function openWave(run: Pick<Run, "stage" | "revert" | "abort" | "superseded">): number | null {
   return run.stage.kind === "rolling" && run.revert === undefined && !isFinal(run) ? run.stage.wave : null;

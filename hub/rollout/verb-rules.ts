@@ -1,7 +1,7 @@
 import { allowedVerbs, isVerbAllowed, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../shared/run-verbs.ts";
 import { approvalsFor, isSamePerson, missingApproval } from "./approvals.ts";
 import { type Blocker, isOfMirror, isResumable } from "./blockers.ts";
-import { type Approval, hasPause, isAutomatic, openWave, type Run } from "./run.ts";
+import { type Approval, hasPause, isAutomatic, isUnrevertedReturn, openWave, type Run } from "./run.ts";
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
 import type { Standing } from "./standing.ts";
 import { approvesTakeovers, unapprovedSites } from "./takeover.ts";
@@ -120,8 +120,8 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
 
 /** A revert is refused only if the sites are already rolling back, so that it would add nothing. */
 function whyNoRevert(run: Run): string | null {
-  const { id, phase, revert, abort, back, confirmedIn, superseded } = run;
-  if (back && revert === undefined) {
+  const { id, phase, revert, abort, confirmedIn, superseded } = run;
+  if (isUnrevertedReturn(run)) {
     const isHeld =
       superseded === undefined && ((abort !== undefined && confirmedIn === undefined) || hasPause(run, "restore"));
     return isHeld ? null : hasSteppedBackText(run);
