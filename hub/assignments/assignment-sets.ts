@@ -34,7 +34,7 @@ export function changedSets(input: AssignmentInput): ChangedSet[] {
   const sites = new Set(alsoCheck ?? fleet.keys());
   for (const { desired } of steps) for (const site of desired.keys()) sites.add(site);
   const renewBefore = formatTimestamp(Math.ceil((input.now + input.lifetimeMs / 2) / 1000) * 1000);
-  return [...sites].flatMap((site) => changedSet(site, input, renewBefore) ?? []);
+  return [...sites].map((site) => changedSet(site, input, renewBefore)).filter((set) => set !== null);
 }
 
 /** A set is renewed if it expires before the timestamp `renewBefore`. */

@@ -44,7 +44,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   const { target, stage } = run;
   const { member, item } = site;
   const progress = run.sites.get(member.id);
-  const excluded = exclusion(run, site, facts);
+  const excluded = exclusion(run, site, facts, progress);
   if (excluded !== null) return excluded;
   if (item === undefined && wasAhead(run, site, facts)) return { reason: "ahead" };
   if (progress === undefined) return { reason: "late" };

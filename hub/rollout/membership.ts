@@ -9,6 +9,7 @@ import { type BundleFacts, contentOf, type RunFacts, runOfFile } from "./bundle-
 import { selectorOf } from "./history.ts";
 import { isStopped, isUnderWay, type Run } from "./run.ts";
 import { isSentBy, originOf, type SiteState } from "./sites/evidence.ts";
+import type { SiteProgress } from "./sites/site-progress.ts";
 import type { Wait } from "./wait.ts";
 
 /**
@@ -42,10 +43,14 @@ export function stableVersionFor(rollout: string, { member }: SiteState, { histo
 }
 
 /** Returns the reason why the run cannot include a site that it selects, or null if it can. */
-export function exclusion(run: Run, site: SiteState, facts: BundleFacts): Wait | null {
-  const { member } = site;
-  if (run.sites.get(member.id)?.outcome === "skipped") return { reason: "skipped" };
-  const ineligible = ineligibleReason(member, run.target);
+export function exclusion(
+  run: Run,
+  site: SiteState,
+  facts: BundleFacts,
+  progress: SiteProgress | undefined = run.sites.get(site.member.id),
+): Wait | null {
+  if (progress?.outcome === "skipped") return { reason: "skipped" };
+  const ineligible = ineligibleReason(site.member, run.target);
   if (ineligible !== null) return { reason: "ineligible", ...ineligible };
   return isAhead(run, site, facts) ? { reason: "ahead" } : null;
 }

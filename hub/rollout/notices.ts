@@ -20,14 +20,15 @@ const FAILED: Partial<Record<SiteOutcome, string>> = {
 
 /** Each new phase, wave and failed site gets exactly one notice. */
 export function noticesOf(before: Run, after: Run): RunNotice[] {
-  const failures = after.sites.changedSince(before.sites).flatMap((index): RunNotice[] => {
+  const failures: RunNotice[] = [];
+  for (const index of after.sites.changedSince(before.sites)) {
     const { outcome, code, returnTo, notReady } = after.sites.at(index);
     const failure = notReady === true ? "is not ready" : FAILED[outcome];
     const isRolledBack = returnTo !== undefined && outcome === "reverted";
-    const previous = index < before.sites.size ? before.sites.at(index).outcome : undefined;
-    if (failure === undefined || isRolledBack || previous === outcome) return [];
-    return [{ message: `${after.id}: ${after.target.version} ${failure}`, site: after.sites.idAt(index), code }];
-  });
+    if (failure === undefined || isRolledBack) continue;
+    if (index < before.sites.size && before.sites.at(index).outcome === outcome) continue;
+    failures.push({ message: `${after.id}: ${after.target.version} ${failure}`, site: after.sites.idAt(index), code });
+  }
   const news = describeChange(before, after);
   if (news === null) return failures;
   const message = after.spec.lane === "emergency" ? `EMERGENCY ${news}` : news;

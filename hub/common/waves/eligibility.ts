@@ -20,10 +20,10 @@ export function ineligibleReason(member: PlanSite, target: Target): Omit<Exclude
     return { code: "record", why: `its site record does not list the bundle ${bundle}` };
   }
   if (isOutOfScope(member, target)) return { code: "scope", why: `it is outside the signed scope of ${version}` };
-  const { marks, flags, digest } = runningAt(member, bundle) ?? {};
-  const isOther = digest !== shortenDigest(target.digest);
-  const isOlder = marks === undefined || compareVersionOrder(pair, marks[0]) <= 0;
-  if (flags?.includes("no-return") && isOther && isOlder) {
+  const running = runningAt(member, bundle);
+  if (running?.digest === shortenDigest(target.digest)) return null;
+  const isOlder = running?.marks === undefined || compareVersionOrder(pair, running.marks[0]) <= 0;
+  if (running?.flags?.includes("no-return") && isOlder) {
     return { code: "floor", why: "it has completed an irreversible phase" };
   }
   const floor = floorOf(member, target);
@@ -53,11 +53,9 @@ export function isDowngrade(member: PlanSite, { bundle, pair, digest }: Target):
  */
 function floorOf(member: PlanSite, target: Target): VersionOrder | undefined {
   const item = runningAt(member, target.bundle);
-  const digest = shortenDigest(target.digest);
-  if (item?.digest === digest) return undefined;
   if (item?.marks === undefined) return ownValue(member.floors, target.bundle);
   const [highest, floor] = item.marks;
   // A site may always go back to its previous version, unless the running version is its own floor.
-  if (item.previous === digest && compareVersionOrder(highest, floor) !== 0) return undefined;
+  if (item.previous === shortenDigest(target.digest) && compareVersionOrder(highest, floor) !== 0) return undefined;
   return floor;
 }

@@ -86,7 +86,7 @@ export class ProgressMap implements Iterable<[site: string, progress: SiteProgre
     }
     if (version !== this || earlier === undefined) return Array.from({ length: this.size }, (_, index) => index);
     for (let index = earlier.size; index < this.size; index += 1) changed.add(index);
-    return [...changed].toSorted((a, b) => a - b);
+    return [...Uint32Array.from(changed).toSorted()];
   }
 
   *[Symbol.iterator](): Iterator<[string, SiteProgress]> {
