@@ -14,11 +14,17 @@ export function limitMemory(): void {
   setFlagsFromString("--heap-growing-percent=50");
   // A small young generation frees the buffers of downloads before they cause a full collection.
   setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
-  // Each collection of the young generation takes longer in a larger heap, so a hub with a large
-  // fleet must collect less often.
   const timer = setInterval(() => {
     if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return;
-    setFlagsFromString("--semi-space-growth-factor=2");
+    collectLessOften();
     clearInterval(timer);
   }, CHECK_MS).unref();
+}
+
+/** Each collection takes longer in a larger heap, so a hub with a large fleet needs fewer. */
+function collectLessOften(): void {
+  setFlagsFromString("--semi-space-growth-factor=2");
+  // Otherwise every 64 MB of buffers cause a full collection, however large the heap is. Node 22
+  // does not know this flag.
+  if (!process.version.startsWith("v22.")) setFlagsFromString("--external-memory-accounted-in-global-limit");
 }
