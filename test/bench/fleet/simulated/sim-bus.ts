@@ -5,6 +5,8 @@ import type { Schedule } from "./sim-time.ts";
 
 /** One way, ms. */
 const LATENCY_MS = 20;
+/** The cluster of docs/hub/mqtt-cluster.md gives the hub only this many unacknowledged messages. */
+const PREFETCH = 500;
 
 interface Session {
   site: string;
@@ -22,6 +24,8 @@ export class SimBus implements Bus {
   readonly #atHub: Schedule;
   readonly #sessions = new Map<string, Session>();
   readonly #retained = new Map<string, { topic: string; frame: Uint8Array }>();
+  readonly #queued: (() => Promise<void>)[] = [];
+  #unacknowledged = 0;
 
   constructor({ atSites, atHub }: { atSites: Schedule; atHub: Schedule }) {
     this.#atSites = atSites;
@@ -62,11 +66,26 @@ export class SimBus implements Bus {
     this.up.messages += 1;
     this.up.bytes += frame.length;
     return new Promise((resolve, reject) => {
-      this.#atHub(LATENCY_MS, () => {
+      const deliver = async () => {
         if (this.hub === null) return reject(new Error("no hub"));
-        this.hub.onMessage({ topic, client, frame }).then(() => this.#atSites(LATENCY_MS, resolve), reject);
+        await this.hub.onMessage({ topic, client, frame }).then(() => this.#atSites(LATENCY_MS, resolve), reject);
+      };
+      this.#atHub(LATENCY_MS, () => {
+        this.#queued.push(deliver);
+        this.#deliverQueued();
       });
     });
+  }
+
+  #deliverQueued(): void {
+    if (this.#unacknowledged === PREFETCH) return;
+    for (const deliver of this.#queued.splice(0, PREFETCH - this.#unacknowledged)) {
+      this.#unacknowledged += 1;
+      void deliver().then(() => {
+        this.#unacknowledged -= 1;
+        if (this.#queued.length > 0) this.#atHub(0, () => this.#deliverQueued());
+      });
+    }
   }
 
   #send(session: Session, topic: string, frame: Uint8Array): void {
