@@ -6,6 +6,7 @@
 import { agentMemory } from "./agent-memory.ts";
 import { apply } from "./apply.ts";
 import { commands } from "./commands.ts";
+import { COMPARE_HELP, compare } from "./compare.ts";
 import { copyMemory } from "./copy-memory.ts";
 import { drift } from "./drift.ts";
 import { type BenchResult, inLines } from "./figures.ts";
@@ -68,8 +69,14 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "image-update": imageUpdate,
   idle,
   transports,
+  compare,
 };
-const HELP: Readonly<Record<string, string>> = { fleet: FLEET_HELP, idle: IDLE_HELP, transports: TRANSPORTS_HELP };
+const HELP: Readonly<Record<string, string>> = {
+  compare: COMPARE_HELP,
+  fleet: FLEET_HELP,
+  idle: IDLE_HELP,
+  transports: TRANSPORTS_HELP,
+};
 
 const [name = "", ...rest] = process.argv.slice(2);
 const bench = BENCHES[name];

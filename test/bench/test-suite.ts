@@ -1,12 +1,8 @@
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { TREE, withCheckout } from "./checkout.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 import { processorMs } from "./processor-time.ts";
 
-const TREE = join(import.meta.dirname, "../..");
 const RELEASE = { name: "npm test of 0.4.0", commit: "f7ee399d" };
 const GOAL = 0.5;
 
@@ -14,19 +10,13 @@ const GOAL = 0.5;
 export async function testSuite(args: string[]): Promise<BenchResult> {
   const { values } = parseArgs({ args, options: { runs: { type: "string", default: "3" } } });
   const [runs, before] = [Number(values.runs), machine()];
-  const clone = mkdtempSync(join(tmpdir(), "skerry-test-suite-"));
   const samples = { current: [] as number[], released: [] as number[] };
-  try {
-    execFileSync("git", ["clone", "--quiet", "--no-checkout", TREE, clone]);
-    execFileSync("git", ["checkout", "--quiet", RELEASE.commit], { cwd: clone });
-    execFileSync("npm", ["ci", "--no-audit", "--no-fund"], { cwd: clone });
+  await withCheckout(RELEASE.commit, async (released) => {
     for (let run = 0; run < runs; run += 1) {
       samples.current.push(await processorMs(["npm", "test"], { cwd: TREE }));
-      samples.released.push(await processorMs(["npm", "test"], { cwd: clone }));
+      samples.released.push(await processorMs(["npm", "test"], { cwd: released }));
     }
-  } finally {
-    rmSync(clone, { recursive: true });
-  }
+  });
   const peer = { name: RELEASE.name, value: percentile(samples.released, 0.5) };
   const goal = { of: "median", atMost: GOAL * peer.value } as const;
   const figures = [figureOf("npm test", "ms", samples.current, { peer, goal })];

@@ -1,0 +1,46 @@
+import { execFile, execFileSync } from "node:child_process";
+import { TREE, withCheckout } from "./checkout.ts";
+import { type BenchResult, type Figure, figureOf, machine, percentile } from "./figures.ts";
+
+export const COMPARE_HELP: string = `npm run bench -- compare COMMIT TIMES NAME [options of that bench]
+
+Runs the bench NAME of this tree and that of COMMIT so many times, and compares the medians. The goal is
+that no time is longer than with COMMIT. Both run at the same time, so that other work on the machine
+slows them down alike. It needs the npm registry.
+`;
+
+/** The comparison that `COMPARE_HELP` describes. */
+export async function compare([commit = "", times = "", ...bench]: string[]): Promise<BenchResult> {
+  if (!/^[1-9]\d*$/.test(times) || bench.length === 0) throw new Error(`usage: ${COMPARE_HELP}`);
+  const before = machine();
+  const pairs: [own: Figure[], other: Figure[]][] = [];
+  await withCheckout(commit, async (other) => {
+    execFileSync(process.execPath, ["build.ts"], { cwd: other });
+    while (pairs.length < Number(times))
+      pairs.push(await Promise.all([figuresOf(TREE, bench), figuresOf(other, bench)]));
+  });
+  const figures = (pairs[0]?.[0] ?? []).map(({ name, unit }, index) => {
+    const medians = (side: 0 | 1) =>
+      pairs.map((pair) => {
+        const figure = pair[side][index];
+        if (figure?.name !== name) throw new Error(`the bench of ${commit} does not measure "${name.trim()}"`);
+        return figure.median;
+      });
+    const peer = { name: commit, value: percentile(medians(1), 0.5) };
+    return figureOf(name, unit, medians(0), {
+      peer,
+      ...(unit === "ms" && { goal: { of: "median", atMost: peer.value } }),
+    });
+  });
+  return { name: `${bench.join(" ")}, against ${commit}`, machine: before, runs: pairs.length, figures };
+}
+
+/** A bench that misses one of its own goals exits with 1, but still prints its figures. */
+function figuresOf(tree: string, bench: readonly string[]): Promise<Figure[]> {
+  return new Promise((resolve, reject) => {
+    execFile(process.execPath, ["test/bench/run.ts", ...bench, "--json"], { cwd: tree }, (error, stdout) => {
+      if (stdout === "") reject(error);
+      else resolve((JSON.parse(stdout) as BenchResult).figures);
+    });
+  });
+}
