@@ -62,7 +62,7 @@ test.skipIf(LACKS_SSHD)("after the printed commands, each store has its own valu
   await waitFor(() => fleet.run(create), SLOWLY);
   for (const [index, cluster] of clusters.entries()) {
     for (const name of ["skerry-system", "shop"])
-      await ask(cluster, "POST", "/api/v1/namespaces", { metadata: { name } });
+      await ask(cluster, "POST", "/api/v1/namespaces", { metadata: { name } }, "application/json");
     startMachine(fleet, cluster, "import", `store-${index + 1}`);
   }
   await waitFor(async () => expect(await fleet.run("skerry join ls")).toContain("2 of 2"), SLOWLY);

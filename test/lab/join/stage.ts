@@ -1,13 +1,8 @@
 import { execFile } from "node:child_process";
-import { randomBytes } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { generateAgeIdentity } from "../../../shared/crypto/age-key.ts";
-import { joinRequestFor, joinToken } from "../../../shared/crypto/join-secret.ts";
-import { ed25519FromSeed } from "../../../shared/crypto/ssh-private-key.ts";
-import { formatPublicKey, type PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { joinFile } from "../../../shared/documents/join-file.ts";
 import type { Delegation } from "../../../shared/documents/root.ts";
 import { HttpClient, readBody } from "../../../shared/http/http-client.ts";
@@ -20,11 +15,10 @@ import { ROLLOUT } from "../demo/story.ts";
 import type { Undo } from "../demo/undo.ts";
 import { createAuthority } from "../git/certificates.ts";
 import { createRepository } from "../git/repository.ts";
+import { askToJoin, type JoinAnswer, type Machine, newMachine } from "./machine.ts";
 
 const DIST = join(import.meta.dirname, "../../../dist");
 const execute = promisify(execFile);
-
-type Machine = Pick<JoinStatement, "reportKey" | "box" | "agent" | "hostname">;
 
 interface Outcome {
   code: number;
@@ -49,10 +43,7 @@ export interface JoinStage {
   /** The keys of a new machine, and what it says of itself. */
   newMachine(): Machine;
   /** Asks to join like a new machine. `file`: the join file, in the fleet repository, if it has one. */
-  ask(
-    file: string | null,
-    machine: Partial<JoinStatement>,
-  ): Promise<{ status: number; answer: Record<string, unknown> }>;
+  ask(file: string | null, machine: Partial<JoinStatement>): Promise<JoinAnswer>;
 }
 
 export async function joinStage(
@@ -155,37 +146,7 @@ tls: { names: ["127.0.0.1"], https: { host: 127.0.0.1, port: ${port} }, certFile
         root,
         ...machine,
       };
-      const key = privateKeys.get(statement.reportKey);
-      if (key === undefined) throw new Error("use a machine of `newMachine`");
-      const request = joinRequestFor(statement, key, file?.secret);
-      const response = await client.request({
-        method: "POST",
-        url: `${hubUrl}/join`,
-        headers: {
-          "content-type": "application/json",
-          ...(file !== null && { authorization: `Bearer ${joinToken(file.secret)}` }),
-        },
-        body: Buffer.from(JSON.stringify(request)),
-        maxBytes: 1e7,
-        expects: [401, 403],
-      });
-      const answer = JSON.parse(Buffer.from(await readBody(response)).toString()) as Record<string, unknown>;
-      return { status: response.status, answer };
+      return askToJoin(client, hubUrl, statement, file?.secret);
     },
-  };
-}
-
-/** Of all new machines, by the line of the public one. */
-const privateKeys = new Map<string, PrivateKey>();
-
-function newMachine(): Machine {
-  const key = ed25519FromSeed(randomBytes(32));
-  const reportKey = formatPublicKey(key.public);
-  privateKeys.set(reportKey, key);
-  return {
-    reportKey,
-    box: generateAgeIdentity().recipient,
-    agent: "0.2.0",
-    hostname: "localhost",
   };
 }
