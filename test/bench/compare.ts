@@ -4,10 +4,10 @@ import { type BenchResult, type Figure, figureOf, machine, percentile } from "./
 
 export const COMPARE_HELP: string = `npm run bench -- compare COMMIT TIMES NAME [options of that bench]
 
-Runs the bench NAME of this tree and that of COMMIT so many times, and compares the medians. The goal is
-that no time is longer than with COMMIT. Both run at the same time, so that other work on the machine
-slows them down alike. For a bench with one thread, put \`taskset -c 0\` before the command, because two
-cores can differ in speed. It needs the npm registry.
+Runs the bench NAME of this tree and that of COMMIT so many times, and compares the medians. The
+goal is that no time is longer than with COMMIT. Both run at the same time, so that other work on
+the machine slows them down alike. For a bench with one thread, put \`taskset -c 0\` before the
+command, because two cores can differ in speed. It needs the npm registry.
 `;
 
 /** The comparison that `COMPARE_HELP` describes. */
