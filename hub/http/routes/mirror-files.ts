@@ -2,7 +2,6 @@ import { close, fstatSync, open, openSync, read, type Stats } from "node:fs";
 import { finished } from "node:stream";
 import type { HttpBindings } from "@hono/node-server";
 import type { Context } from "hono";
-import send from "send";
 import type { ApiOptions } from "../options.ts";
 import { problemResponse } from "../problem-response.ts";
 import { SECURITY_HEADERS } from "../request-guard.ts";
@@ -69,6 +68,8 @@ export async function mirrorFile(
   context: Context,
   { mirror: folder, onMirrorRequest }: Pick<ApiOptions, "mirror" | "onMirrorRequest">,
 ): Promise<Response> {
+  // `send` brings a large table of media types, which a hub without downloads never needs.
+  const { default: send } = await import("send");
   await onMirrorRequest?.(context.req.path.slice(MIRROR_PATH.length));
   const { incoming, outgoing } = context.env as HttpBindings;
   const { promise, resolve } = Promise.withResolvers<Response>();
