@@ -1,4 +1,5 @@
 import { execFile, execFileSync } from "node:child_process";
+import { join } from "node:path";
 import { TREE, withCheckout } from "./checkout.ts";
 import { type BenchResult, type Figure, figureOf, machine, percentile } from "./figures.ts";
 
@@ -8,6 +9,8 @@ Runs the bench NAME of this tree and that of COMMIT so many times, and compares 
 goal is that no time is longer than with COMMIT. Both run at the same time, so that other work on
 the machine slows them down alike. For a bench with one thread, put \`taskset -c 0\` before the
 command, because two cores can differ in speed. It needs the npm registry.
+
+For \`fleet\`, the bench of this tree measures both hubs, so that their sites send the same messages.
 `;
 
 /** The comparison that `COMPARE_HELP` describes. */
@@ -20,7 +23,7 @@ export async function compare([commit = "", times = "", ...bench]: string[]): Pr
     while (pairs.length < Number(times))
       pairs.push(await Promise.all([figuresOf(TREE, bench), figuresOf(other, bench)]));
   });
-  const figures = (pairs[0]?.[0] ?? []).map(({ name, unit }, index) => {
+  const figures = (pairs[0]?.[0] ?? []).map(({ name, unit, goal }, index) => {
     const medians = (side: 0 | 1) =>
       pairs.map((pair) => {
         const figure = pair[side][index];
@@ -31,6 +34,7 @@ export async function compare([commit = "", times = "", ...bench]: string[]): Pr
     return figureOf(name, unit, medians(0), {
       peer,
       ...(unit === "ms" && { goal: { of: "median", atMost: peer.value } }),
+      ...(goal !== undefined && "atLeast" in goal && { goal: { of: "median", atLeast: peer.value } }),
     });
   });
   return { name: `${bench.join(" ")}, against ${commit}`, machine: before, runs: pairs.length, figures };
@@ -38,8 +42,15 @@ export async function compare([commit = "", times = "", ...bench]: string[]): Pr
 
 /** A bench that misses one of its own goals exits with 1, but still prints its figures. */
 function figuresOf(tree: string, bench: readonly string[]): Promise<Figure[]> {
+  const takesHub = bench[0] === "fleet" && !bench.includes("--simulated");
+  const args = [
+    "test/bench/run.ts",
+    ...bench,
+    "--json",
+    ...(takesHub ? ["--hub", join(tree, "dist/skerry-hub.js")] : []),
+  ];
   return new Promise((resolve, reject) => {
-    execFile(process.execPath, ["test/bench/run.ts", ...bench, "--json"], { cwd: tree }, (error, stdout) => {
+    execFile(process.execPath, args, { cwd: takesHub ? TREE : tree }, (error, stdout) => {
       if (stdout === "") reject(error);
       else resolve((JSON.parse(stdout) as BenchResult).figures);
     });

@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import Database from "better-sqlite3";
 import { type BenchResult, type Figure, figureOf, machine, percentile } from "./figures.ts";
-import { atRest, cpuOf, timed } from "./fleet/measure.ts";
+import { atRest, timed } from "./fleet/measure.ts";
 import { type FleetStage, fleetStage, type RunningHub } from "./fleet/stage.ts";
+import { cpuOf } from "./processor-time.ts";
 import { memoryOf } from "./solo-site.ts";
 
 const SKERRY = join(import.meta.dirname, "../../dist/skerry.js");

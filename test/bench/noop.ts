@@ -8,6 +8,7 @@ import { until } from "../lab/demo/stage.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { type BenchResult, figureOf, machine } from "./figures.ts";
 import { manyObjects } from "./forty.ts";
+import { cpuOf } from "./processor-time.ts";
 import { soloSite } from "./solo-site.ts";
 
 const FLOW = "skerry-bench";
@@ -39,7 +40,7 @@ export async function noop(args: string[]): Promise<BenchResult> {
     await new Promise((resolve) => setTimeout(resolve, minutes * 60_000));
     const seconds = (performance.now() - started) / 1000;
     const asked = (await requestsOf(cluster)) - requests;
-    const share = ((cpuOf(agent.pid) - cpu) / seconds) * 100;
+    const share = ((cpuOf(agent.pid) - cpu) / (1000 * seconds)) * 100;
     const synced = await syncs.stop();
     const figures = [
       figureOf("requests, open watches not counted", "requests", [asked], { goal: { of: "max", atMost: 0 } }),
@@ -95,13 +96,6 @@ async function requestsOf(cluster: Cluster): Promise<number> {
   });
   if (lines.length === 0) throw new Error("the server counts nothing of the agent");
   return lines.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
-}
-
-/** Processor time of a process in s, without its children. */
-function cpuOf(pid: number): number {
-  const [, fields = ""] = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ");
-  const [user, system] = fields.split(" ").slice(11, 13).map(Number);
-  return ((user ?? 0) + (system ?? 0)) / 100;
 }
 
 /**

@@ -1,5 +1,8 @@
 import { execFile, type ProcessEnvOptions } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
+
+const CLOCK_TICK_MS = 10;
 
 /** Returns the processor time of a command and its child processes. Throws if the command fails. */
 export async function processorMs(command: readonly string[], options: ProcessEnvOptions): Promise<number> {
@@ -7,6 +10,13 @@ export async function processorMs(command: readonly string[], options: ProcessEn
   const { stderr } = await promisify(execFile)("bash", timed, options);
   const [user = Number.NaN, system = Number.NaN] = stderr.split(" ").slice(-2).map(Number);
   return 1000 * (user + system);
+}
+
+/** Returns the processor time of all threads of a running process, in ms. */
+export function cpuOf(pid: number): number {
+  const [, fields = ""] = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ");
+  const [user = 0, system = 0] = fields.split(" ").slice(11, 13).map(Number);
+  return (user + system) * CLOCK_TICK_MS;
 }
 
 /** Processor time of this thread in ms, with garbage collection. */

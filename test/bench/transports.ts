@@ -4,8 +4,9 @@ import { USUAL_SECONDS } from "../../agent/hub-link/keepalive-rules.ts";
 import { UNUSED_CONNECTION_MS } from "../../shared/messages/polled-stream.ts";
 import { openLine } from "../lab/git/line.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
-import { atRest, cpuOf } from "./fleet/measure.ts";
+import { atRest } from "./fleet/measure.ts";
 import { fleetStage } from "./fleet/stage.ts";
+import { cpuOf } from "./processor-time.ts";
 import { memoryOf } from "./solo-site.ts";
 
 const INTERVALS = 2;

@@ -1,8 +1,9 @@
 import { sign, verify } from "node:crypto";
 import { parseArgs } from "node:util";
 import { type BenchResult, machine, percentile } from "../figures.ts";
+import { cpuOf } from "../processor-time.ts";
 import { memoryOf } from "../solo-site.ts";
-import { atRest, begunAfterPause, cpuOf, timed, withPages } from "./measure.ts";
+import { atRest, begunAfterPause, timed, withPages } from "./measure.ts";
 import { Samples } from "./samples.ts";
 import { growth, simulated } from "./simulated/bench.ts";
 import { BUNDLES, reportKeyOf, type SiteKind } from "./site.ts";
@@ -11,7 +12,8 @@ import { type FleetStage, fleetStage, PROCESSES, type RunningHub } from "./stage
 const REPORTS = 3;
 const PATIENCE_MS = 900_000;
 
-export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--bundles N] [--rollout | --reports | --joined] [--json]
+export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--bundles N] [--rollout | --reports | --joined]
+                       [--hub FILE] [--json]
 npm run bench -- fleet --simulated [--sites N] [--runs N] [--bundles N] [--json]
 
 The defaults are 10000 sites with one bundle and 3 runs, or 100000 simulated sites with ten bundles and one run.
@@ -40,6 +42,8 @@ The last figure is the hub's time for each site, with 1,000 and with 30,000 simu
 --rollout measures only the two rollouts.
 --reports measures only the rollout and the reports of plain sites.
 --joined measures only what compares joined sites with plain ones: rollouts, memory and restarts.
+It adds a second rollout, of a version that the sites have downloaded beforehand.
+--hub measures this build of the hub, such as that of a release, and leaves out the simulated sites.
 --simulated measures the hub's engine and database alone, without sockets, so that one machine can play
 a fleet of any size: its network and clock are simulated. It compares the fleet with one of a tenth of its size.
 `;
@@ -52,6 +56,7 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       sites: { type: "string" },
       runs: { type: "string" },
       bundles: { type: "string" },
+      hub: { type: "string" },
       rollout: { type: "boolean", default: false },
       reports: { type: "boolean", default: false },
       joined: { type: "boolean", default: false },
@@ -67,7 +72,7 @@ export async function fleet(args: string[]): Promise<BenchResult> {
   const kinds: SiteKind[] = values.reports ? ["plain"] : ["plain", "joined"];
   for (let run = 0; run < runs; run += 1) {
     for (const kind of kinds) {
-      const stage = await fleetStage(count, kind, bundles);
+      const stage = await fleetStage(count, kind, bundles, values.hub);
       try {
         const hub = await measureRollout(stage, kind, BUNDLES.slice(1, bundles), samples);
         if (values.rollout) continue;
@@ -78,14 +83,16 @@ export async function fleet(args: string[]): Promise<BenchResult> {
           samples.add("late", await begunAfterPause(stage, hub, "pos-2"));
           samples.add("peak", memoryOf(hub.program.pid).peak);
         }
-        await measureRestart(stage, hub, kind, samples);
-        if (kind === "joined") await compareMemory(stage, count, samples);
+        const restarted = await measureRestart(stage, hub, kind, samples);
+        if (values.joined) await measureWithoutDownloads(stage, restarted, kind, samples);
+        if (kind === "joined") await compareWithBareTls(stage, count, samples);
+        else await measureStart(stage, restarted, samples);
       } finally {
         await stage.stop();
       }
     }
   }
-  if (!values.rollout && !values.reports && !values.joined) samples.add("growth", growth());
+  if (!values.rollout && !values.reports && !values.joined && values.hub === undefined) samples.add("growth", growth());
   return {
     name: `fleet (${count} sites, bundles at each: ${bundles})`,
     machine: before,
@@ -116,15 +123,40 @@ async function measureRollout(
   await Promise.all(others.map((name) => program.line(({ msg }) => msg === `${name}-1 completed`, PATIENCE_MS)));
   await atRest(hub);
   samples.add(`${kind}Rest`, memoryOf(program.pid).now);
-  const cpuBefore = cpuOf(program.pid);
-  const ms = await timed(async () => {
-    stage.deploy("1.0.0", "");
-    await program.line(({ msg }) => msg === "pos-1 completed", PATIENCE_MS);
-  });
+  const { ms, cpu } = await rollOut(stage, hub, "1.0.0", "pos-1");
   samples.add(`${kind}Rollout`, ms);
-  samples.add(`${kind}Cpu`, cpuOf(program.pid) - cpuBefore);
+  samples.add(`${kind}Cpu`, cpu);
   samples.add(`${kind}Peak`, memoryOf(program.pid).peak);
   return hub;
+}
+
+/** Shows what TLS and WebSocket alone cost, because neither kind of site reads a file. */
+async function measureWithoutDownloads(
+  stage: FleetStage,
+  hub: RunningHub,
+  kind: SiteKind,
+  samples: Samples,
+): Promise<void> {
+  await stage.sites({ do: "joined", times: 2, share: 1 });
+  await stage.sites({ do: "download", bundle: "pos", version: "1.1.0" });
+  await atRest(hub);
+  const { ms, cpu } = await rollOut(stage, hub, "1.1.0", "pos-2");
+  samples.add(`${kind}SecondRollout`, ms);
+  samples.add(`${kind}SecondCpu`, cpu);
+}
+
+async function rollOut(
+  stage: FleetStage,
+  { program }: RunningHub,
+  version: "1.0.0" | "1.1.0",
+  run: string,
+): Promise<{ ms: number; cpu: number }> {
+  const cpuBefore = cpuOf(program.pid);
+  const ms = await timed(async () => {
+    stage.deploy(version, "");
+    await program.line(({ msg }) => msg === `${run} completed`, PATIENCE_MS);
+  });
+  return { ms, cpu: cpuOf(program.pid) - cpuBefore };
 }
 
 async function measureReports(stage: FleetStage, hub: RunningHub, count: number, samples: Samples): Promise<void> {
@@ -148,27 +180,39 @@ async function measurePages(stage: FleetStage, hub: RunningHub, samples: Samples
   samples.add("pages", (await withPages(stage, hub, 20)).p99);
 }
 
-async function measureRestart(stage: FleetStage, hub: RunningHub, kind: SiteKind, samples: Samples): Promise<void> {
+async function measureRestart(
+  stage: FleetStage,
+  hub: RunningHub,
+  kind: SiteKind,
+  samples: Samples,
+): Promise<RunningHub> {
   await hub.program.kill();
+  const sitesCpuBefore = stage.sitesCpu();
   const start = performance.now();
   const next = await stage.startHub();
   await stage.sites({ do: "joined", times: 2, share: 0.99 });
   samples.add(`${kind}Back`, performance.now() - start);
   samples.add(`${kind}BackCpu`, cpuOf(next.program.pid));
+  samples.add(`${kind}BackSitesCpu`, stage.sitesCpu() - sitesCpuBefore);
   await atRest(next);
   samples.add(`${kind}RestAgain`, memoryOf(next.program.pid).now);
-  if (kind === "joined") return;
+  return next;
+}
+
+async function measureStart(stage: FleetStage, hub: RunningHub, samples: Samples): Promise<void> {
   stage.endSites();
-  await next.program.kill();
+  await hub.program.kill();
   samples.add("ready", await timed(() => stage.startHub()));
 }
 
-async function compareMemory(stage: FleetStage, count: number, samples: Samples): Promise<void> {
+async function compareWithBareTls(stage: FleetStage, count: number, samples: Samples): Promise<void> {
   const bytesOfSite = (when: "Rest" | "RestAgain") =>
     (1e6 * (samples.last(`joined${when}`) - samples.last(`plain${when}`))) / count;
   samples.add("joinedSite", bytesOfSite("Rest"));
   samples.add("joinedSiteAgain", bytesOfSite("RestAgain"));
-  samples.add("bareTls", await stage.bareTlsMemory());
+  const { bytes, cpu } = await stage.bareTls();
+  samples.add("bareTls", bytes);
+  samples.add("bareTlsCpu", cpu);
 }
 
 /** Milliseconds of one core. */

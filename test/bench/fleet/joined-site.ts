@@ -42,6 +42,7 @@ export function siteMirror(site: FleetSite, port: number): SiteMirror {
   // An agent resumes no TLS session, because it checks the certificate of each connection.
   const agent = new Agent({ ...TLS, keepAlive: true, maxCachedSessions: 0 });
   const headers: { authorization?: string } = {};
+  const downloaded = new Set<string>();
   let index: { has?: string } = {};
   const request = async (path: string): Promise<IncomingMessage> => {
     const sent = get({ host: HOST, port, path: `/mirror/${path}`, agent, headers });
@@ -66,10 +67,13 @@ export function siteMirror(site: FleetSite, port: number): SiteMirror {
   return {
     poll: () => read(mirrorPath.index),
     download: async (bundle, version) => {
+      const folder = mirrorPath.folder(bundle, version);
+      if (downloaded.has(folder)) return;
       await read(mirrorPath.index);
       await read(mirrorPath.versions(bundle));
       await read(mirrorPath.manifest(bundle, version));
       await read(mirrorPath.allFiles(bundle, version));
+      downloaded.add(folder);
     },
   };
 }

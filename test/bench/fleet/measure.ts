@@ -1,10 +1,9 @@
-import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { percentile } from "../figures.ts";
+import { cpuOf } from "../processor-time.ts";
 import type { FleetStage, RunningHub } from "./stage.ts";
 import { TOKEN } from "./stage.ts";
 
-const CLOCK_TICK_MS = 10;
 const SAMPLE_SECONDS = 10;
 /** Of a second. */
 const REST_CPU_MS = 50;
@@ -14,13 +13,6 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
   const start = performance.now();
   await work();
   return performance.now() - start;
-}
-
-/** CPU time of all threads of a process, ms. */
-export function cpuOf(pid: number): number {
-  const [, fields = ""] = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ");
-  const [user = 0, system = 0] = fields.split(" ").slice(11, 13).map(Number);
-  return (user + system) * CLOCK_TICK_MS;
 }
 
 /** Resolves when what came before has no more effect on the hub. */
