@@ -1,29 +1,44 @@
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { PerformanceObserver } from "node:perf_hooks";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 
 /** From this size on, the young generation is a small part of the memory even if it grows. */
 const LARGE_HEAP_BYTES = 256e6;
-const CHECK_MS = 1_000;
+/** Below this capacity, the young generation may double. So it ends at 8 MB. */
+const SMALL_YOUNG_BYTES = 6e6;
 
 /**
  * Lets the heap grow by half of what is in use before V8 collects garbage. By default, the heap
- * doubles, and its young generation grows to 48 MB. `npm run bench -- fleet` checks the hub's
+ * doubles, and its young generation grows much larger. `npm run bench -- fleet` checks the hub's
  * memory against a limit.
  */
 export function limitMemory(): void {
-  setFlagsFromString("--semi-space-growth-factor=1");
   setFlagsFromString("--heap-growing-percent=50");
   // A small young generation frees the buffers of downloads before they cause a full collection.
   setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
-  const timer = setInterval(() => {
-    if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES) return;
+  letYoungGenerationGrow(false);
+  const collections = new PerformanceObserver(() => {
+    // V8 shrinks the young generation of an idle hub to 1 MB. If it stayed at that size, a busy hub
+    // would collect garbage eight times as often.
+    if (getHeapStatistics().used_heap_size < LARGE_HEAP_BYTES)
+      return letYoungGenerationGrow(youngCapacity() < SMALL_YOUNG_BYTES);
     collectLessOften();
-    clearInterval(timer);
-  }, CHECK_MS).unref();
+    collections.disconnect();
+  });
+  collections.observe({ entryTypes: ["gc"] });
+}
+
+function letYoungGenerationGrow(mayGrow: boolean): void {
+  setFlagsFromString(`--semi-space-growth-factor=${mayGrow ? 2 : 1}`);
+}
+
+function youngCapacity(): number {
+  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+  return young === undefined ? 0 : young.space_used_size + young.space_available_size;
 }
 
 /** Each collection takes longer in a larger heap, so a hub with a large fleet needs fewer. */
 function collectLessOften(): void {
-  setFlagsFromString("--semi-space-growth-factor=2");
+  letYoungGenerationGrow(true);
   // Otherwise every 64 MB of buffers cause a full collection, however large the heap is. Node 22
   // does not know this flag.
   if (!process.version.startsWith("v22.")) setFlagsFromString("--external-memory-accounted-in-global-limit");
