@@ -23,11 +23,8 @@ import { type Report, report, reportDelta } from "../../shared/messages/report.t
  * Every view of the fleet shows a report's entries, so a single report must not make views slow.
  */
 const MAX_REPORT_ENTRIES = 1_000;
-/**
- * Most messages are of these kinds, and a compiled schema checks them several times faster. Each is
- * compiled for its first message, so that a hub starts sooner.
- */
-const compiled: { report?: typeof report; eventBatch?: typeof eventBatch } = {};
+/** Most messages are of these kinds, and a compiled schema checks them several times faster. */
+const COMPILED = { report: compile(report), eventBatch: compile(eventBatch) };
 
 /** A message as it came from the broker, before verification. */
 export interface IncomingMessage {
@@ -104,8 +101,7 @@ function parseBody(kind: TopicKind, json: unknown, topic: string) {
     case "up/report":
       return { kind: "report", body: parseReport(json, topic) };
     case "up/event":
-      compiled.eventBatch ??= compile(eventBatch);
-      return { kind: "event", body: validate(compiled.eventBatch, json, topic) };
+      return { kind: "event", body: validate(COMPILED.eventBatch, json, topic) };
     case "up/answer":
       return { kind: "answer", body: validate(answer, json, topic) };
     case "presence":
@@ -116,9 +112,8 @@ function parseBody(kind: TopicKind, json: unknown, topic: string) {
 }
 
 function parseReport(json: unknown, topic: string): Report {
-  compiled.report ??= compile(report);
   if (typeof json !== "object" || json === null || !("base" in json))
-    return limited(validate(compiled.report, json, topic), topic);
+    return limited(validate(COMPILED.report, json, topic), topic);
   validate(reportDelta, json, topic);
   throw new AppError("unsupported", "this version does not support report deltas", {
     where: `${topic} /base`,
