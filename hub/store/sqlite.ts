@@ -92,6 +92,8 @@ export function writeChanges(
   }
   if (table.log === undefined) return;
   const { sites, before } = expired ?? expiry(rows, table.log);
+  // Even a `DELETE` that finds nothing takes several times as long as this query.
+  const oldRow = `SELECT 1 FROM ${name} WHERE site = ? AND at < ?`;
   const expire = `DELETE FROM ${name} WHERE site = ? AND at < min(?, (${keptSince(name, "?", table.log)}))`;
-  for (const site of sites) database.run(expire, site, before, site);
+  for (const site of sites) if (database.get(oldRow, site, before)) database.run(expire, site, before, site);
 }
