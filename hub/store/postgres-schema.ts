@@ -3,7 +3,7 @@ import { VERSION } from "../../shared/version.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 import { isLeaseTaken, type PostgresLease, readLease } from "./postgres-lease.ts";
 import { ORIGIN_TABLE } from "./postgres-origin.ts";
-import { MIGRATIONS } from "./schema.ts";
+import { MIGRATIONS, SQLITE_ONLY } from "./schema.ts";
 
 /** An arbitrary key for the advisory lock. Hubs that start together migrate one at a time. */
 const MIGRATION_LOCK = 7_305_517;
@@ -49,7 +49,7 @@ export async function migratePostgres(
     const found = await knownSchema(query, migrations.length);
     if (found === migrations.length) return;
     if (found > 0) await fenceOlderHubs(query, lease);
-    for (const text of migrations.slice(found)) await query(inPostgres(text));
+    for (const text of migrations.slice(found)) if (!text.startsWith(SQLITE_ONLY)) await query(inPostgres(text));
     if (found === 0) await query(OWN_TABLES);
     await query(ORIGIN_TABLE);
     await query("INSERT INTO programs VALUES (?, ?)", migrations.length, VERSION);

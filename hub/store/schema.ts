@@ -196,6 +196,25 @@ ALTER TABLE meta ADD COLUMN unconverted INTEGER NOT NULL DEFAULT 0;
 UPDATE meta SET unconverted = 1 WHERE EXISTS (SELECT 1 FROM runs);
 `;
 
+/** PostgreSQL skips a migration that starts with this comment, but counts it. */
+export const SQLITE_ONLY = "-- SQLite only";
+
+/**
+ * In a table without a rowid, SQLite gives each row of more than about 1,000 bytes an extra page of
+ * 4 KB. Most sites are that large, and every report rewrites its site.
+ */
+const SITE_ROWS = `${SQLITE_ONLY}
+ALTER TABLE sites RENAME TO earlier_sites;
+
+CREATE TABLE sites (
+  id TEXT PRIMARY KEY,
+  body TEXT NOT NULL
+) STRICT;
+
+INSERT INTO sites SELECT id, body FROM earlier_sites ORDER BY id;
+DROP TABLE earlier_sites;
+`;
+
 /** The migrations in order. A file's `user_version` says how many of them have been applied. */
 export const MIGRATIONS: readonly string[] = [
   SCHEMA,
@@ -210,4 +229,5 @@ export const MIGRATIONS: readonly string[] = [
   FREEZES,
   REQUESTS,
   UNCONVERTED,
+  SITE_ROWS,
 ];

@@ -60,7 +60,7 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 12,
+      version: 13,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
@@ -73,10 +73,21 @@ describe("on the disk", () => {
         alerts: [],
         freezes: [],
         archive: [],
-        programs: [{ schema: 12, version: VERSION }],
+        programs: [{ schema: 13, version: VERSION }],
       },
     });
     expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, isUnconverted: true }, 6]);
+  });
+
+  it("writes less than twice the size of the sites that a commit stores", async () => {
+    const file = temporaryFile("hub.db");
+    const store = await writing(file);
+    const hold = { who: "ana", reason: "x".repeat(900), at: 1 };
+    const sites = Array.from({ length: 300 }, (_value, index) => site(`shop-${index}`, { hold }));
+    const before = statSync(`${file}-wal`).size;
+    await store.commit("reports", { sites });
+    expect(statSync(`${file}-wal`).size - before).toBeLessThan(2 * JSON.stringify(sites).length);
+    await store.close();
   });
 
   it("writes nothing without a change", async () => {
