@@ -1,4 +1,4 @@
-import { compile } from "zod/mini";
+import { compile, lazy } from "zod/mini";
 import { openFrame, openFrameInBackground } from "../../shared/crypto/signed-message.ts";
 import type { PublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { validate } from "../../shared/documents/validate.ts";
@@ -23,8 +23,11 @@ import { type Report, report, reportDelta } from "../../shared/messages/report.t
  * Every view of the fleet shows a report's entries, so a single report must not make views slow.
  */
 const MAX_REPORT_ENTRIES = 1_000;
-/** Most messages are of these kinds, and a compiled schema checks them several times faster. */
-const COMPILED = { report: compile(report), eventBatch: compile(eventBatch) };
+/**
+ * Most messages are of these kinds, and a compiled schema checks them several times faster. Each is
+ * compiled for its first message, which a standby and the admin commands never get.
+ */
+const COMPILED = { report: lazy(() => compile(report)), eventBatch: lazy(() => compile(eventBatch)) };
 
 /** A message as it came from the broker, before verification. */
 export interface IncomingMessage {
