@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
-import { requireFileSize } from "../../shared/yaml/yaml-documents.ts";
+import { requireFileSize } from "../../shared/files/file-size.ts";
 import { type GitOptions, gitText, gitTextOrNull, runGit, withoutCredentials } from "./run-git.ts";
 
 /** Describes the fleet repository, which is a Git work tree on the operator's machine. */

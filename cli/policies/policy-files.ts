@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
-import { MANIFEST_MAX_BYTES, requireFileSize } from "../../shared/yaml/yaml-documents.ts";
+import { MANIFEST_MAX_BYTES, requireFileSize } from "../../shared/files/file-size.ts";
 import { ErrorList } from "../build/error-list.ts";
 import { type CommittedFile, type Repository, readFiles } from "../git/repository.ts";
 import { runGit } from "../git/run-git.ts";

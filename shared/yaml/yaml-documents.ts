@@ -1,13 +1,12 @@
 import { type Event, parseEvents, YAMLException } from "js-yaml";
 import { AppError } from "../errors.ts";
+import { MANIFEST_MAX_BYTES } from "../files/file-size.ts";
 import { hasNoBreakSpace, NO_BREAK_SPACE } from "./no-break-space.ts";
 import { YAML_MAX_DEPTH } from "./yaml-alias.ts";
 import { type YamlDialect, type YamlDocument, YamlReader, type YamlWarning } from "./yaml-reader.ts";
 
 /** The size limit for configuration files, rollout files and similar files. */
 const YAML_MAX_BYTES = 1024 * 1024;
-/** One Kubernetes object may take 1.5 MiB, and a file may hold many. */
-export const MANIFEST_MAX_BYTES: number = 64 * 1024 * 1024;
 /** Limits the time that `parseYamlEvents` spends on parsing a text again. */
 const REPARSED_MAX_BYTES = 64 * 1024 * 1024;
 
@@ -29,13 +28,6 @@ export function readYamlAsKubectl(text: string, file: string): { documents: Yaml
   const reader = read(text, file, "kubectl");
   refuseKubectlLines(text, file);
   return { documents: documentsOf(reader), warnings: reader.warnings };
-}
-
-/** Throws `too-large` for a file that no build or import reads, whatever its format is. */
-export function requireFileSize(bytes: number, file: string): void {
-  if (bytes <= MANIFEST_MAX_BYTES) return;
-  const message = `the file has ${bytes} bytes, and the limit is ${MANIFEST_MAX_BYTES}`;
-  throw new AppError("too-large", message, { where: file, fix: "divide the file, or remove it" });
 }
 
 function read(text: string, file: string, dialect: YamlDialect): YamlReader {

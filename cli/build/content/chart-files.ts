@@ -5,8 +5,8 @@
 import { posix } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { parseDocument } from "yaml";
+import { requireFileSize } from "../../../shared/files/file-size.ts";
 import { isJsonObject, type JsonObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
-import { requireFileSize } from "../../../shared/yaml/yaml-documents.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
 import { requireBoundedYaml } from "./input-limits.ts";
 

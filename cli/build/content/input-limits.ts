@@ -5,8 +5,9 @@
  */
 import { EVENT_ID, type Event } from "js-yaml";
 import { AppError } from "../../../shared/errors.ts";
+import { requireFileSize } from "../../../shared/files/file-size.ts";
 import { expansionError, MAX_EXPANSION } from "../../../shared/yaml/yaml-alias.ts";
-import { parseYamlEvents, requireFileSize } from "../../../shared/yaml/yaml-documents.ts";
+import { parseYamlEvents } from "../../../shared/yaml/yaml-documents.ts";
 
 /** Each value counts as this many characters more than its text, so that empty ones count too. */
 const VALUE_OVERHEAD = 4;

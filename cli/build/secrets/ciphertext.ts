@@ -1,9 +1,9 @@
 import { posix } from "node:path";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { MANIFEST_MAX_BYTES } from "../../../shared/files/file-size.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
-import { MANIFEST_MAX_BYTES } from "../../../shared/yaml/yaml-documents.ts";
 import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
 

@@ -4,7 +4,6 @@ import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
-import { waitForRecords } from "../../inspect/wait-for-records.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { runLine } from "./output.ts";
 import { explainOldHub, mayLiftStop } from "./start.ts";
@@ -48,7 +47,11 @@ export function rolloutVerbCommands(context: CliContext): Command {
     withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
       const { reason, wave, site, who, recordsOnly, output } = options;
       const client = new HubClient(context, options);
-      if (verb === "start") await waitForRecords(context, client);
+      if (verb === "start") {
+        // The other verbs need neither Git nor site records, and start sooner without that code.
+        const { waitForRecords } = await import("../../inspect/wait-for-records.ts");
+        await waitForRecords(context, client);
+      }
       const run = await findRun(client, name, options.run);
       if (verb === "start" && !recordsOnly && !(await mayLiftStop(context, client, run))) {
         context.printError("nothing was changed: the version stays stopped");
