@@ -201,7 +201,7 @@ export const SQLITE_ONLY = "-- SQLite only";
 
 /**
  * In a table without a rowid, SQLite gives each row of more than about 1,000 bytes an extra page of
- * 4 KB. Most sites are that large, and every report rewrites its site.
+ * 4 KB. A site can be that large, and every report rewrites its site.
  */
 const SITE_ROWS = `${SQLITE_ONLY}
 ALTER TABLE sites RENAME TO earlier_sites;
