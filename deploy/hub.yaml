@@ -1,6 +1,26 @@
-# One hub in a cluster (docs/hub/hub.md). Change the image, and both ports if `tls.https.port` is not 8443.
-# The Secret has the folder that `skerry init` wrote:
-# kubectl -n skerry-hub create secret generic skerry-hub --from-file ~/.config/skerry/fleets/shops/hub
+# One hub with SQLite, for a cluster without Helm. Prefer the chart in this folder (docs/hub/production.md).
+# Change the image, and both ports if `tls.https.port` is not 8443. The Pod has no permissions in its cluster.
+#
+# Install the hub with the folder that `skerry init` wrote, and point its DNS name at the Service:
+#   kubectl apply -f deploy/hub.yaml
+#   kubectl -n skerry-hub create secret generic skerry-hub --from-file ~/.config/skerry/fleets/shops/hub
+#   kubectl -n skerry-hub rollout status deploy/skerry-hub
+#
+# After you change hub.yaml in the Secret, restart the Deployment. To upgrade, change the image.
+# An Ingress that terminates TLS is a proxy, so the root must match the certificate of that Ingress.
+#
+# Back up while the hub runs:
+#   kubectl -n skerry-hub exec deploy/skerry-hub -- skerry-hub backup /tmp/hub.db --config /etc/skerry/hub.yaml
+#   kubectl -n skerry-hub exec deploy/skerry-hub -- busybox cat /tmp/hub.db > hub.db
+#
+# To restore a backup, or to move an existing hub here, temporarily replace the Pod's command with `sleep`:
+#   kubectl -n skerry-hub patch deploy/skerry-hub --patch '{"spec": {"template": {"spec": {"containers": [{
+#     "name": "hub", "command": ["sh", "-c", "trap exit TERM; busybox sleep 1d & wait"],
+#     "startupProbe": null, "livenessProbe": null, "readinessProbe": null}]}}}}'
+#   kubectl -n skerry-hub rollout status deploy/skerry-hub
+#   kubectl -n skerry-hub exec -i deploy/skerry-hub -- sh -c \
+#     'busybox cat > /tmp/hub.db && skerry-hub restore /tmp/hub.db --config /etc/skerry/hub.yaml' < hub.db
+#   kubectl -n skerry-hub rollout undo deploy/skerry-hub
 apiVersion: v1
 kind: Namespace
 metadata:

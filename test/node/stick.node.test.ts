@@ -45,7 +45,7 @@ test("one command adopts a stick offline, nothing else starts, and the next vers
   expect(events.filter(({ bundle, kind }) => bundle === "app-scale" && kind === "applying")).toHaveLength(1);
 });
 
-test("deploy/hub.yaml runs the hub of `skerry init`, with the commands of docs/hub/hub.md", async () => {
+test("deploy/hub.yaml runs the hub of `skerry init`, with the commands in its comments", async () => {
   const git = "http://git.wan.test:21419/own.git";
   const init = `
     git init -q --bare -b main git/own.git; git clone -q git/own.git own
@@ -54,10 +54,8 @@ test("deploy/hub.yaml runs the hub of `skerry init`, with the commands of docs/h
   const [image] = await Promise.all([pushHub(registry), node.inWan("sh", "-ec", init)]);
   const manifests = readFileSync(join(CHECKOUT, "deploy/hub.yaml"), "utf8");
   fleet.put("../deploy/hub.yaml", manifests.replace(/registry\.example\.com\S+/, image));
-  const page = readFileSync(join(CHECKOUT, "docs/hub/hub.md"), "utf8");
-  const section = page.slice(page.indexOf("### In Kubernetes")).split("\n## ")[0] ?? "";
-  const [install = "", backUp = "", restore = ""] = [...section.matchAll(/^```sh\n([^`]*)^```$/gm)].map(
-    ([, block]) => block,
+  const [install = "", backUp = "", restore = ""] = [...manifests.matchAll(/(?:^# {3}.*\n)+/gm)].map(([block]) =>
+    block.replaceAll(/^# {3}/gm, ""),
   );
 
   await node.run("sh", "-ec", install);
