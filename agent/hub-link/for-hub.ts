@@ -19,8 +19,9 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
+  if (!isAtLeast(hub ?? "", "0.7.0")) known = withoutItemField(known, "crashes");
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
-  if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutAwaitedNodes(known));
+  if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutItemField(known, "awaitedNode"));
   if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
   return known;
 }
@@ -48,10 +49,10 @@ function before040(report: UnnumberedReport): UnnumberedReport {
   return facts === undefined && blocked === undefined ? report : known;
 }
 
-function withoutAwaitedNodes(report: UnnumberedReport): UnnumberedReport {
-  if (report.items.every(({ awaitedNode }) => awaitedNode === undefined)) return report;
+function withoutItemField(report: UnnumberedReport, field: "awaitedNode" | "crashes"): UnnumberedReport {
+  if (report.items.every((item) => item[field] === undefined)) return report;
   const items = report.items.map((item) => {
-    const { awaitedNode: _, ...known } = item;
+    const { [field]: _, ...known } = item;
     return known;
   });
   return { ...report, items };

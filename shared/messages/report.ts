@@ -14,6 +14,7 @@ import {
 import { uniqueBy } from "../documents/unique.ts";
 import { ERROR_CODES } from "../errors.ts";
 import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
+import { reportedCrashes } from "./crashes.ts";
 import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
 import { siteNetwork } from "./site-network.ts";
 import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
@@ -93,6 +94,11 @@ const reportItem = z.strictObject({
    */
   flags: z.optional(z.array(z.enum(BUNDLE_FLAGS))),
   objects: z.optional(z.strictObject({ total: count, healthy: count, drifted: count })),
+  /**
+   * It is absent if the agent cannot count crashes, which does not mean that there are none. Only
+   * hubs from 0.7.0 on get this field.
+   */
+  crashes: z.optional(reportedCrashes),
 });
 
 const refusedVersions = z.array(z.strictObject({ bundle: dnsLabel, digest: shortDigest, code: errorCode }));
