@@ -10,13 +10,13 @@ export const USER_ROLES = [
 export type UserRole = (typeof USER_ROLES)[number];
 
 /**
- * The actions that need a role. `join` is managing join files, `logs` is reading a site's logs, and
+ * What a role can permit. `join` is managing join files, `logs` is reading a site's logs, and
  * `images` is changing the images in the hub's mirror. `suspend` includes ending a suspension.
  * `run` is running the actions of a bundle, and reading their output.
  */
-export type Action = Verb | SiteVerb | "join" | "logs" | "restart" | "run" | "suspend" | "images";
+export type Permission = Verb | SiteVerb | "join" | "logs" | "restart" | "run" | "suspend" | "images";
 
-export function isPermitted(roles: readonly UserRole[], verb: Action): boolean {
+export function isPermitted(roles: readonly UserRole[], verb: Permission): boolean {
   if (roles.includes("admin")) return true;
   if (verb === "approve") return roles.includes("approver");
   return roles.includes("operator") || (verb === "pause" && roles.includes("approver"));

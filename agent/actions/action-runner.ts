@@ -1,16 +1,16 @@
 import { formatError, messageOf } from "../../shared/errors.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import type { ActionRequest, RepairResult } from "../../shared/messages/site-repair.ts";
+import type { ActionRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
-import type { RunRecord } from "../repair/repair-history.ts";
-import type { RepairSource } from "../repair/repair-site.ts";
-import type { RepairTracker } from "../repair/repair-tracker.ts";
-import { admitRun, type RunRequest, runsOf } from "./admit-run.ts";
-import { judgeRun, type LiveRun, type RunVerdict } from "./judge-run.ts";
-import { loadOutput, type RunOutput, readOutput, storeOutput } from "./run-output.ts";
+import type { OperableBundle } from "../operations/operable-bundle.ts";
+import type { ActionRunRecord } from "../operations/operation-history.ts";
+import type { OperationTracker } from "../operations/operation-tracker.ts";
+import { type ActionOutput, loadOutput, readOutput, storeOutput } from "./action-output.ts";
+import { type ActionStartRequest, actionRunsOf, admitAction } from "./admit-action.ts";
+import { type ActionVerdict, judgeAction, type LiveAction } from "./judge-action.ts";
 
 const POLL_MS = 1_000;
 /**
@@ -20,8 +20,8 @@ const POLL_MS = 1_000;
 const ANSWER_WAIT_MS = 12_000;
 
 interface ActionDeps {
-  sources(): readonly RepairSource[];
-  tracker: RepairTracker;
+  sources(): readonly OperableBundle[];
+  tracker: OperationTracker;
   kube: Pick<Kube, "apply" | "get" | "list" | "remove" | "watch" | "readLog">;
   clock: Clock;
   log: Log;
@@ -44,9 +44,11 @@ export class ActionRunner {
     for (const record of deps.tracker.update().runs) if (record.run.state === "running") void this.follow(record, null);
   }
 
-  async answer(request: ActionRequest): Promise<RepairResult> {
+  async answer(request: ActionRequest): Promise<OperationResult> {
     const { action, bundle, id } = request;
-    const known = runsOf(this.deps.tracker.update().runs, request).findLast(({ run }) => (id ?? run.id) === run.id);
+    const known = actionRunsOf(this.deps.tracker.update().runs, request).findLast(
+      ({ run }) => (id ?? run.id) === run.id,
+    );
     if (request.do === "result") {
       if (known !== undefined) return await this.resultOf(known);
       return { words: `the site has no run of ${bundle} ${action}${id === undefined ? "" : " with this id"}` };
@@ -63,13 +65,13 @@ export class ActionRunner {
   }
 
   /** There is no `await` before the run is stored, so that two requests cannot both pass. */
-  private async start(request: RunRequest): Promise<RepairResult> {
+  private async start(request: ActionStartRequest): Promise<OperationResult> {
     const { tracker, sources, clock } = this.deps;
-    const admission = admitRun(request, sources(), tracker.update(), clock.now());
+    const admission = admitAction(request, sources(), tracker.update(), clock.now());
     if ("refused" in admission) return admission;
     const { record, kept, job } = admission;
     try {
-      tracker.startRun(record, kept);
+      tracker.startActionRun(record, kept);
     } catch (error) {
       return { refused: `the agent cannot record the run on its disk, so it starts nothing: ${messageOf(error)}` };
     }
@@ -77,7 +79,7 @@ export class ActionRunner {
     return await this.resultOf(record);
   }
 
-  private async resultOf(asked: RunRecord): Promise<RepairResult> {
+  private async resultOf(asked: ActionRunRecord): Promise<OperationResult> {
     const { tracker, clock, dataDir } = this.deps;
     const active = this.active.get(asked.job.name);
     if (active !== undefined) await withTimeout(active.ended, { clock, ms: ANSWER_WAIT_MS, whenLate: () => {} });
@@ -90,7 +92,7 @@ export class ActionRunner {
   }
 
   /** `job` is null if an earlier agent may have sent it. Never rejects. */
-  private async follow(record: RunRecord, job: KubeObject | null): Promise<void> {
+  private async follow(record: ActionRunRecord, job: KubeObject | null): Promise<void> {
     const { promise: ended, resolve } = Promise.withResolvers<void>();
     const active = { message: record.run.message, ended };
     this.active.set(record.job.name, active);
@@ -111,7 +113,7 @@ export class ActionRunner {
   }
 
   /** Returns whether the Job may exist. After a lost answer, only a later poll can tell. */
-  private async create(record: RunRecord, job: KubeObject): Promise<boolean> {
+  private async create(record: ActionRunRecord, job: KubeObject): Promise<boolean> {
     try {
       await this.deps.kube.apply(job, { manager: "skerry-action", force: false, dryRun: false });
       return true;
@@ -124,10 +126,10 @@ export class ActionRunner {
     }
   }
 
-  private async poll(record: RunRecord): Promise<RunVerdict> {
+  private async poll(record: ActionRunRecord): Promise<ActionVerdict> {
     const { kube, tracker } = this.deps;
     const live = await this.read(record);
-    const verdict = judgeRun(live, record, tracker.update().now);
+    const verdict = judgeAction(live, record, tracker.update().now);
     if (verdict.state === "running") return verdict;
     this.end(record, verdict, await readOutput(live, verdict, this.deps));
     if (live.job !== null && !this.isStopped)
@@ -137,7 +139,7 @@ export class ActionRunner {
     return verdict;
   }
 
-  private async read({ job: ref }: RunRecord): Promise<LiveRun> {
+  private async read({ job: ref }: ActionRunRecord): Promise<LiveAction> {
     const { kube } = this.deps;
     const job = await kube.get(ref);
     if (job === null) return { job, pod: null };
@@ -147,7 +149,7 @@ export class ActionRunner {
   }
 
   /** A stopping agent stores nothing, because its closed client may have cut off the output. */
-  private end(record: RunRecord, verdict: RunVerdict, output: RunOutput): void {
+  private end(record: ActionRunRecord, verdict: ActionVerdict, output: ActionOutput): void {
     if (this.isStopped) return;
     const { tracker, dataDir } = this.deps;
     try {
@@ -155,10 +157,10 @@ export class ActionRunner {
     } catch (error) {
       this.warn(record, "cannot store the output of an action", error);
     }
-    tracker.endRun({ ...record, run: { ...record.run, ...verdict } });
+    tracker.endActionRun({ ...record, run: { ...record.run, ...verdict } });
   }
 
-  private warn({ job }: RunRecord, message: string, error: unknown): void {
+  private warn({ job }: ActionRunRecord, message: string, error: unknown): void {
     this.deps.log.warn({ job: job.name, words: formatError(error) }, message);
   }
 }

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
-import { writeLocalRequest } from "../repair/repair-files.ts";
+import { writeLocalRequest } from "../operations/operation-files.ts";
 import { configOption, parseDuration } from "./options.ts";
 
 type DataDirOf = (config: string) => string;

@@ -2,7 +2,7 @@ import { formatError } from "../../shared/errors.ts";
 import type { Answer, Ask } from "../../shared/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
-import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
+import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import type { AgentStore } from "../store/store.ts";
@@ -11,7 +11,7 @@ const ANSWERS_PER_MINUTE = 12;
 const MINUTE_MS = 60_000;
 const REMEMBERED_QUESTIONS = 1000;
 /**
- * A repair request is accepted this long after its deadline, because the hub's clock may be a
+ * An operation is accepted this long after its deadline, because the hub's clock may be a
  * little behind.
  */
 const LATE_MS = 60_000;
@@ -21,14 +21,14 @@ interface AnswerDeps {
   clock: Clock;
   log: Log;
   boot: string;
-  repairs?: Repairs;
+  operations?: Operations;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
 }
 
-/** Without this interface, the agent refuses repairs. */
-export interface Repairs {
-  carryOut(request: RepairRequest): Promise<RepairResult>;
+/** Without this interface, the agent refuses operations. */
+export interface Operations {
+  carryOut(request: OperationRequest): Promise<OperationResult>;
   /** Returns the time of the wall clock, or null if the clock is not synchronised. */
   syncedTime(): number | null;
 }
@@ -40,7 +40,7 @@ export class Answers {
   private readonly limit: RateLimit;
   /** People who wait for actions keep asking, and must not use up the answers for everyone else. */
   private readonly resultLimit = new RateLimit(ANSWERS_PER_MINUTE, MINUTE_MS);
-  /** There are two lists, so that these people cannot make the agent forget a repair. */
+  /** There are two lists, so that these people cannot make the agent forget a request. */
   private readonly answeredIds = { results: [] as string[], others: [] as string[] };
 
   constructor(deps: AnswerDeps, send: Answers["send"]) {
@@ -63,7 +63,7 @@ export class Answers {
   answerQuestion(ask: Ask): void {
     if (ask.what === "objects") return void (this.isAllowed(ask.id) && this.sendObjects(ask.id));
     if (ask.what === "logs") return void this.sendLogs(ask);
-    if (ask.what === "repair") return void this.repair(ask);
+    if (ask.what === "repair") return void this.operate(ask);
     const prepared = ask.what === "diff" ? this.deps.store.preparations() : [];
     const diff = prepared.find((found) => ask.what === "diff" && found.diff?.hash === ask.diff)?.diff?.changes;
     this.answer({ id: ask.id, ...(diff && { diff }) });
@@ -88,23 +88,23 @@ export class Answers {
     }
   }
 
-  /** A broker must not be able to replay a repair request, or to delay it. */
-  private async repair({ id, boot, deadline, request }: Ask & { what: "repair" }): Promise<void> {
-    const { log, repairs } = this.deps;
+  /** A broker must not be able to replay the request for an operation, or to delay it. */
+  private async operate({ id, boot, deadline, request }: Ask & { what: "repair" }): Promise<void> {
+    const { log, operations } = this.deps;
     const list = request.do === "result" ? "results" : "others";
     if (this.answeredIds[list].includes(id)) return;
-    if (boot !== this.deps.boot || repairs === undefined)
+    if (boot !== this.deps.boot || operations === undefined)
       return this.answer({ id, repair: { refused: "the agent has just restarted: try again" } });
     if (!this.takeOnce(list, id)) return;
-    if ((repairs.syncedTime() ?? 0) > Date.parse(deadline) + LATE_MS) {
+    if ((operations.syncedTime() ?? 0) > Date.parse(deadline) + LATE_MS) {
       const refused = `the request expired at ${deadline}: try again, and check the clocks of hub and site`;
       return this.send({ id, repair: { refused } });
     }
     try {
-      const repair = await repairs.carryOut(request);
+      const result = await operations.carryOut(request);
       // The output of an action can contain secrets, so it stays out of the log.
-      log.info({ id, ...request, ...repair, run: undefined }, "the hub asked for a repair");
-      this.send({ id, repair });
+      log.info({ id, ...request, ...result, run: undefined }, "the hub asked for a repair");
+      this.send({ id, repair: result });
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot carry out a repair for the hub");
     }

@@ -17,7 +17,7 @@ import { RateLimit } from "../../shared/rate-limit.ts";
 import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore } from "../store/store.ts";
-import { Answers, type Repairs } from "./answers.ts";
+import { Answers, type Operations } from "./answers.ts";
 import { eventForHub, type HubVersion, reportForHub } from "./for-hub.ts";
 import { buildHello } from "./hello.ts";
 import type { Link } from "./link.ts";
@@ -72,7 +72,7 @@ export interface HubSessionDeps {
   onAck?(): void;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
-  repairs?: Repairs;
+  operations?: Operations;
 }
 
 /**

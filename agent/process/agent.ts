@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { durationMs, formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
-import { isActionRequest } from "../../shared/messages/site-repair.ts";
+import { isActionRequest } from "../../shared/messages/site-operation.ts";
 import { ClockSync } from "../../shared/process/clock-sync.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { ActionRunner } from "../actions/action-runner.ts";
@@ -21,12 +21,12 @@ import { SiteMirror } from "../images/site-mirror.ts";
 import { readLogs } from "../logs/read-logs.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
 import { LiveState } from "../observe/live-state.ts";
+import { operationFiles } from "../operations/operation-files.ts";
+import { OperationTracker } from "../operations/operation-tracker.ts";
 import { ImageLoop } from "../reconcile/image-loop.ts";
 import { ReconcileLoop } from "../reconcile/loop.ts";
 import { neededDigests } from "../reconcile/needed-content.ts";
-import { repairFiles } from "../repair/repair-files.ts";
 import { repairSite } from "../repair/repair-site.ts";
-import { RepairTracker } from "../repair/repair-tracker.ts";
 import { RootFollower } from "../rights/follow-root.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
 import { Puller } from "../sources/puller.ts";
@@ -59,7 +59,7 @@ export class Agent {
   private readonly backupSync: BackupSync;
   private readonly live: LiveState;
   private readonly hold: ReturnType<typeof openHoldTracker>;
-  private readonly repairTracker: RepairTracker;
+  private readonly operationTracker: OperationTracker;
   private actions: Promise<ActionRunner> | undefined;
   private readonly hubSession: HubSession;
   private readonly facts: FactsWatcher;
@@ -109,9 +109,9 @@ export class Agent {
       maxHoldMs: () => this.loop.longestHoldMs(),
       onChange: this.wake,
     });
-    this.repairTracker = new RepairTracker({
+    this.operationTracker = new OperationTracker({
       ...site,
-      files: repairFiles(config.dataDir, log),
+      files: operationFiles(config.dataDir, log),
       isClockSynced: () => this.time().synced,
       onChange: this.wake,
     });
@@ -149,7 +149,7 @@ export class Agent {
     this.site.failover?.onPauseChange(() => this.onPauseChange());
     this.syncBackup();
     this.facts.start();
-    if (this.repairTracker.update().runs.some(({ run }) => run.state === "running")) await this.actionRunner();
+    if (this.operationTracker.update().runs.some(({ run }) => run.state === "running")) await this.actionRunner();
     if (this.trust.root !== null) this.onTrustChange(this.trust);
     this.wake();
     this.puller.pullNow();
@@ -169,7 +169,7 @@ export class Agent {
     await this.loop.stop();
     this.hold.stop();
     (await this.actions)?.stop();
-    this.repairTracker.stop();
+    this.operationTracker.stop();
     this.rootFollower.stop();
     this.live.close();
     backupLive.close();
@@ -195,7 +195,7 @@ export class Agent {
       retired: trust.record?.retired === true,
       hub: hub.status(formatOptional(store.lastAckAt())),
       held: this.hold.tracker.status(),
-      suspended: this.repairTracker.message(),
+      suspended: this.operationTracker.message(),
       sources,
       sourcedAt: formatOptional(lastSuccessAt),
       latest: loop.latestReport(),
@@ -256,11 +256,11 @@ export class Agent {
       networkSettings: () => this.network.report,
       onAck: () => this.hub.onAck(),
       siteLogs: (query) => readLogs(this.loop.logSources(), query, this.site.kube),
-      repairs: {
+      operations: {
         carryOut: async (request) =>
           isActionRequest(request)
             ? (await this.actionRunner()).answer(request)
-            : repairSite(request, this.repairDeps()),
+            : repairSite(request, this.operationDeps()),
         syncedTime: () => (this.time().synced ? this.site.clock.now() : null),
       },
       siteObjects: async () => {
@@ -271,14 +271,14 @@ export class Agent {
     });
   }
 
-  private repairDeps() {
-    return { ...this.site, tracker: this.repairTracker, sources: () => this.loop.repairSources() };
+  private operationDeps() {
+    return { ...this.site, tracker: this.operationTracker, sources: () => this.loop.operableBundles() };
   }
 
   /** Most agents never run an action, so this code is loaded at its first use. */
   private actionRunner(): Promise<ActionRunner> {
     this.actions ??= import("../actions/action-runner.ts").then(
-      (loaded) => new loaded.ActionRunner({ ...this.repairDeps(), dataDir: this.config.dataDir }),
+      (loaded) => new loaded.ActionRunner({ ...this.operationDeps(), dataDir: this.config.dataDir }),
     );
     return this.actions;
   }
@@ -308,7 +308,7 @@ export class Agent {
       hubSession,
       backupSync,
       holdTracker: hold.tracker,
-      repairTracker: this.repairTracker,
+      operationTracker: this.operationTracker,
       imageLoop: this.images?.loop,
       boot,
       pauseReason: () => this.pauseReason(),
@@ -343,7 +343,7 @@ export class Agent {
       },
       pullOnce: (source) => this.puller.pullOnce(source),
       copyImages: async (source, images) => (await this.images?.mirror.copyFrom(source, images)) ?? [],
-      holdMessage: () => this.hold.tracker.message() ?? this.repairTracker.message(),
+      holdMessage: () => this.hold.tracker.message() ?? this.operationTracker.message(),
       onChange: this.wake,
     });
   }

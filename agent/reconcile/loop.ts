@@ -19,9 +19,9 @@ import {
 } from "../hub-link/report.ts";
 import type { BackupSync } from "../identity/backup-sync.ts";
 import type { LogSource } from "../logs/select-logs.ts";
+import type { OperableBundle } from "../operations/operable-bundle.ts";
+import type { OperationTracker } from "../operations/operation-tracker.ts";
 import { type BundleOwnership, without } from "../plan/ownership.ts";
-import type { RepairSource } from "../repair/repair-site.ts";
-import type { RepairTracker } from "../repair/repair-tracker.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import { staleSince } from "../sources/freeze-detection.ts";
@@ -33,10 +33,10 @@ import type { DecisionContext } from "./bundle-resolver.ts";
 import type { BundleView } from "./bundle-view.ts";
 import { logSourceOf } from "./log-source.ts";
 import { neededDigests, neededRecords } from "./needed-content.ts";
+import { operableBundleOf } from "./operable-bundles.ts";
 import { Preparer } from "./preparer.ts";
 import { CONTENT_MISSING } from "./progress.ts";
 import { refusedVersions } from "./refused-versions.ts";
-import { repairSourceOf } from "./repair-source.ts";
 import { SerialRunner } from "./serial-runner.ts";
 import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
 
@@ -53,7 +53,7 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   hubSession: HubSession;
   backupSync: BackupSync;
   holdTracker: Pick<HoldTracker, "update" | "message">;
-  repairTracker?: Pick<RepairTracker, "update" | "message" | "suspensions">;
+  operationTracker?: Pick<OperationTracker, "update" | "message" | "suspensions">;
   boot: string;
   /** This is true if the site has no hub, and takes the newest version on its disk. */
   adopt: boolean;
@@ -136,11 +136,11 @@ export class ReconcileLoop {
     return store.bundleStates().map((state) => logSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
   }
 
-  repairSources(): RepairSource[] {
+  operableBundles(): OperableBundle[] {
     const { store, trust } = this.deps;
     return store
       .bundleStates()
-      .map((state) => repairSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
+      .map((state) => operableBundleOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
   }
 
   /**
@@ -252,8 +252,8 @@ export class ReconcileLoop {
   }
 
   private readSite(): Cycle {
-    const { store, trust, assignments, time, holdTracker, repairTracker } = this.deps;
-    repairTracker?.update();
+    const { store, trust, assignments, time, holdTracker, operationTracker } = this.deps;
+    operationTracker?.update();
     return {
       trust: trust(),
       assignments: assignments(),
@@ -292,7 +292,7 @@ export class ReconcileLoop {
   }
 
   private contextOf(cycle: Cycle, bundle: string, mode: Assignment["mode"]): DecisionContext {
-    const { store, adopt, boot, backupSync, repairTracker } = this.deps;
+    const { store, adopt, boot, backupSync, operationTracker } = this.deps;
     const { trust, assignments: set, time, maintenanceHold, committed, ownership } = cycle;
     const item = set?.items.find((entry) => entry.bundle === bundle && entry.mode === mode);
     return {
@@ -305,7 +305,7 @@ export class ReconcileLoop {
       // A maintenance hold postpones updates. It does not stop a preparation, which changes nothing
       // in the cluster.
       maintenanceHold: mode === "run" ? maintenanceHold : null,
-      suspension: mode === "run" ? (repairTracker?.message(bundle) ?? null) : null,
+      suspension: mode === "run" ? (operationTracker?.message(bundle) ?? null) : null,
       versionMarksKnown: backupSync.areVersionMarksKnown(),
       committedByOthers: without(bundle, committed),
       ownership: without(bundle, ownership),
@@ -421,7 +421,7 @@ export class ReconcileLoop {
   }
 
   private siteFacts({ trust, assignments, time }: Pick<Cycle, "trust" | "assignments" | "time">) {
-    const { store, clock, boot, holdTracker, repairTracker } = this.deps;
+    const { store, clock, boot, holdTracker, operationTracker } = this.deps;
     const hold = holdTracker.message();
     return {
       boot,
@@ -434,7 +434,7 @@ export class ReconcileLoop {
       now: clock.now(),
       synced: time.synced,
       holdReason: hold === null ? null : cutWaitingText(hold),
-      suspended: repairTracker?.suspensions() ?? [],
+      suspended: operationTracker?.suspensions() ?? [],
     } satisfies Partial<ReportInput>;
   }
 

@@ -1,38 +1,17 @@
-import type { ActionDeclaration } from "../../shared/documents/action.ts";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { formatRef, type KubeObject, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
-import type { RepairRequest, RepairResult, RepairVerb } from "../../shared/messages/site-repair.ts";
+import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import type { OperationResult, RepairRequest } from "../../shared/messages/site-operation.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { matchesWorkload, namesOf } from "../logs/select-logs.ts";
-import { activeSuspensions, restartLimit, type Suspension, suspendLimit } from "./repair-history.ts";
-import type { RepairTracker } from "./repair-tracker.ts";
+import { type OperableBundle, refusalWhileMoving } from "../operations/operable-bundle.ts";
+import { activeSuspensions, restartLimit, type Suspension, suspendLimit } from "../operations/operation-history.ts";
+import type { OperationTracker } from "../operations/operation-tracker.ts";
 import { healthAfterRestart, restartWorkload, whyNoRestart } from "./restart-workload.ts";
 
-/** A bundle that runs at the site. */
-export interface RepairSource {
-  bundle: string;
-  version: string;
-  /** The workloads that can be restarted. */
-  workloads: readonly ObjectRef[];
-  /** The repairs that the bundle's owners have signed for this site. */
-  allowed: BundleManifest["repair"];
-  /** The actions that are signed for this site, or null if the version is not committed. */
-  actions: readonly SiteAction[] | null;
-  isMoving: boolean;
-}
-
-export interface SiteAction {
-  name: string;
-  declaration: ActionDeclaration;
-  /** The Job, rendered for this site. */
-  template: KubeObject;
-}
-
 export interface RepairDeps {
-  sources(): readonly RepairSource[];
-  tracker: RepairTracker;
+  sources(): readonly OperableBundle[];
+  tracker: OperationTracker;
   kube: Pick<Kube, "get" | "apply">;
   clock: Clock;
 }
@@ -40,7 +19,7 @@ export interface RepairDeps {
 type Request<Verb> = Extract<RepairRequest, { do: Verb }>;
 
 /** Carries out what the hub asks for, if the bundle allows it and the limits are kept. */
-export async function repairSite(request: Request<RepairVerb>, deps: RepairDeps): Promise<RepairResult> {
+export async function repairSite(request: RepairRequest, deps: RepairDeps): Promise<OperationResult> {
   if (request.do === "resume") return resume(request, deps);
   const all = deps.sources();
   const sources = all.filter(({ bundle }) => request.bundles?.includes(bundle) ?? true);
@@ -56,9 +35,9 @@ export async function repairSite(request: Request<RepairVerb>, deps: RepairDeps)
 
 async function restart(
   request: Request<"restart">,
-  sources: readonly RepairSource[],
+  sources: readonly OperableBundle[],
   deps: RepairDeps,
-): Promise<RepairResult> {
+): Promise<OperationResult> {
   const { kube, tracker } = deps;
   const workloads = sources.flatMap((source) => source.workloads.map((ref) => ({ ...source, ref })));
   const matching = workloads.filter(({ ref }) => matchesWorkload(request, formatRef(ref)));
@@ -66,7 +45,7 @@ async function restart(
   if (found === undefined) return { refused: `no such workload; the site can restart ${namesOf(workloads) || "none"}` };
   if (matching.length > 1) return { refused: `name one of these workloads: ${namesOf(matching)}` };
   if (found.allowed?.restart !== true) return { refused: notAllowed(found, "restarts", "restart") };
-  if (found.isMoving) return { refused: isMoving(found) };
+  if (found.isMoving) return { refused: refusalWhileMoving(found) };
   const { bundle, ref } = found;
   const { kind, namespace, name } = ref;
   const title = `${kind} ${namespace}/${name}`;
@@ -84,13 +63,17 @@ async function restart(
   return { words: `${title} was restarted, ${state}`, restarted };
 }
 
-function suspend(request: Request<"suspend">, sources: readonly RepairSource[], { tracker }: RepairDeps): RepairResult {
+function suspend(
+  request: Request<"suspend">,
+  sources: readonly OperableBundle[],
+  { tracker }: RepairDeps,
+): OperationResult {
   const results = sources.map((source) => {
     const { bundle, allowed } = source;
     const allowedMs = durationMs(allowed?.suspendAtMost ?? "0");
     if (allowedMs === 0) return { isDone: false, message: notAllowed(source, "a suspension", "suspendAtMost") };
     const wanted = { bundle, by: "hub", note: request.note, forMs: durationMs(request.for), allowedMs } as const;
-    const refusal = source.isMoving ? isMoving(source) : suspendLimit(tracker.update(), wanted);
+    const refusal = source.isMoving ? refusalWhileMoving(source) : suspendLimit(tracker.update(), wanted);
     if (refusal === null) tracker.suspend(wanted);
     return { isDone: refusal === null, message: refusal ?? tracker.message(bundle) ?? "" };
   });
@@ -99,7 +82,7 @@ function suspend(request: Request<"suspend">, sources: readonly RepairSource[], 
 }
 
 /** The end of a suspension undoes emergency edits, so the hub can end only its own suspensions. */
-function resume({ bundles }: Request<"resume">, { tracker }: RepairDeps): RepairResult {
+function resume({ bundles }: Request<"resume">, { tracker }: RepairDeps): OperationResult {
   const isMeant = ({ by, bundle }: Suspension) => by === "hub" && (bundles?.includes(bundle ?? "") ?? true);
   const ended = activeSuspensions(tracker.update()).filter(isMeant);
   if (ended.length > 0) tracker.resume(isMeant);
@@ -109,11 +92,6 @@ function resume({ bundles }: Request<"resume">, { tracker }: RepairDeps): Repair
   return { words: `the hub's suspension of ${ended.map(({ bundle }) => bundle).join(", ")} has ended${still}` };
 }
 
-function notAllowed({ bundle, version }: RepairSource, what: string, key: string): string {
+function notAllowed({ bundle, version }: OperableBundle, what: string, key: string): string {
   return `${bundle} ${version} does not allow ${what} at this site: its owners must sign a version with \`repair.${key}\``;
-}
-
-/** A hub must not make an update fail, or stop it halfway. */
-export function isMoving({ bundle }: RepairSource): string {
-  return `an update or rollback of ${bundle} is under way: try again when it has ended`;
 }

@@ -11,7 +11,7 @@ import {
 import type { Labels } from "../../shared/documents/schema-types.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { SITE_VERBS, VERBS } from "../../shared/run-verbs.ts";
-import type { Action } from "../../shared/user-roles.ts";
+import type { Permission } from "../../shared/user-roles.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
 import { type PersonOptions, withPersonOptions } from "./options.ts";
@@ -19,7 +19,7 @@ import { findRun } from "./rollout/status.ts";
 import { findSite } from "./site/show.ts";
 
 const ALL_VERBS = [
-  ...new Set<Action>([
+  ...new Set<Permission>([
     ...Object.keys(VERBS),
     ...SITE_VERBS,
     "join",
@@ -28,7 +28,7 @@ const ALL_VERBS = [
     "run",
     "suspend",
     "images",
-  ] as Action[]),
+  ] as Permission[]),
 ];
 
 interface Target {
@@ -43,7 +43,7 @@ export function whoCanCommand(context: CliContext): Command {
     .option("--rollout <name>", "for this rollout")
     .option("--site <id>", "at this site");
   return withPersonOptions(command).action(
-    async (verb: Action, options: PersonOptions & { rollout?: string; site?: string }) => {
+    async (verb: Permission, options: PersonOptions & { rollout?: string; site?: string }) => {
       const hub = new HubClient(context, options);
       const list = await hub.get(peopleList, "/api/v1/people");
       const target = {
@@ -64,7 +64,7 @@ export function whoCanCommand(context: CliContext): Command {
  * Returns the people and groups that may use the verb for the target, or at all if there is no
  * target.
  */
-export function whoCan({ people, groups }: PeopleList, verb: Action, { bundle, labels }: Target) {
+export function whoCan({ people, groups }: PeopleList, verb: Permission, { bundle, labels }: Target) {
   const all = [
     ...people.map(({ name, grants }) => ({ who: name, grants })),
     ...groups.map(({ group, ...grant }) => ({ who: `members of ${group}`, grants: [grant] })),

@@ -18,7 +18,7 @@ export interface Signing {
 
 export function recordEntry(before: SiteRecord | undefined, after: SiteRecord, signing: Signing): AuditEntry {
   return entryOf(
-    recordAction(before, after),
+    recordChangeName(before, after),
     `site ${after.id}`,
     before && recordState(before),
     recordState(after),
@@ -30,7 +30,7 @@ export function rootEntry(before: RootDocument, after: RootDocument, signing: Si
   return entryOf("change-root", `root ${after.number}`, rootState(before), rootState(after), signing);
 }
 
-function recordAction(before: SiteRecord | undefined, after: SiteRecord): string {
+function recordChangeName(before: SiteRecord | undefined, after: SiteRecord): string {
   if (after.retired === true && before?.retired !== true) return "retire";
   if (before === undefined) return "accept";
   if (after.reportKeys.some((key) => !before.reportKeys.includes(key))) return "replace";

@@ -3,7 +3,7 @@ import { withLocation } from "../common/repository/open-rollout-file.ts";
 import { approvalWarnings } from "../common/waves/approvals.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { supersededBy } from "../rollout/apply-action.ts";
+import { supersededBy } from "../rollout/apply-verb.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
 import { goesUp, isEarlier, revertedByFile, stepsBack, whyNoRun } from "../rollout/file-change.ts";
 import type { Run } from "../rollout/run.ts";

@@ -1,13 +1,13 @@
 import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { SITE_NAMESPACE } from "../../shared/documents/site-record.ts";
-import { isActionRequest, type RepairRequest } from "../../shared/messages/site-repair.ts";
+import { isActionRequest, type OperationRequest } from "../../shared/messages/site-operation.ts";
 import { roleSigners } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";
 import { recordEntry, rootEntry } from "../audit/document-entries.ts";
 import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../common/audit/entry.ts";
-import type { LogCommand, RepairCommand } from "../people/commands.ts";
+import type { LogCommand, OperationCommand } from "../people/commands.ts";
 import type { AcceptedRecord } from "../repository/repository-state.ts";
 import type { Run } from "../rollout/run.ts";
 import type { RolloutChange } from "./rollout-changes.ts";
@@ -104,7 +104,7 @@ export function logAuditEntry({ site, query, who, origin }: LogCommand, now: num
   };
 }
 
-function repairDetails(request: RepairRequest): AuditEntry["after"] {
+function operationDetails(request: OperationRequest): AuditEntry["after"] {
   if (isActionRequest(request)) {
     const { bundle, action, id } = request;
     const parameters = request.do === "run" ? Object.entries(request.parameters).map((each) => each.join("=")) : [];
@@ -118,8 +118,8 @@ function repairDetails(request: RepairRequest): AuditEntry["after"] {
   };
 }
 
-/** Records who asked a site for which repair. The site's events say what the site then did. */
-export function repairAuditEntry({ site, request, who, reason, origin }: RepairCommand, now: number): AuditEntry {
+/** Records who asked a site for which operation. The site's events say what it then did. */
+export function operationAuditEntry({ site, request, who, reason, origin }: OperationCommand, now: number): AuditEntry {
   return {
     at: formatTimestamp(now),
     who,
@@ -128,7 +128,7 @@ export function repairAuditEntry({ site, request, who, reason, origin }: RepairC
     target: `site ${site}`,
     reason,
     before: null,
-    after: repairDetails(request),
+    after: operationDetails(request),
   };
 }
 

@@ -3,7 +3,7 @@ import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
 import type { RunCommand } from "../people/commands.ts";
-import { applyAction, supersededBy } from "../rollout/apply-action.ts";
+import { applyVerb, supersededBy } from "../rollout/apply-verb.ts";
 import { isStop } from "../rollout/blockers.ts";
 import { type BundleFacts, factsOfBundle } from "../rollout/bundle-facts.ts";
 import { resumeCatchUp } from "../rollout/catch-up.ts";
@@ -17,7 +17,7 @@ import type { AuditedCommand } from "./audit-entries.ts";
 import type { DecisionInput } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
 import { restartRollout } from "./rollout-changes.ts";
-import { afterActionBy } from "./site-commands.ts";
+import { afterCommandBy } from "./site-commands.ts";
 import { upgradeWaits, withoutUpgradeWaits } from "./upgrade-waits.ts";
 
 export interface PlannedCommand {
@@ -76,7 +76,7 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
     if (resumed === null) throw new AppError("usage", refusal, { where: run.id });
     return { ...resumed, result };
   }
-  const applied = applyAction(run, command, facts, state.members);
+  const applied = applyVerb(run, command, facts, state.members);
   if (verb === "pause" && applied.run === run) return { input: null, result };
   const notices = applied.news === null ? [] : [notice(now, "run", `${applied.news} by ${who}: ${reason}`, { who })];
   const runs = [{ ...applied.run, requests: withRequest(run.requests, request) }];
@@ -85,7 +85,7 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
     input: { runs, notices, command: auditedCommand({ ...command, run: run.id }) },
     more: {
       ...(endsRestore && endRestore(state)),
-      ...(site !== undefined && { sites: afterActionBy(who, state.site(site)) }),
+      ...(site !== undefined && { sites: afterCommandBy(who, state.site(site)) }),
     },
     result,
   };

@@ -23,7 +23,7 @@ import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, ExpiredRows, Notice, Store, Writer } from "../store/store.ts";
 import type { HubPort, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
-import { logAuditEntry, recordAuditEntries, repairAuditEntry, rootAuditEntries } from "./audit-entries.ts";
+import { logAuditEntry, operationAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";
 import { planCommand } from "./commands.ts";
 import { type DecisionInput, decide } from "./decide.ts";
 import { DiffCollector } from "./diff-collector.ts";
@@ -38,7 +38,7 @@ import { ReconnectWait } from "./reconnect-wait.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { rewind } from "./rewind.ts";
 import { rolloutChanges } from "./rollout-changes.ts";
-import { afterActionBy, planSiteCommand } from "./site-commands.ts";
+import { afterCommandBy, planSiteCommand } from "./site-commands.ts";
 import { WakeTimer } from "./wake-timer.ts";
 
 /** After a task that changed something or failed, the next decision follows within this time. */
@@ -165,14 +165,14 @@ export class Engine implements HubPort, BusEvents {
     return this.publisher.questions.logs(this.siteAsShown(command.site), command.query);
   };
 
-  readonly repair: HubPort["repair"] = async (command) => {
+  readonly operate: HubPort["operate"] = async (command) => {
     const { site, request, who } = command;
-    const audit = () => [repairAuditEntry(command, this.options.clock.now())];
+    const audit = () => [operationAuditEntry(command, this.options.clock.now())];
     if (request.do !== "result")
       await this.queue.run(() =>
-        this.commit("repair", { audit: audit(), sites: afterActionBy(who, this.state.site(site)) }),
+        this.commit("repair", { audit: audit(), sites: afterCommandBy(who, this.state.site(site)) }),
       );
-    const outcome = await this.publisher.questions.repair(this.siteAsShown(site), request);
+    const outcome = await this.publisher.questions.operate(this.siteAsShown(site), request);
     // Clients poll for the result of an action, so only the answer that has the output is audited.
     if (request.do === "result" && "run" in outcome && outcome.run?.state !== "running")
       await this.queue.run(() => this.commit("logs", { audit: audit() }));

@@ -48,7 +48,7 @@ export function planSiteCommand(
   const audited = { action: verb, target: `site ${id}`, who, reason, origin, result: message };
   return {
     batch: {
-      sites: verb === "sync" ? afterActionBy(who, site) : [{ ...site, requests: [request] }],
+      sites: verb === "sync" ? afterCommandBy(who, site) : [{ ...site, requests: [request] }],
       notices: [notice(now, "run", news, { who })],
       audit: auditEntries({ command: audited, changes: [], decided: [], known: new Map(), now }),
     },
@@ -57,10 +57,10 @@ export function planSiteCommand(
 }
 
 /**
- * Returns the rows to store for an action that leaves no request at the site, such as a repair.
+ * Returns the rows to store for a command that leaves no request at the site, such as a repair.
  * After it, the next request of anybody else is new.
  */
-export function afterActionBy(who: string, site: Site): Site[] {
+export function afterCommandBy(who: string, site: Site): Site[] {
   return site.requests?.some((request) => request.who !== who) ? [{ ...site, requests: [] }] : [];
 }
 

@@ -1,7 +1,7 @@
 import * as z from "zod/mini";
 import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
-import type { Action } from "../../shared/user-roles.ts";
+import type { Permission } from "../../shared/user-roles.ts";
 import { actionAnswer, actionResultRequest, actionRunRequest } from "../common/contract/actions.ts";
 import { fleetView, returnView } from "../common/contract/fleet.ts";
 import { fleetExport } from "../common/contract/fleet-export.ts";
@@ -35,8 +35,8 @@ export interface ApiRoute extends Pick<ReadRoute, "name" | "path" | "summary"> {
   body?: z.ZodMiniType;
   /** `events` stands for a stream of server-sent events. */
   answer: z.ZodMiniType | "events";
-  /** Lists the actions of the route for which the caller needs a role. */
-  verbs?: readonly Action[];
+  /** Lists the permissions that the caller of the route needs. */
+  verbs?: readonly Permission[];
 }
 
 const runPath = "/api/v1/rollouts/{name}/runs/{id}";

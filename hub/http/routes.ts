@@ -32,7 +32,7 @@ import { addPeopleRoutes } from "./routes/people-routes.ts";
 import { addRolloutRoutes, findRun } from "./routes/rollout-routes.ts";
 import { handleRunVerb } from "./routes/run-verb.ts";
 import { handleSiteLogs } from "./routes/site-logs.ts";
-import { handleSiteRepair } from "./routes/site-repair.ts";
+import { handleSiteOperation } from "./routes/site-operation.ts";
 import { addSiteRoutes } from "./routes/site-routes.ts";
 import { handleSiteVerb } from "./routes/site-verb.ts";
 import type { StaticFile } from "./static-files.ts";
@@ -144,11 +144,11 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.post("/api/v1/rollouts/:name/runs/:id/:verb", verbLimit, (context) => handleRunVerb(context, options));
   app.post("/api/v1/fleet/:verb", verbLimit, (context) => handleFleetVerb(context, options));
   app.post("/api/v1/sites/:id/logs", verbLimit, handleSiteLogs);
-  app.post("/api/v1/sites/:id/restart", verbLimit, (context) => handleSiteRepair(context, "restart"));
-  app.post("/api/v1/sites/:id/suspend", verbLimit, (context) => handleSiteRepair(context, "suspend"));
-  app.post("/api/v1/sites/:id/resume", verbLimit, (context) => handleSiteRepair(context, "resume"));
-  app.post("/api/v1/sites/:id/run", verbLimit, (context) => handleSiteRepair(context, "run"));
-  app.post("/api/v1/sites/:id/result", verbLimit, (context) => handleSiteRepair(context, "result"));
+  app.post("/api/v1/sites/:id/restart", verbLimit, (context) => handleSiteOperation(context, "restart"));
+  app.post("/api/v1/sites/:id/suspend", verbLimit, (context) => handleSiteOperation(context, "suspend"));
+  app.post("/api/v1/sites/:id/resume", verbLimit, (context) => handleSiteOperation(context, "resume"));
+  app.post("/api/v1/sites/:id/run", verbLimit, (context) => handleSiteOperation(context, "run"));
+  app.post("/api/v1/sites/:id/result", verbLimit, (context) => handleSiteOperation(context, "result"));
   app.post("/api/v1/sites/:id/:verb", verbLimit, (context) => handleSiteVerb(context, options));
 
   app.notFound((context) =>

@@ -2,7 +2,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
 import type { Ask } from "../../shared/messages/protocol.ts";
 import type { LogQuery } from "../../shared/messages/site-logs.ts";
-import type { RepairRequest } from "../../shared/messages/site-repair.ts";
+import type { OperationRequest } from "../../shared/messages/site-operation.ts";
 import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import type { Bus } from "../broker/bus.ts";
 import { type Signer, signFrame } from "./sign-frame.ts";
@@ -11,7 +11,7 @@ export type Question =
   | { what: "sync" | "objects" }
   | { what: "announce"; hub: string }
   | { what: "logs"; boot: string; query: LogQuery }
-  | { what: "repair"; boot: string; request: RepairRequest }
+  | { what: "repair"; boot: string; request: OperationRequest }
   | { what: "diff"; diff: string };
 
 /** Sends a request without waiting or retrying. A site that is offline simply does not answer. */

@@ -1,11 +1,11 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { Answer } from "../../shared/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
-import { isActionRequest, type RepairRequest } from "../../shared/messages/site-repair.ts";
+import { isActionRequest, type OperationRequest } from "../../shared/messages/site-operation.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { Site } from "../fleet/site.ts";
-import type { RepairOutcome } from "../people/commands.ts";
+import type { OperationOutcome } from "../people/commands.ts";
 import type { ObjectsAnswer } from "../views/snapshot.ts";
 import type { Question } from "./ask-site.ts";
 
@@ -63,7 +63,7 @@ export class SiteQuestions {
     return "missing" in reply ? reply : (reply.logs ?? { missing: "the site answered without logs" });
   }
 
-  async repair(site: Site, request: RepairRequest): Promise<RepairOutcome> {
+  async operate(site: Site, request: OperationRequest): Promise<OperationOutcome> {
     const refused = whyNotAsked(site, isActionRequest(request) ? "action" : "repair");
     if (refused !== null) return { refused };
     const reply = await this.request(site, { what: "repair", boot: site.boot ?? "", request });

@@ -1,5 +1,5 @@
 import type { LogQuery } from "../../shared/messages/site-logs.ts";
-import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
+import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
 import type { Origin } from "../common/audit/entry.ts";
 import type { SiteChange } from "../common/contract/verb.ts";
@@ -45,9 +45,9 @@ export interface LogCommand {
   origin: Origin;
 }
 
-export interface RepairCommand {
+export interface OperationCommand {
   site: string;
-  request: RepairRequest;
+  request: OperationRequest;
   who: string;
   /** Reading the result of an action needs no reason. */
   reason: string | null;
@@ -55,16 +55,16 @@ export interface RepairCommand {
 }
 
 /** Says which verb a person's role must allow for each request. */
-export const VERB_OF_REPAIR = {
+export const VERB_OF_OPERATION = {
   restart: "restart",
   suspend: "suspend",
   resume: "suspend",
   run: "run",
   result: "run",
-} as const satisfies Record<RepairRequest["do"], string>;
+} as const satisfies Record<OperationRequest["do"], string>;
 
 /** Without an answer, the site may have done it or not. */
-export type RepairOutcome = RepairResult | { isUnanswered: true };
+export type OperationOutcome = OperationResult | { isUnanswered: true };
 
 /** Pauses or resumes all rollouts. */
 export interface FleetCommand {

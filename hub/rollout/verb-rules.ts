@@ -8,9 +8,9 @@ import { approvesTakeovers, unapprovedSites } from "./takeover.ts";
 
 /**
  * Describes what a person asks of a run. `wave` is the wave that the person saw open, and the hub
- * refuses the action if that wave is not open. `skip` has a site, and so may `approve`.
+ * refuses the command if that wave is not open. `skip` has a site, and so may `approve`.
  */
-export interface RunAction extends Pick<Approval, "who" | "aliases" | "reason"> {
+export interface VerbCommand extends Pick<Approval, "who" | "aliases" | "reason"> {
   verb: RunVerb;
   wave?: string | undefined;
   site?: string | undefined;
@@ -46,11 +46,11 @@ function waitsForResume({ stable, behind }: Standing): boolean {
   return stable?.pausedBy != null || [...behind.values()].some(({ reason }) => reason === "upgrade");
 }
 
-/** Returns the reason why a person's action is refused, or null if it is allowed. */
-export function refusalReason(run: Run, action: RunAction, blockers: readonly Blocker[]): string | null {
+/** Returns the reason why a person's command is refused, or null if it is allowed. */
+export function refusalReason(run: Run, command: VerbCommand, blockers: readonly Blocker[]): string | null {
   const { id, phase } = run;
-  const { verb, who, wave, site = "" } = action;
-  const isTakeover = approvesTakeovers(run, action);
+  const { verb, who, wave, site = "" } = command;
+  const isTakeover = approvesTakeovers(run, command);
   if (isTakeover && site !== "" && !unapprovedSites(run).includes(site)) {
     return `no takeover of ${site} waits for an approval in ${id}`;
   }
@@ -67,10 +67,10 @@ export function refusalReason(run: Run, action: RunAction, blockers: readonly Bl
   if (!isTakeover && WAVE_VERBS.has(verb) && open !== undefined && wave === undefined) {
     return `${verb} needs the name of the wave that is open: ${open}`;
   }
-  if (verb === "approve" && run.startedBy !== undefined && isSamePerson(action, { who: run.startedBy })) {
+  if (verb === "approve" && run.startedBy !== undefined && isSamePerson(command, { who: run.startedBy })) {
     return `${who} started ${id}: somebody else must approve it`;
   }
-  if (verb === "approve" && run.author !== undefined && isSamePerson(action, { who: run.author })) {
+  if (verb === "approve" && run.author !== undefined && isSamePerson(command, { who: run.author })) {
     return `${who} wrote the commit that ${run.target.version} was built from: somebody else must approve it`;
   }
   if (verb === "skip" && !run.sites.has(site)) return `${id} has no site ${site}`;

@@ -9,8 +9,8 @@ import type {
   FleetCommand,
   FleetCommandResult,
   LogCommand,
-  RepairCommand,
-  RepairOutcome,
+  OperationCommand,
+  OperationOutcome,
   Repeatable,
   RunCommand,
   SiteCommand,
@@ -107,7 +107,7 @@ export interface HubPort {
   /** Stores the request in the audit log, and then asks the site. The answer is not stored. */
   logs(command: LogCommand): Promise<SiteLogs>;
   /** Asks the site. A change is audited before it is sent, and output before it is returned. */
-  repair(command: RepairCommand): Promise<RepairOutcome>;
+  operate(command: OperationCommand): Promise<OperationOutcome>;
   pollRepository(): void;
   /**
    * Carries out a command, and resolves with its run once the run is stored. Throws `not-found` for

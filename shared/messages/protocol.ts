@@ -12,7 +12,7 @@ import { AppError } from "../errors.ts";
 import { diff } from "./diff.ts";
 import { logQuery, siteLogs } from "./site-logs.ts";
 import { siteObjects } from "./site-objects.ts";
-import { repairRequest, repairResult } from "./site-repair.ts";
+import { operationRequest, operationResult } from "./site-operation.ts";
 
 /** Defines the MQTT 3.1.1 topics, `skerry/1/<fleet>/<site>/...`, and the small messages. */
 
@@ -146,7 +146,7 @@ export const ask = z.discriminatedUnion("what", [
    */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("logs"), boot: bootNonce, query: logQuery }),
   /**
-   * Requests a repair from an agent of 0.4.0 or later. Only the agent process with this `boot`
+   * Requests an operation from an agent of 0.4.0 or later. Only the agent process with this `boot`
    * carries it out, and only once.
    */
   z.strictObject({
@@ -154,7 +154,7 @@ export const ask = z.discriminatedUnion("what", [
     deadline: z.string(),
     what: z.literal("repair"),
     boot: bootNonce,
-    request: repairRequest,
+    request: operationRequest,
   }),
   /** Requests the changes of a prepared version, by the hash that the site reported. */
   z.strictObject({ id: dnsLabel, deadline: z.string(), what: z.literal("diff"), diff: shortDigest }),
@@ -171,7 +171,7 @@ export const answer = z.strictObject({
   /** Present only in answers to `logs`. */
   logs: z.optional(siteLogs),
   /** Present only in answers to `repair`. */
-  repair: z.optional(repairResult),
+  repair: z.optional(operationResult),
   /**
    * The issuer of the certificate that a TLS-inspecting proxy presents to the site. It is present
    * only in answers to `identify`, because hubs of 0.1.0 do not know this field and never send

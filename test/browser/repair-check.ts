@@ -32,7 +32,7 @@ export const REPAIR_CHECKS: readonly Check[] = [
         await dialog.getByRole("button", { name: "Close" }).click();
       }
       assert.deepEqual(
-        hub.repairCommands.map(({ request }) => request),
+        hub.operationCommands.map(({ request }) => request),
         [
           { do: "restart", workload: "Deployment/till", namespace: "shop" },
           { do: "suspend", bundles: ["pos"], for: "1h", note: "it hangs (operator)" },
@@ -54,8 +54,8 @@ export const REPAIR_CHECKS: readonly Check[] = [
       hub.show({ ...scene, bundles: new Map([["pos", new Map([["1.4.2", version]])]]) });
       const hash = sha256Hex("operator");
       hub.people.set(hash, { name: "operator", hash, roles: ["operator"], emails: [], createdAt: 0 });
-      hub.repairCommands.length = 0;
-      hub.nextRepairOutcomes.push({ isUnanswered: true }, ...[RUNNING, NO_PAPER, {}].map(runAnswer));
+      hub.operationCommands.length = 0;
+      hub.nextOperationOutcomes.push({ isUnanswered: true }, ...[RUNNING, NO_PAPER, {}].map(runAnswer));
       const page = await stage.open({}, "sites/s-0005");
       await page.getByRole("button", { name: "Run printer-test" }).click();
       assert.equal(await page.getByText("Run reboot").count(), 0);
@@ -76,7 +76,7 @@ export const REPAIR_CHECKS: readonly Check[] = [
       await page.getByRole("button", { name: "Last result of printer-test" }).click();
       await page.getByText("printer-test succeeded with exit code 0.").waitFor();
       hub.show(scene);
-      const [first, ...later] = hub.repairCommands.map(({ request }) => request);
+      const [first, ...later] = hub.operationCommands.map(({ request }) => request);
       assert.ok(first?.do === "run");
       assert.deepEqual(first.parameters, { PRINTER: "back", COPIES: "2" });
       const last = { do: "result", bundle: "pos", action: "printer-test" };

@@ -2,11 +2,11 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { UNKNOWN_ORIGIN } from "../../hub/common/audit/entry.ts";
 import type { Grant } from "../../hub/common/grants/grant.ts";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
-import type { RepairRequest, RepairResult } from "../../shared/messages/site-repair.ts";
+import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
 const TILL = { bundle: "pos", kind: "Deployment", namespace: "shop", name: "till" };
-const results = new Map<string, RepairResult>();
+const results = new Map<string, OperationResult>();
 
 let fleet: DailyFleet;
 beforeAll(async () => {
@@ -73,8 +73,8 @@ test("a selector passes over an offline site, and stops where the workload does 
 }, 60_000);
 
 test("a limited role restarts and suspends only its bundles at its sites", async () => {
-  const ask = (limits: Omit<Grant, "roles">, request: RepairRequest) =>
-    limitedHub(fleet.lab.hub, [{ roles: ["viewer"] }, { roles: ["operator"], ...limits }]).repair({
+  const ask = (limits: Omit<Grant, "roles">, request: OperationRequest) =>
+    limitedHub(fleet.lab.hub, [{ roles: ["viewer"] }, { roles: ["operator"], ...limits }]).operate({
       site: "s-3",
       request,
       who: "eve",

@@ -4,13 +4,13 @@ import { UNKNOWN_ORIGIN } from "../../hub/common/audit/entry.ts";
 import type { Grant } from "../../hub/common/grants/grant.ts";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { ActionRequest, RepairResult } from "../../shared/messages/site-repair.ts";
+import type { ActionRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import { NO_PAPER, RUNNING, runAnswer } from "../support/action-run.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
 const TARGET = { bundle: "pos", action: "printer-test", id: "a" };
 /** The next answers of each site. After them, it answers with a success. */
-const answers = new Map<string, RepairResult[]>();
+const answers = new Map<string, OperationResult[]>();
 
 let fleet: DailyFleet;
 beforeAll(async () => {
@@ -104,7 +104,7 @@ test.each<ActionRequest>([
   { do: "result", ...TARGET },
 ])("$do needs a role for the bundle at the site", async (request) => {
   const ask = (limits: Omit<Grant, "roles">) =>
-    limitedHub(fleet.lab.hub, [{ roles: ["viewer"] }, { roles: ["operator"], ...limits }]).repair({
+    limitedHub(fleet.lab.hub, [{ roles: ["viewer"] }, { roles: ["operator"], ...limits }]).operate({
       site: "s-3",
       request,
       who: "eve",

@@ -33,8 +33,9 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "agent/cli/hold.ts": "a command that writes one file atomically",
   "agent/hold/hold-files.ts": "writes one file atomically, and answers after that",
   "agent/actions/action-runner.ts": "the Job is sent once, after its run is stored; test/agent/actions kills the agent",
-  "agent/actions/run-output.ts": "the file is written whole, and again if the agent dies before it stores the result",
-  "agent/repair/repair-files.ts": "each file is written whole; test/agent/repair kills the agent between them",
+  "agent/actions/action-output.ts":
+    "the file is written whole, and again if the agent dies before it stores the result",
+  "agent/operations/operation-files.ts": "each file is written whole; test/agent/repair kills the agent between them",
   "agent/repair/restart-workload.ts": "one request, which is counted before it is sent, and never repeated",
   "agent/identity/kube-backup.ts": "port backup: backup-sync.ts",
   "agent/hub-link/file-requests.ts": "requests a file of the mirror, which changes nothing",

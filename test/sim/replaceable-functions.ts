@@ -20,7 +20,7 @@ export const REPLACEABLE: Functions = {
   "hub/common/waves/eligibility.ts": ["ineligibleReason"],
   "hub/rollout/sites/evidence.ts": ["hasAcknowledged", "freshUntil"],
   "hub/rollout/gates/wave-gate.ts": ["waveGate", "tooManyFailures"],
-  "hub/rollout/apply-action.ts": ["applyAction"],
+  "hub/rollout/apply-verb.ts": ["applyVerb"],
   "hub/rollout/sites/outcome.ts": ["nextProgress"],
   "hub/rollout/pace.ts": ["freeSlots", "recordAssignments"],
   "hub/common/waves/create-plan.ts": ["createPlan"],

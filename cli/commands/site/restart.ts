@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Command, Option } from "commander";
 import { siteObjectList } from "../../../hub/common/contract/site.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
-import type { RestartedWorkload } from "../../../shared/messages/site-repair.ts";
+import type { RestartedWorkload } from "../../../shared/messages/site-operation.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";

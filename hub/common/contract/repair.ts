@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
 import { dnsLabel } from "../../../shared/documents/schema-types.ts";
-import { positiveDuration, restartedWorkload, restartTarget } from "../../../shared/messages/site-repair.ts";
+import { positiveDuration, restartedWorkload, restartTarget } from "../../../shared/messages/site-operation.ts";
 import { siteVerbAnswer, siteVerbRequest } from "./verb.ts";
 
 /** A request without `bundle` applies to all bundles of the site. */

@@ -8,7 +8,7 @@ import {
   labelSelector,
   matchesPattern,
 } from "../../../shared/documents/schema-types.ts";
-import { type Action, isPermitted, USER_ROLES } from "../../../shared/user-roles.ts";
+import { isPermitted, type Permission, USER_ROLES } from "../../../shared/user-roles.ts";
 
 const fields = {
   roles: z.array(z.enum(USER_ROLES)).check(z.minLength(1)),
@@ -26,7 +26,7 @@ export const grant = z.strictObject(fields);
 export type Grant = Readonly<z.infer<typeof grant>>;
 
 /**
- * What an action applies to. `bundle` is null if the action concerns all bundles, and `labels` is
+ * What a command applies to. `bundle` is null if the command concerns all bundles, and `labels` is
  * null for a site that has no record.
  */
 export interface Place {
@@ -51,7 +51,7 @@ export function isLimited({ bundles, sites }: Grant): boolean {
 }
 
 /** Returns the grants whose roles allow a verb, regardless of their limits. */
-export function grantsFor(grants: readonly Grant[], verb: Action): Grant[] {
+export function grantsFor(grants: readonly Grant[], verb: Permission): Grant[] {
   return grants.filter(({ roles }) => isPermitted(roles, verb));
 }
 

@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { type Credential, currentValue } from "../../../shared/files/follow-files.ts";
-import { type Action, isPermitted, type UserRole } from "../../../shared/user-roles.ts";
+import { isPermitted, type Permission, type UserRole } from "../../../shared/user-roles.ts";
 import type { MeView } from "../../common/contract/verb.ts";
 import type { Grant } from "../../common/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
@@ -85,7 +85,7 @@ export function rolesOf(caller: SignedInCaller): readonly UserRole[] {
  * Returns the name to record, or a refusal. With the shared token the name is unproven, so that
  * token cannot approve.
  */
-export function authorize(caller: SignedInCaller, verb: Action, statedName: string | undefined): string | Response {
+export function authorize(caller: SignedInCaller, verb: Permission, statedName: string | undefined): string | Response {
   if (caller.kind === "shared") {
     if (verb === "approve") {
       return problemResponse("forbidden", "an approval needs a personal token, and this is the hub's shared one", {

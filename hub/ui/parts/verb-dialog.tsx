@@ -58,7 +58,7 @@ export function openSiteVerb(site: string, siteVerb: SiteVerb): void {
   open({ site, siteVerb });
 }
 
-export function openRepair(request: RepairRequest | ActionRequest): void {
+export function openOperation(request: RepairRequest | ActionRequest): void {
   open(request);
 }
 

@@ -38,7 +38,7 @@ interface FormProps {
   verb: string;
   children: ComponentChildren;
   close(): void;
-  /** Makes the form show the hub's response, for actions whose effect the page does not show. */
+  /** Makes the form show the hub's response, for commands whose effect the page does not show. */
   showsResult?: boolean;
   /** Takes the hub's response, which is null if it was lost and the request may have arrived. */
   onSent?: ((response: unknown) => void) | undefined;

@@ -19,7 +19,7 @@ import { WaveTrack } from "../parts/wave-track.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { Changes } from "./changes.tsx";
 import { Preview } from "./preview.tsx";
-import { buttonNames, RunActions } from "./run-actions.tsx";
+import { buttonNames, RunButtons } from "./run-buttons.tsx";
 import { RunSites } from "./run-sites.tsx";
 import { RunTable } from "./run-table.tsx";
 
@@ -99,7 +99,7 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
           <WithCode text={withButtonNames(`${message} ${next}`, buttons)} />
         </Notice>
       ))}
-      <RunActions run={run} file={file} />
+      <RunButtons run={run} file={file} />
       {file && <SitesBehind sites={fleet.sites} rollout={run.rollout} buttons={buttons} />}
       {run.recordsOnly !== true && <Changes key={run.id} run={run} />}
       <section aria-labelledby="waves-title">

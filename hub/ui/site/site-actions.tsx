@@ -4,7 +4,7 @@ import type { ActionAnswer } from "../../common/contract/actions.ts";
 import type { ActionView } from "../../common/contract/site.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
-import { openRepair } from "../parts/verb-dialog.tsx";
+import { openOperation } from "../parts/verb-dialog.tsx";
 import { postAsPerson } from "../parts/verb-form.tsx";
 import { type Answer, askHub } from "../state/hub-answer.ts";
 
@@ -33,7 +33,7 @@ export function SiteAction({ site, bundle, action }: { site: string; bundle: str
   }, [followed, site, bundle, name]);
   const open = (): void => {
     const id = Array.from(crypto.getRandomValues(new Uint32Array(2)), (part) => part.toString(36)).join("");
-    openRepair({ site, bundle, action, id, onStarted: (data) => setFollowed({ id, data, refusal: null }) });
+    openOperation({ site, bundle, action, id, onStarted: (data) => setFollowed({ id, data, refusal: null }) });
   };
   const showLast = (): void => setFollowed({ id: undefined, data: null, refusal: null });
   return (

@@ -1,4 +1,4 @@
-import { openRepair, openSiteRevert } from "../parts/verb-dialog.tsx";
+import { openOperation, openSiteRevert } from "../parts/verb-dialog.tsx";
 
 const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
 
@@ -12,7 +12,7 @@ interface Workload {
 export function RestartButton({ site, object }: { site: string; object: Workload }) {
   const { apiVersion, kind, namespace, name } = object;
   if (apiVersion !== "apps/v1" || !RESTARTABLE.has(kind)) return null;
-  const open = () => openRepair({ site, repair: "restart", workload: `${kind}/${name}`, namespace });
+  const open = () => openOperation({ site, repair: "restart", workload: `${kind}/${name}`, namespace });
   return (
     <div class="site-logs">
       <button type="button" class="verb" aria-label={`Restart ${name}`} onClick={open}>
@@ -33,7 +33,7 @@ interface RepairProps {
 export function RepairButtons({ site, bundle, isSuspended, canRevert }: RepairProps) {
   return (
     <div class="site-logs">
-      <button type="button" class="verb" onClick={() => openRepair({ site, repair: "suspend", bundle })}>
+      <button type="button" class="verb" onClick={() => openOperation({ site, repair: "suspend", bundle })}>
         Suspend {bundle}
       </button>
       {canRevert && !isSuspended && (
@@ -42,7 +42,7 @@ export function RepairButtons({ site, bundle, isSuspended, canRevert }: RepairPr
         </button>
       )}
       {isSuspended && (
-        <button type="button" class="verb" onClick={() => openRepair({ site, repair: "resume", bundle })}>
+        <button type="button" class="verb" onClick={() => openOperation({ site, repair: "resume", bundle })}>
           End the suspension of {bundle}
         </button>
       )}

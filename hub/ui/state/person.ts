@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { type Action, isPermitted } from "../../../shared/user-roles.ts";
+import { isPermitted, type Permission } from "../../../shared/user-roles.ts";
 import type { MeView } from "../../common/contract/verb.ts";
 import { askHub } from "./hub-answer.ts";
 
@@ -7,7 +7,7 @@ import { askHub } from "./hub-answer.ts";
 export const me = signal<MeView | null>(null);
 
 /** Whether the person may use this verb only for some bundles or sites. */
-export function isLimitedFor(verb: Action): boolean {
+export function isLimitedFor(verb: Permission): boolean {
   const allowing = me.value?.grants.filter(({ roles }) => isPermitted(roles, verb)) ?? [];
   return allowing.length > 0 && allowing.every(({ bundles, sites }) => bundles !== undefined || sites !== undefined);
 }

@@ -1,14 +1,14 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { isActionRequest } from "../../../shared/messages/site-repair.ts";
+import { isActionRequest } from "../../../shared/messages/site-operation.ts";
 import { covers, coversLabels, type Grant, grantsFor } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import {
   type LogCommand,
-  type RepairCommand,
+  type OperationCommand,
   type RunCommand,
   type SiteCommand,
-  VERB_OF_REPAIR,
+  VERB_OF_OPERATION,
 } from "../../people/commands.ts";
 import { forbidden } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
@@ -78,16 +78,16 @@ export function limitLogCommand(command: LogCommand, snapshot: Snapshot, grants:
 }
 
 /** Restricts the request to the bundles that the person may change. */
-export function limitRepairCommand(
-  command: RepairCommand,
+export function limitOperationCommand(
+  command: OperationCommand,
   snapshot: Snapshot,
   grants: readonly Grant[],
-): RepairCommand {
+): OperationCommand {
   const { site, request } = command;
   const member = snapshot.members.find(({ id }) => id === site);
   if (member === undefined) throw new AppError("not-found", `there is no site ${site}`);
   const { labels } = member;
-  const here = grantsFor(grants, VERB_OF_REPAIR[request.do]).filter((grant) => coversLabels(grant, labels));
+  const here = grantsFor(grants, VERB_OF_OPERATION[request.do]).filter((grant) => coversLabels(grant, labels));
   if (here.some(({ bundles }) => bundles === undefined)) return command;
   const named = isActionRequest(request) ? [request.bundle] : request.bundles;
   const asked = named ?? member.site.report?.body.items.map(({ bundle }) => bundle) ?? [];

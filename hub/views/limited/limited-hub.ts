@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { AppError } from "../../../shared/errors.ts";
-import type { Action } from "../../../shared/user-roles.ts";
+import type { Permission } from "../../../shared/user-roles.ts";
 import { covers, type Grant, grantsFor, isLimited } from "../../common/grants/grant.ts";
 import type { JoinPort } from "../../joins/join-port.ts";
 import { limitMember } from "../../people/limit-member.ts";
@@ -8,7 +8,7 @@ import { forbidden } from "../../people/limit-pause.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import type { HubPort } from "../snapshot.ts";
 import { type LimitedMembers, limitSnapshot } from "./limit-snapshot.ts";
-import { checkRunCommand, limitLogCommand, limitRepairCommand, limitSiteCommand } from "./limited-commands.ts";
+import { checkRunCommand, limitLogCommand, limitOperationCommand, limitSiteCommand } from "./limited-commands.ts";
 
 const EVENTS_PER_READ = 1000;
 
@@ -24,7 +24,7 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     limitSnapshot(await hub.readWithArchived(isWanted), grants, known);
   const findRun = async (id: string) =>
     (await readWithArchived((run) => run.id === id)).runs.find(({ run }) => run.id === id);
-  const isLimitedFor = (verb: Action) => grantsFor(grants, verb).every(isLimited);
+  const isLimitedFor = (verb: Permission) => grantsFor(grants, verb).every(isLimited);
   return {
     read,
     readWithArchived,
@@ -52,7 +52,7 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
         : { ...answer, objects: answer.objects.filter(({ bundle }) => visible.has(bundle)) };
     },
     logs: async (command) => hub.logs(limitLogCommand(command, read(), grants)),
-    repair: async (command) => hub.repair(limitRepairCommand(command, read(), grants)),
+    operate: async (command) => hub.operate(limitOperationCommand(command, read(), grants)),
     act: async (command) => {
       if ((await findRun(command.run)) === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
       checkRunCommand(command, hub, grants);

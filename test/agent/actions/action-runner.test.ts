@@ -2,17 +2,17 @@ import { copyFileSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ActionRunner } from "../../../agent/actions/action-runner.ts";
-import { admitRun } from "../../../agent/actions/admit-run.ts";
+import { admitAction } from "../../../agent/actions/admit-action.ts";
 import { neededImages } from "../../../agent/images/needed-images.ts";
 import { type Kube, KubeError } from "../../../agent/kube/kube.ts";
-import { repairSourceOf } from "../../../agent/reconcile/repair-source.ts";
-import { repairFiles } from "../../../agent/repair/repair-files.ts";
-import { NO_REPAIRS } from "../../../agent/repair/repair-history.ts";
-import { RepairTracker } from "../../../agent/repair/repair-tracker.ts";
+import { operationFiles } from "../../../agent/operations/operation-files.ts";
+import { NO_OPERATIONS } from "../../../agent/operations/operation-history.ts";
+import { OperationTracker } from "../../../agent/operations/operation-tracker.ts";
+import { operableBundleOf } from "../../../agent/reconcile/operable-bundles.ts";
 import type { ActionDeclaration, ActionParameters } from "../../../shared/documents/action.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { ActionRun } from "../../../shared/messages/action-run.ts";
-import { repairResult } from "../../../shared/messages/site-repair.ts";
+import { operationResult } from "../../../shared/messages/site-operation.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
@@ -53,10 +53,10 @@ async function shop(template = job("ready"), changes: Partial<ActionDeclaration>
   };
   const kube = Object.assign(Object.create(site.kube) as Kube, { apply });
   const sources = () =>
-    site.cache.bundleStates().map((state) => repairSourceOf(state, site.reconciler().resolver, site.trust));
+    site.cache.bundleStates().map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
   const open = (dataDir: string) => {
-    const common = { clock, log: quiet, store: site.cache, files: repairFiles(dataDir, quiet) };
-    const tracker = new RepairTracker({ ...common, isClockSynced: () => false, onChange: () => {} });
+    const common = { clock, log: quiet, store: site.cache, files: operationFiles(dataDir, quiet) };
+    const tracker = new OperationTracker({ ...common, isClockSynced: () => false, onChange: () => {} });
     const runner = new ActionRunner({ ...common, sources, tracker, kube, dataDir });
     return { runner, stop: () => [runner, tracker].forEach((part) => part.stop()) };
   };
@@ -78,7 +78,7 @@ async function shop(template = job("ready"), changes: Partial<ActionDeclaration>
     jobs: async () => (await site.kube.list({ apiVersion: "batch/v1", kind: "Job" }, {})).objects,
     ended: async (): Promise<ActionRun | undefined> => {
       for (;;) {
-        const answer = repairResult.parse(await agent.runner.answer({ do: "result", ...TARGET }));
+        const answer = operationResult.parse(await agent.runner.answer({ do: "result", ...TARGET }));
         if ("words" in answer && answer.run?.state !== "running") return answer.run;
       }
     },
@@ -170,9 +170,9 @@ test("a first version that has failed runs no action", async () => {
   await site.until("the failure", () => site.state() === "failed 1.0.0");
   const sources = site.cache
     .bundleStates()
-    .map((state) => repairSourceOf(state, site.reconciler().resolver, site.trust));
+    .map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
   const request = { do: "run", ...TARGET, id: "a", parameters: {} } as const;
-  expect(admitRun(request, sources, NO_REPAIRS, 0)).toEqual(refusal("has not committed pos 1.0.0"));
+  expect(admitAction(request, sources, NO_OPERATIONS, 0)).toEqual(refusal("has not committed pos 1.0.0"));
 });
 
 test("a kubelet that is away for a moment does not cost the output", async () => {

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
-import { Answers, type Repairs } from "../../../agent/hub-link/answers.ts";
-import type { RepairRequest } from "../../../shared/messages/site-repair.ts";
+import { Answers, type Operations } from "../../../agent/hub-link/answers.ts";
+import type { OperationRequest } from "../../../shared/messages/site-operation.ts";
 import { runAnswer } from "../../support/action-run.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -11,12 +11,15 @@ test("many questions for a result neither block a run nor allow its replay, and 
   const [boot, info, carryOut] = [
     "0".repeat(16),
     vi.fn<() => void>(),
-    vi.fn<Repairs["carryOut"]>(async () => runAnswer()),
+    vi.fn<Operations["carryOut"]>(async () => runAnswer()),
   ];
   const unused = { store: inMemoryAgentStore(), siteObjects: async () => [], siteLogs: async () => ({ missing: "" }) };
-  const repairs = { carryOut, syncedTime: () => null };
-  const answers = new Answers({ ...unused, clock: new FakeClock(0), log: { ...quiet, info }, boot, repairs }, () => {});
-  const ask = (id: string, request: RepairRequest) =>
+  const operations = { carryOut, syncedTime: () => null };
+  const answers = new Answers(
+    { ...unused, clock: new FakeClock(0), log: { ...quiet, info }, boot, operations },
+    () => {},
+  );
+  const ask = (id: string, request: OperationRequest) =>
     answers.answerQuestion({ what: "repair", id, boot, deadline: "", request });
   const target = { bundle: "pos", action: "test", id: "a" };
   for (const round of ["first", "replay"]) {

@@ -1,12 +1,13 @@
 import { dirname } from "node:path";
 import { expect, it } from "vitest";
 import { Answers } from "../../../agent/hub-link/answers.ts";
-import { repairFiles, writeLocalRequest } from "../../../agent/repair/repair-files.ts";
-import { type RepairSource, repairSite } from "../../../agent/repair/repair-site.ts";
-import { RepairTracker } from "../../../agent/repair/repair-tracker.ts";
+import type { OperableBundle } from "../../../agent/operations/operable-bundle.ts";
+import { operationFiles, writeLocalRequest } from "../../../agent/operations/operation-files.ts";
+import { OperationTracker } from "../../../agent/operations/operation-tracker.ts";
+import { repairSite } from "../../../agent/repair/repair-site.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { type JsonObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
-import type { ActionRequest, RepairRequest as AnyRequest } from "../../../shared/messages/site-repair.ts";
+import type { RepairRequest } from "../../../shared/messages/site-operation.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -15,15 +16,13 @@ import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { deployment } from "../reconcile/lab-site.ts";
 
-type RepairRequest = Exclude<AnyRequest, ActionRequest>;
-
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const RESTART: RepairRequest = { do: "restart", workload: "till" };
 const suspend = (time: string): RepairRequest => ({ do: "suspend", for: time, note: "the printer" });
 
 /** Its Deployment never becomes ready. Timers run at once, but for the tracker's poll. */
-function site(changes: Partial<RepairSource> = {}, spec: JsonObject = {}) {
+function site(changes: Partial<OperableBundle> = {}, spec: JsonObject = {}) {
   const till = deployment("till", "stuck", spec);
   const dataDir = dirname(temporaryFile("repairs.json"));
   const time = new FakeClock(NOW);
@@ -31,9 +30,9 @@ function site(changes: Partial<RepairSource> = {}, spec: JsonObject = {}) {
   const hurried: Clock = { ...clock, after: (ms, run) => (time.advance(ms), run(), () => {}) };
   const facts = { isSynced: false, applies: 0 };
   const store = inMemoryAgentStore();
-  const files = repairFiles(dataDir, quiet);
+  const files = operationFiles(dataDir, quiet);
   const open = () =>
-    new RepairTracker({ files, store, clock, log: quiet, isClockSynced: () => facts.isSynced, onChange: () => {} });
+    new OperationTracker({ files, store, clock, log: quiet, isClockSynced: () => facts.isSynced, onChange: () => {} });
   let tracker = open();
   const allowed = { sites: {}, restart: true, suspendAtMost: "4h" };
   const source = {
@@ -66,7 +65,7 @@ function site(changes: Partial<RepairSource> = {}, spec: JsonObject = {}) {
   };
 }
 
-it.each<[RepairRequest, Partial<RepairSource>, JsonObject, string]>([
+it.each<[RepairRequest, Partial<OperableBundle>, JsonObject, string]>([
   [RESTART, { allowed: undefined }, {}, "pos 1.0.0 does not allow restarts"],
   [RESTART, { allowed: { sites: {}, suspendAtMost: "1h" } }, {}, "`repair.restart`"],
   [RESTART, { isMoving: true }, {}, "is under way"],
@@ -152,9 +151,9 @@ it("a request is carried out once, in time, and only by the agent that it names"
   const done: RepairRequest[] = [];
   const carryOut = async (request: RepairRequest) => (done.push(request), { words: "done" });
   const unused = () => Promise.reject(new Error("not asked"));
-  const repairs = { carryOut, syncedTime: () => NOW };
+  const operations = { carryOut, syncedTime: () => NOW };
   const answers = new Answers(
-    { store, clock, log: quiet, boot: "a", siteObjects: unused, siteLogs: unused, repairs },
+    { store, clock, log: quiet, boot: "a", siteObjects: unused, siteLogs: unused, operations },
     () => {},
   );
   const ask = (id: string, boot: string, deadline: number) =>

@@ -203,7 +203,7 @@ test.each<[string, () => unknown]>([
   ["somebody else's sync", () => lab.hub.actOnSite({ site: "s-1", verb: "sync", ...by })],
   [
     "somebody else's attempt at a repair",
-    () => lab.hub.repair({ site: "s-1", request: { do: "resume" }, origin: UNKNOWN_ORIGIN, ...by }).catch(() => {}),
+    () => lab.hub.operate({ site: "s-1", request: { do: "resume" }, origin: UNKNOWN_ORIGIN, ...by }).catch(() => {}),
   ],
   ["somebody else's skip", () => lab.hub.act({ run: "pos-2", verb: "skip", site: "s-1", ...by })],
 ])("the same request for a site is new after %s", async (_title, happen) => {

@@ -1,8 +1,8 @@
 import type {
   FleetCommand,
   LogCommand,
-  RepairCommand,
-  RepairOutcome,
+  OperationCommand,
+  OperationOutcome,
   RunCommand,
   SiteCommand,
 } from "../../../hub/people/commands.ts";
@@ -80,12 +80,12 @@ export class ScriptedHub implements HubPort {
     return this.siteLogs;
   }
 
-  readonly repairCommands: RepairCommand[] = [];
-  readonly nextRepairOutcomes: RepairOutcome[] = [];
+  readonly operationCommands: OperationCommand[] = [];
+  readonly nextOperationOutcomes: OperationOutcome[] = [];
 
-  async repair(command: RepairCommand) {
-    this.repairCommands.push(command);
-    return this.nextRepairOutcomes.shift() ?? { words: `${command.request.do} is done` };
+  async operate(command: OperationCommand) {
+    this.operationCommands.push(command);
+    return this.nextOperationOutcomes.shift() ?? { words: `${command.request.do} is done` };
   }
 
   rollback: RollbackPreview = { sites: 0, left: [], jobs: [] };

@@ -2,7 +2,7 @@ import { load } from "js-yaml";
 import type { Revision } from "../../../agent/store/store.ts";
 import type { Target } from "../../../hub/common/waves/plan.ts";
 import type { RolloutChange } from "../../../hub/engine/rollout-changes.ts";
-import { applyAction } from "../../../hub/rollout/apply-action.ts";
+import { applyVerb } from "../../../hub/rollout/apply-verb.ts";
 import { rollbackPreview } from "../../../hub/rollout/revert.ts";
 import { isFinal, type Run } from "../../../hub/rollout/run.ts";
 import { refusalReason } from "../../../hub/rollout/verb-rules.ts";
@@ -127,7 +127,7 @@ export class Scenario {
     const [action, before, facts] = [{ verb, who, reason, wave, site }, this.#runOf(run), this.hub.facts()];
     const refusal = refusalReason(before, action, facts.runs.get(before.id)?.blockers ?? []);
     if (refusal !== null) return [`refused ${refusal}`];
-    const applied = applyAction(before, action, facts, this.hub.fleet);
+    const applied = applyVerb(before, action, facts, this.hub.fleet);
     this.hub.runs.set(before.id, applied.run);
     if (applied.news !== null) this.#notices.push(`${applied.news} by ${who}: ${reason}`);
     return [];

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { decide } from "../../../hub/engine/decide.ts";
-import { applyAction } from "../../../hub/rollout/apply-action.ts";
+import { applyVerb } from "../../../hub/rollout/apply-verb.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../../../hub/rollout/stored-run.ts";
-import { type RunAction, refusalReason } from "../../../hub/rollout/verb-rules.ts";
+import { refusalReason, type VerbCommand } from "../../../hub/rollout/verb-rules.ts";
 import { REPORTED_STATES, type ReportItem } from "../../../shared/messages/report.ts";
 import { fc } from "../../support/property.ts";
 import { FakeHub, resultOf } from "./fake-hub.ts";
@@ -13,9 +13,11 @@ const site = fc.constantFrom(...SITES);
 const by = { who: "alice", reason: "because" };
 
 const actions = fc.oneof(
-  fc.constantFrom("pause", "resume", "resume", "retry", "revert", "abort").map((verb): RunAction => ({ verb, ...by })),
-  fc.constantFrom("lab", "early", "rest").map((wave): RunAction => ({ verb: "promote", wave, ...by })),
-  site.map((id): RunAction => ({ verb: "skip", site: id, ...by })),
+  fc
+    .constantFrom("pause", "resume", "resume", "retry", "revert", "abort")
+    .map((verb): VerbCommand => ({ verb, ...by })),
+  fc.constantFrom("lab", "early", "rest").map((wave): VerbCommand => ({ verb: "promote", wave, ...by })),
+  site.map((id): VerbCommand => ({ verb: "skip", site: id, ...by })),
 );
 type State = Pick<ReportItem, "state" | "healthyFor">;
 
@@ -104,11 +106,11 @@ const events: fc.Arbitrary<Event> = fc.oneof(
   },
 );
 
-function act(hub: FakeHub, action: RunAction): void {
+function act(hub: FakeHub, action: VerbCommand): void {
   const facts = hub.facts();
   const [seen] = facts.current;
   if (seen === undefined || refusalReason(seen.run, action, seen.blockers) !== null) return;
-  hub.runs.set(seen.run.id, applyAction(seen.run, action, facts, hub.fleet).run);
+  hub.runs.set(seen.run.id, applyVerb(seen.run, action, facts, hub.fleet).run);
 }
 
 function report(hub: FakeHub, id: string, state: State, version: number, acknowledges: boolean): void {

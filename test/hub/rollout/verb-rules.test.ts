@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
 import { withApproval } from "../../../hub/rollout/approvals.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
-import { type RunAction, refusalReason } from "../../../hub/rollout/verb-rules.ts";
+import { refusalReason, type VerbCommand } from "../../../hub/rollout/verb-rules.ts";
 import { memberOf, runOf, specOf } from "./samples.ts";
 
 const spec = specOf({ lane: "emergency", waves: [{ name: "lab", take: 1 }] });
 const RUN = runOf([memberOf("a"), memberOf("b")], { spec, startedBy: "ada", author: "Bob <bob@example.com>" });
 const PREPARING: Run = { ...RUN, phase: { kind: "preparing", since: 0 } };
 
-it.each<[string, Partial<RunAction>, RegExp | null]>([
+it.each<[string, Partial<VerbCommand>, RegExp | null]>([
   ["the person who started a run cannot approve it", { who: "ada" }, /ada started pos-1/],
   ["the author of the version cannot approve it", { who: "bob" }, /bob wrote the commit/],
   ["the author is recognised by an address", { aliases: ["bob@example.com"] }, /wrote the commit/],

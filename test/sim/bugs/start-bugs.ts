@@ -1,5 +1,5 @@
 import type * as changesOf from "../../../hub/engine/rollout-changes.ts";
-import type * as actionOf from "../../../hub/rollout/apply-action.ts";
+import type * as verbs from "../../../hub/rollout/apply-verb.ts";
 import type * as approvalOf from "../../../hub/rollout/approvals.ts";
 import type * as blockerOf from "../../../hub/rollout/blockers.ts";
 import type * as fileOf from "../../../hub/rollout/file-change.ts";
@@ -144,8 +144,8 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "a skipped site stays in the run",
     breaks: ["told"],
     functions: {
-      "hub/rollout/apply-action.ts applyAction":
-        (real: typeof actionOf.applyAction): typeof actionOf.applyAction =>
+      "hub/rollout/apply-verb.ts applyVerb":
+        (real: typeof verbs.applyVerb): typeof verbs.applyVerb =>
         (run, action, ...more) =>
           action.verb === "skip" ? { run, news: null } : real(run, action, ...more),
     },

@@ -2,13 +2,13 @@ import { expect } from "vitest";
 import type { Target } from "../../../../hub/common/waves/plan.ts";
 import { type Decision, type DecisionInput, decide } from "../../../../hub/engine/decide.ts";
 import type { RolloutChange } from "../../../../hub/engine/rollout-changes.ts";
-import { applyAction, supersededBy } from "../../../../hub/rollout/apply-action.ts";
+import { applyVerb, supersededBy } from "../../../../hub/rollout/apply-verb.ts";
 import type { ArchivedRun } from "../../../../hub/rollout/archived-run.ts";
 import { resumeCatchUp } from "../../../../hub/rollout/catch-up.ts";
 import type { Run } from "../../../../hub/rollout/run.ts";
 import type { Standing } from "../../../../hub/rollout/standing.ts";
 import { startRunOfRecords } from "../../../../hub/rollout/start-run.ts";
-import { type RunAction, refusalReason } from "../../../../hub/rollout/verb-rules.ts";
+import { refusalReason, type VerbCommand } from "../../../../hub/rollout/verb-rules.ts";
 import { shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
 import { FakeHub, resultOf } from "../fake-hub.ts";
@@ -80,11 +80,11 @@ export class TableHub extends FakeHub {
     this.settle({ runs: [supersededBy(last, run), run] });
   }
 
-  command(name: string, action: RunAction): void {
+  command(name: string, action: VerbCommand): void {
     const [before, facts] = [this.run(name), this.facts()];
     const refusal = refusalReason(before, action, facts.runs.get(before.id)?.blockers ?? []);
     if (refusal !== null) throw new AppError("usage", refusal);
-    const { run, news } = applyAction(before, action, facts, this.fleet);
+    const { run, news } = applyVerb(before, action, facts, this.fleet);
     if (news !== null) this.news.push(news);
     this.settle({ runs: [run] });
   }

@@ -11,8 +11,8 @@ import { sleep } from "../../shared/process/sleep.ts";
 import { readLines } from "../logs/read-logs.ts";
 import { lastExitOf } from "../observe/pod-problem.ts";
 import { type CauseDeps, readWarnings } from "../observe/read-cause.ts";
-import type { RunRecord } from "../repair/repair-history.ts";
-import { currentContainer, type LiveRun, type RunVerdict } from "./judge-run.ts";
+import type { ActionRunRecord } from "../operations/operation-history.ts";
+import { type ActionVerdict, currentContainer, type LiveAction } from "./judge-action.ts";
 
 /** The log is deleted with the Job, so a kubelet that is just starting is asked again. */
 const LOG_RETRIES = 4;
@@ -20,11 +20,11 @@ const RETRY_MS = 3_000;
 const KEPT_OUTPUTS = 50;
 const FOLDER = "action-output";
 
-const runOutput = z.pick(actionRun(), { notes: true, lines: true });
-export type RunOutput = z.infer<typeof runOutput>;
+const actionOutput = z.pick(actionRun(), { notes: true, lines: true });
+export type ActionOutput = z.infer<typeof actionOutput>;
 
 /** Reads the log. If a run has failed without one, the notes have the reason from Kubernetes. */
-export async function readOutput(live: LiveRun, { state }: RunVerdict, deps: CauseDeps): Promise<RunOutput> {
+export async function readOutput(live: LiveAction, { state }: ActionVerdict, deps: CauseDeps): Promise<ActionOutput> {
   const { notes, lines } = await readLog(live, deps);
   if (lines.length === MAX_LOG_LINES) notes.push(`only the last ${MAX_LOG_LINES} lines`);
   const subject = live.pod ?? live.job;
@@ -39,7 +39,7 @@ export async function readOutput(live: LiveRun, { state }: RunVerdict, deps: Cau
   return { notes: [...notes, ...warnings], lines };
 }
 
-async function readLog(live: LiveRun, { kube, clock }: CauseDeps): Promise<RunOutput> {
+async function readLog(live: LiveAction, { kube, clock }: CauseDeps): Promise<ActionOutput> {
   const status = currentContainer(live);
   if (live.pod === null || status === undefined || "waiting" in objectAt(status, "state"))
     return { notes: [], lines: [] };
@@ -60,7 +60,12 @@ async function readLog(live: LiveRun, { kube, clock }: CauseDeps): Promise<RunOu
 }
 
 /** Also deletes the output of all but the newest `runs`. */
-export function storeOutput(dataDir: string, { job }: RunRecord, output: RunOutput, runs: readonly RunRecord[]): void {
+export function storeOutput(
+  dataDir: string,
+  { job }: ActionRunRecord,
+  output: ActionOutput,
+  runs: readonly ActionRunRecord[],
+): void {
   const folder = join(dataDir, FOLDER);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const kept = new Set(runs.slice(-KEPT_OUTPUTS).map((each) => each.job.name));
@@ -68,9 +73,9 @@ export function storeOutput(dataDir: string, { job }: RunRecord, output: RunOutp
   writeDurably(join(folder, job.name), JSON.stringify(output));
 }
 
-export function loadOutput(dataDir: string, { job }: RunRecord): RunOutput {
+export function loadOutput(dataDir: string, { job }: ActionRunRecord): ActionOutput {
   try {
-    return runOutput.parse(JSON.parse(readFileSync(join(dataDir, FOLDER, job.name), "utf8")));
+    return actionOutput.parse(JSON.parse(readFileSync(join(dataDir, FOLDER, job.name), "utf8")));
   } catch {
     return { notes: ["the site no longer has the output"], lines: [] };
   }

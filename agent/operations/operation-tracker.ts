@@ -10,19 +10,19 @@ import {
 import type { Clock, Log } from "../../shared/ports.ts";
 import { oneLine } from "../hold/hold-files.ts";
 import type { AgentStore } from "../store/store.ts";
-import type { LocalRequest, RepairFiles } from "./repair-files.ts";
+import type { LocalRequest, OperationFiles } from "./operation-files.ts";
 import {
+  type ActionRunRecord,
+  actionRunsOfLastDay,
   activeSuspensions,
   advance,
   endSuspensions,
-  type RepairHistory,
-  type RunRecord,
+  type OperationHistory,
   reportedOf,
-  runsOfLastDay,
   type SuspendRequest,
   type Suspension,
   withSuspension,
-} from "./repair-history.ts";
+} from "./operation-history.ts";
 
 const POLL_MS = 1_000;
 /**
@@ -38,8 +38,8 @@ const IDLE_SAVE_MS = 3_600_000;
 /** A report allows no longer text. */
 const MAX_MESSAGE_LENGTH = 200;
 
-interface RepairTrackerDeps {
-  files: RepairFiles;
+interface OperationTrackerDeps {
+  files: OperationFiles;
   store: Pick<AgentStore, "addEvents">;
   clock: Clock;
   log: Log;
@@ -48,10 +48,10 @@ interface RepairTrackerDeps {
   onChange(): void;
 }
 
-/** Keeps the history of repairs, takes the requests of people at the site, and ends suspensions. */
-export class RepairTracker {
-  private readonly deps: RepairTrackerDeps;
-  private history: RepairHistory;
+/** Keeps the history of operations, takes requests of people at the site, and ends suspensions. */
+export class OperationTracker {
+  private readonly deps: OperationTrackerDeps;
+  private history: OperationHistory;
   private updatedAt: number;
   /** The running time at which the history is saved next. */
   private saveAt = 0;
@@ -59,7 +59,7 @@ export class RepairTracker {
   private readonly taken = new Set<string>();
   private cancelTimer = () => {};
 
-  constructor(deps: RepairTrackerDeps) {
+  constructor(deps: OperationTrackerDeps) {
     this.deps = deps;
     this.history = deps.files.load();
     this.updatedAt = deps.clock.monotonic();
@@ -67,7 +67,7 @@ export class RepairTracker {
   }
 
   /** Brings the history up to date, and returns it. */
-  update(): RepairHistory {
+  update(): OperationHistory {
     const { clock, files, isClockSynced } = this.deps;
     const now = clock.monotonic();
     const next = advance(this.history, now - this.updatedAt, isClockSynced() ? clock.now() : null);
@@ -118,17 +118,17 @@ export class RepairTracker {
    * Stores a new run after the `kept` ones. It throws if the disk is full, because a run that the
    * agent can forget might be started twice.
    */
-  startRun(started: RunRecord, kept: readonly RunRecord[]): void {
+  startActionRun(started: ActionRunRecord, kept: readonly ActionRunRecord[]): void {
     const next = { ...this.history, runs: [...kept, started] };
     this.save(next);
     this.history = next;
-    this.recordRun(started, "was started for the hub");
+    this.recordActionRun(started, "was started for the hub");
   }
 
-  endRun(ended: RunRecord): void {
+  endActionRun(ended: ActionRunRecord): void {
     const runs = this.history.runs.map((each) => (each.job.name === ended.job.name ? ended : each));
     this.set({ ...this.history, runs }, true);
-    this.recordRun(ended, ended.run.message);
+    this.recordActionRun(ended, ended.run.message);
   }
 
   stop(): void {
@@ -141,13 +141,13 @@ export class RepairTracker {
     else this.resume((each) => bundle === null || each.bundle === bundle);
   }
 
-  private set(next: RepairHistory, isChanged: boolean): void {
+  private set(next: OperationHistory, isChanged: boolean): void {
     const [before, after] = [activeSuspensions(this.history), activeSuspensions(next)];
     this.history = next;
     const begun = after.filter((each) => !before.includes(each));
     const ended = before.filter(({ bundle, by }) => !after.some((each) => each.bundle === bundle && each.by === by));
     const hasNews = begun.length + ended.length > 0;
-    const isEmpty = next.restarts.length + next.suspensions.length + runsOfLastDay(next).length === 0;
+    const isEmpty = next.restarts.length + next.suspensions.length + actionRunsOfLastDay(next).length === 0;
     if (isChanged || hasNews || (!isEmpty && next.now >= this.saveAt))
       this.tryTo("store the history of repairs", () => this.save(next));
     const about = (bundle: string | null) => (bundle === null ? {} : { bundle });
@@ -162,7 +162,7 @@ export class RepairTracker {
     if (hasNews) this.deps.onChange();
   }
 
-  private save(history: RepairHistory): void {
+  private save(history: OperationHistory): void {
     const { now } = history;
     const ends = activeSuspensions(history).map(({ to }) => to);
     // The stored time stays before the end of each suspension, so that the agent still reports that
@@ -172,7 +172,7 @@ export class RepairTracker {
     this.deps.files.save(ends.length === 0 ? history : { ...history, now: savedUntil });
   }
 
-  private recordRun({ run: { bundle, action, id } }: RunRecord, news: string): void {
+  private recordActionRun({ run: { bundle, action, id } }: ActionRunRecord, news: string): void {
     this.record({ kind: "run", bundle, words: `the action ${action} (id ${id}) ${news}` });
   }
 

@@ -3,11 +3,11 @@ import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../sha
 import type { ActionRun } from "../../shared/messages/action-run.ts";
 import { condition } from "../observe/conditions.ts";
 import { containerStatuses, lastExitOf, podProblem } from "../observe/pod-problem.ts";
-import type { RunRecord } from "../repair/repair-history.ts";
+import type { ActionRunRecord } from "../operations/operation-history.ts";
 
-export type RunVerdict = Pick<ActionRun, "state" | "exitCode" | "message">;
+export type ActionVerdict = Pick<ActionRun, "state" | "exitCode" | "message">;
 
-export interface LiveRun {
+export interface LiveAction {
   job: KubeObject | null;
   pod: KubeObject | null;
 }
@@ -15,12 +15,12 @@ export interface LiveRun {
 /** The kubelet makes up an exit code with these reasons when it has lost a container. */
 const LOST: ReadonlySet<unknown> = new Set(["Unknown", "ContainerStatusUnknown"]);
 
-/** Says how far a run has come. `now` is the running time of the repair history. */
-export function judgeRun(
-  live: LiveRun,
-  { at, timeoutMs }: Pick<RunRecord, "at" | "timeoutMs">,
+/** Says how far a run has come. `now` is the running time of the history of operations. */
+export function judgeAction(
+  live: LiveAction,
+  { at, timeoutMs }: Pick<ActionRunRecord, "at" | "timeoutMs">,
   now: number,
-): RunVerdict {
+): ActionVerdict {
   const { job, pod } = live;
   if (job === null) return withoutCode("unknown", "has no result, because its Job is gone or was never created");
   const status = objectAt(job, "status");
@@ -49,7 +49,7 @@ export function judgeRun(
  * Returns the status of the first init container that has not succeeded, or else of the main
  * container. Only the Job's own containers count, because a service mesh adds some that never end.
  */
-export function currentContainer({ job, pod }: LiveRun): JsonObject | undefined {
+export function currentContainer({ job, pod }: LiveAction): JsonObject | undefined {
   if (job === null || pod === null) return undefined;
   const spec = objectAt(objectAt(objectAt(job, "spec"), "template"), "spec");
   const statuses = [...objectsAt(spec, "initContainers"), ...objectsAt(spec, "containers")].map(({ name }) =>
@@ -58,13 +58,13 @@ export function currentContainer({ job, pod }: LiveRun): JsonObject | undefined 
   return statuses.find((status) => lastExitOf(status ?? {})["exitCode"] !== 0) ?? statuses.at(-1);
 }
 
-function judgeExit({ exitCode, reason = "Error" }: JsonObject): RunVerdict {
+function judgeExit({ exitCode, reason = "Error" }: JsonObject): ActionVerdict {
   if (LOST.has(reason))
     return withoutCode("unknown", "has no exit code, because its node lost the container, as in a reboot");
   const cause = reason === "Error" ? "" : ` (${String(reason)})`;
   return { state: "failed", exitCode: Number(exitCode), message: `failed with exit code ${String(exitCode)}${cause}` };
 }
 
-function withoutCode(state: RunVerdict["state"], message: string): RunVerdict {
+function withoutCode(state: ActionVerdict["state"], message: string): ActionVerdict {
   return { state, exitCode: null, message };
 }

@@ -36,7 +36,7 @@ const suspension = z.object({
 export type Suspension = z.infer<typeof suspension>;
 
 /** The output is stored elsewhere, because a site with several nodes keeps this in a Secret. */
-const runRecord = z.lazy(() =>
+const actionRunRecord = z.lazy(() =>
   z.object({
     run: z.omit(z.object(actionRun().shape), { notes: true, lines: true }),
     job: z.object({ apiVersion: z.string(), kind: z.string(), namespace: z.string(), name: z.string() }),
@@ -44,20 +44,20 @@ const runRecord = z.lazy(() =>
     timeoutMs: z.number(),
   }),
 );
-export type RunRecord = z.infer<typeof runRecord>;
+export type ActionRunRecord = z.infer<typeof actionRunRecord>;
 
-export const repairHistory = z.object({
+export const operationHistory = z.object({
   now: z.number(),
   restarts: z.array(z.object({ workload: z.string(), at: z.number() })),
   suspensions: z.array(suspension),
   /** The oldest run comes first. Agents before 0.6.0 ignore this field. */
-  runs: z._default(z.array(runRecord), []),
+  runs: z._default(z.array(actionRunRecord), []),
 });
-export type RepairHistory = z.infer<typeof repairHistory>;
+export type OperationHistory = z.infer<typeof operationHistory>;
 
-export const NO_REPAIRS: RepairHistory = { now: 0, restarts: [], suspensions: [], runs: [] };
+export const NO_OPERATIONS: OperationHistory = { now: 0, restarts: [], suspensions: [], runs: [] };
 
-export function activeSuspensions({ now, suspensions }: RepairHistory): Suspension[] {
+export function activeSuspensions({ now, suspensions }: OperationHistory): Suspension[] {
   return suspensions.filter(({ to }) => to > now);
 }
 
@@ -65,7 +65,7 @@ export function activeSuspensions({ now, suspensions }: RepairHistory): Suspensi
  * `syncedTime` is the wall clock, if it is synchronised. It accounts for the time in which no agent
  * ran.
  */
-export function advance(before: RepairHistory, passedMs: number, syncedTime: number | null): RepairHistory {
+export function advance(before: OperationHistory, passedMs: number, syncedTime: number | null): OperationHistory {
   const now = before.now + passedMs;
   const restarts = before.restarts.filter(({ at }) => at > now - DAY_MS);
   const suspensions = before.suspensions.filter(({ keepUntil }) => keepUntil > now);
@@ -73,7 +73,10 @@ export function advance(before: RepairHistory, passedMs: number, syncedTime: num
   return endSuspensions({ ...before, now, restarts, suspensions }, isOver);
 }
 
-export function endSuspensions(history: RepairHistory, isMeant: (suspension: Suspension) => boolean): RepairHistory {
+export function endSuspensions(
+  history: OperationHistory,
+  isMeant: (suspension: Suspension) => boolean,
+): OperationHistory {
   const { now } = history;
   const suspensions = history.suspensions.map((each) => (each.to > now && isMeant(each) ? { ...each, to: now } : each));
   return { ...history, suspensions };
@@ -92,7 +95,11 @@ export interface SuspendRequest extends Pick<Suspension, "bundle" | "by" | "note
  * The new suspension replaces the previous suspension of this bundle by the same party, which is
  * the hub or the site.
  */
-export function withSuspension(before: RepairHistory, request: SuspendRequest, until: string | null): RepairHistory {
+export function withSuspension(
+  before: OperationHistory,
+  request: SuspendRequest,
+  until: string | null,
+): OperationHistory {
   const { bundle, by, note, forMs, allowedMs } = request;
   const { now, suspensions } = endSuspensions(before, (each) => each.bundle === bundle && each.by === by);
   const to = now + forMs;
@@ -106,7 +113,7 @@ function periodMs(allowedMs: number): number {
 }
 
 /** Returns why the hub may not suspend the bundle for this long now, or null if it may. */
-export function suspendLimit({ now, suspensions }: RepairHistory, request: SuspendRequest): string | null {
+export function suspendLimit({ now, suspensions }: OperationHistory, request: SuspendRequest): string | null {
   const { bundle, forMs, allowedMs } = request;
   const earlier = suspensions.filter((each) => each.by === "hub" && each.bundle === bundle);
   const period = formatMs(periodMs(allowedMs));
@@ -119,13 +126,13 @@ export function suspendLimit({ now, suspensions }: RepairHistory, request: Suspe
 }
 
 /** Returns why the hub may not restart the workload now, or null if it may. */
-export function restartLimit({ now, restarts }: RepairHistory, workload: string): string | null {
+export function restartLimit({ now, restarts }: OperationHistory, workload: string): string | null {
   const times = restarts.filter((each) => each.workload === workload).map(({ at }) => at);
   return rateLimit("it was restarted", times, RESTART_RATE, now);
 }
 
 /** Returns the runs that count toward the limits. */
-export function runsOfLastDay({ now, runs }: RepairHistory): RunRecord[] {
+export function actionRunsOfLastDay({ now, runs }: OperationHistory): ActionRunRecord[] {
   return runs.filter(({ at }) => at > now - DAY_MS);
 }
 

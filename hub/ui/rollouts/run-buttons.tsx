@@ -15,7 +15,7 @@ interface Props {
 }
 
 /** Shows buttons for the usual next steps. The other verbs are folded away. */
-export function RunActions({ run, file }: Props) {
+export function RunButtons({ run, file }: Props) {
   const usual = usualVerbs(run);
   const others = run.verbs.filter((verb) => !usual.includes(verb));
   const button = (verb: Verb, look: string) => (

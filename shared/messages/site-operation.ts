@@ -3,8 +3,10 @@ import { dnsLabel, duration, durationMs, variableName } from "../documents/schem
 import { actionRun } from "./action-run.ts";
 import { logQuery } from "./site-logs.ts";
 
-export type ActionRequest = Extract<RepairRequest, { do: "run" | "result" }>;
-export type RepairVerb = Exclude<RepairRequest, ActionRequest>["do"];
+/**
+ * An operation is something that a person asks an online site to do now. It is either a repair
+ * (restart, suspend or resume) or concerns an action of a bundle. On the wire, all are `repair`.
+ */
 
 export const MAX_NOTE_LENGTH = 120;
 
@@ -14,8 +16,8 @@ const bundles = z.optional(z.array(dnsLabel).check(z.minLength(1)));
 export const restartTarget = { workload: logQuery.shape.workload.def.innerType, namespace: z.optional(dnsLabel) };
 export const positiveDuration = duration.check(z.refine((text) => durationMs(text) > 0, "must be longer than 0"));
 
-/** A repair that a person asks a site to carry out. The agent builds the schema at first use. */
-export const repairRequest = z.lazy(() =>
+/** The agent builds the schema at first use. */
+export const operationRequest = z.lazy(() =>
   z.discriminatedUnion("do", [
     z.strictObject({ do: z.literal("restart"), bundles, ...restartTarget }),
     /** `note` says who asks for the suspension, and why. */
@@ -38,9 +40,11 @@ export const repairRequest = z.lazy(() =>
     z.strictObject({ do: z.literal("result"), bundle: dnsLabel, action: dnsLabel, id: z.optional(dnsLabel) }),
   ]),
 );
-export type RepairRequest = z.infer<typeof repairRequest>;
+export type OperationRequest = z.infer<typeof operationRequest>;
+export type ActionRequest = Extract<OperationRequest, { do: "run" | "result" }>;
+export type RepairRequest = Exclude<OperationRequest, ActionRequest>;
 
-export function isActionRequest(request: RepairRequest): request is ActionRequest {
+export function isActionRequest(request: OperationRequest): request is ActionRequest {
   return request.do === "run" || request.do === "result";
 }
 
@@ -55,10 +59,10 @@ export const restartedWorkload = z.strictObject({
 export type RestartedWorkload = z.infer<typeof restartedWorkload>;
 
 /** `refused` says why the site did nothing. An answer to `result` has no `run` if there is none. */
-export const repairResult = z.lazy(() =>
+export const operationResult = z.lazy(() =>
   z.union([
     z.strictObject({ words: z.string(), restarted: z.optional(restartedWorkload), run: z.optional(actionRun()) }),
     z.strictObject({ refused: z.string() }),
   ]),
 );
-export type RepairResult = z.infer<typeof repairResult>;
+export type OperationResult = z.infer<typeof operationResult>;

@@ -10,31 +10,31 @@ import { nextRetry, siteState } from "./sites/evidence.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
 import { withoutRestorePause } from "./start-run.ts";
 import { approvesTakeovers, isGuardedTakeover, unapprovedSites, withApprovedTakeovers } from "./takeover.ts";
-import { canRetry, type RunAction } from "./verb-rules.ts";
+import { canRetry, type VerbCommand } from "./verb-rules.ts";
 
 export interface Applied {
-  /** This is the same object as before if the action has changed nothing. */
+  /** This is the same object as before if the command has changed nothing. */
   run: Run;
   /**
-   * Describes the action for the event log. It is null if the event of a new phase will do that.
+   * Describes the command for the event log. It is null if the event of a new phase will do that.
    */
   news: string | null;
 }
 
 /**
- * Adds or removes the one fact that an action stands for. The caller has already checked the action
+ * Adds or removes the one fact that a command stands for. The caller has already checked the command
  * with `refusalReason`.
  */
-export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fleet: Fleet): Applied {
+export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fleet: Fleet): Applied {
   const { id } = run;
-  const { who, reason, site = "" } = action;
+  const { who, reason, site = "" } = command;
   const { now } = facts;
   const because = { kind: "person", who, reason } as const;
   const blockers = facts.runs.get(id)?.blockers ?? [];
   // `promote` and `retry` end the pause of a gate. Without such a pause, they act like `resume`.
   const pastItsGate = () =>
     hasPause(run, "gate") ? withoutPauses(run, "gate") : withoutFirstBlocker(run, blockers, facts, fleet);
-  switch (action.verb) {
+  switch (command.verb) {
     case "pause": {
       if (run.pauses?.some((pause) => equalJson(pause.because, because))) return { run, news: null };
       const isShown = blockers[0]?.kind !== "person";
@@ -43,15 +43,15 @@ export function applyAction(run: Run, action: RunAction, facts: BundleFacts, fle
     case "resume":
       return { run: withoutFirstBlocker(run, blockers, facts, fleet), news: `${id} resumed` };
     case "approve": {
-      if (approvesTakeovers(run, action)) {
+      if (approvesTakeovers(run, command)) {
         const sites = site === "" ? unapprovedSites(run) : [site];
         return {
           run: withApprovedTakeovers(run, sites, fleet),
           news: `${id}: the takeover of ${listFirst(sites, 10)} approved`,
         };
       }
-      const approved = withApproval(run, action, now);
-      const wave = action.wave === undefined ? "the first wave" : `wave ${action.wave}`;
+      const approved = withApproval(run, command, now);
+      const wave = command.wave === undefined ? "the first wave" : `wave ${command.wave}`;
       return { run: approved, news: approved === run ? null : `${id}: ${wave} approved` };
     }
     case "promote":

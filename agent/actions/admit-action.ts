@@ -9,39 +9,44 @@ import {
 import { durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { valueProblem } from "../../shared/documents/variable.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
-import type { ActionRequest } from "../../shared/messages/site-repair.ts";
+import type { ActionRequest } from "../../shared/messages/site-operation.ts";
 import { jobLimits } from "../../shared/render/action-jobs.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
-import { type RepairHistory, type RunRecord, rateLimit, runsOfLastDay } from "../repair/repair-history.ts";
-import { isMoving, type RepairSource, type SiteAction } from "../repair/repair-site.ts";
+import { type OperableBundle, refusalWhileMoving, type SiteAction } from "../operations/operable-bundle.ts";
+import {
+  type ActionRunRecord,
+  actionRunsOfLastDay,
+  type OperationHistory,
+  rateLimit,
+} from "../operations/operation-history.ts";
 
 /** This replaces the bundle's label, so that health, drift and pruning ignore the Job. */
 const ACTION_LABEL = "skerry.dev/action";
 /** The agent deletes a Job when it has ended. If the agent cannot, Kubernetes does so later. */
 const JOB_TTL_SECONDS = 86_400;
-const KEPT_RUNS = 100;
+const KEPT_ACTION_RUNS = 100;
 
-export type RunRequest = Extract<ActionRequest, { do: "run" }>;
+export type ActionStartRequest = Extract<ActionRequest, { do: "run" }>;
 
 /** `record` and the `kept` runs must be on disk before `job` is sent. */
-type Admission = { record: RunRecord; kept: RunRecord[]; job: KubeObject } | { refused: string };
+type Admission = { record: ActionRunRecord; kept: ActionRunRecord[]; job: KubeObject } | { refused: string };
 
 /** Returns the runs of the action that the request names, oldest first. */
-export function runsOf(runs: readonly RunRecord[], { bundle, action }: ActionRequest): RunRecord[] {
+export function actionRunsOf(runs: readonly ActionRunRecord[], { bundle, action }: ActionRequest): ActionRunRecord[] {
   return runs.filter(({ run }) => run.bundle === bundle && run.action === action);
 }
 
 /** Decides whether a request with a new id starts a Job. `time` is the wall clock in ms. */
-export function admitRun(
-  request: RunRequest,
-  sources: readonly RepairSource[],
-  history: RepairHistory,
+export function admitAction(
+  request: ActionStartRequest,
+  sources: readonly OperableBundle[],
+  history: OperationHistory,
   time: number,
 ): Admission {
   const { bundle, action: name, id } = request;
   const source = sources.find((each) => each.bundle === bundle);
   if (source === undefined) return { refused: `the site does not run ${bundle}` };
-  if (source.isMoving) return { refused: isMoving(source) };
+  if (source.isMoving) return { refused: refusalWhileMoving(source) };
   const { version, actions } = source;
   if (actions === null)
     return { refused: `the site has not committed ${bundle} ${version}, so it runs none of its actions` };
@@ -52,13 +57,13 @@ export function admitRun(
   }
   const { declaration } = action;
   const parameters = { ...defaultsOf(declaration), ...request.parameters };
-  const refused = parameterProblem(action, parameters) ?? runLimit(request, declaration, history);
+  const refused = parameterProblem(action, parameters) ?? startLimit(request, declaration, history);
   if (refused !== null) return { refused };
   const job = jobOf(action, { ...request, parameters });
   const started = { id, bundle, version, action: name, parameters, startedAt: formatTimestamp(time) };
   const run = { ...started, state: "running", exitCode: null, message: "is starting" } as const;
   const record = { run, job: refOf(job), at: history.now, timeoutMs: durationMs(declaration.timeout) };
-  const recent = new Set([...runsOfLastDay(history), ...history.runs.slice(-KEPT_RUNS)]);
+  const recent = new Set([...actionRunsOfLastDay(history), ...history.runs.slice(-KEPT_ACTION_RUNS)]);
   return { record, job, kept: history.runs.filter((each) => recent.has(each) || each.run.state === "running") };
 }
 
@@ -82,10 +87,14 @@ function parameterProblem({ name: action, declaration }: SiteAction, values: Act
   return null;
 }
 
-function runLimit(request: RunRequest, declaration: ActionDeclaration, history: RepairHistory): string | null {
-  if (runsOf(history.runs, request).some(({ run }) => run.state === "running"))
+function startLimit(
+  request: ActionStartRequest,
+  declaration: ActionDeclaration,
+  history: OperationHistory,
+): string | null {
+  if (actionRunsOf(history.runs, request).some(({ run }) => run.state === "running"))
     return `${request.action} is still running: wait for its end with \`skerry site result\``;
-  const times = runsOf(runsOfLastDay(history), request).map(({ at }) => at);
+  const times = actionRunsOf(actionRunsOfLastDay(history), request).map(({ at }) => at);
   const rate = { gapMs: durationMs(declaration.minInterval), perDay: declaration.maxPerDay };
   return rateLimit(`${request.action} was started`, times, rate, history.now);
 }
@@ -94,7 +103,10 @@ function runLimit(request: RunRequest, declaration: ActionDeclaration, history: 
  * A Pod can read its own name and labels into a command. So the id appears only as a hash, and the
  * parameters appear only in the environment.
  */
-function jobOf({ template: job, declaration }: SiteAction, { bundle, action, id, parameters }: RunRequest): KubeObject {
+function jobOf(
+  { template: job, declaration }: SiteAction,
+  { bundle, action, id, parameters }: ActionStartRequest,
+): KubeObject {
   const prefix = job.metadata.name.slice(0, 40).replace(/[.-]+$/, "");
   const name = `${prefix}-${sha256Hex(`${bundle} ${action} ${id}`).slice(0, 16)}`;
   const { [BUNDLE_LABEL]: _, ...labels } = objectAt(job.metadata, "labels");

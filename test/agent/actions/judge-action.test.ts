@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { judgeRun } from "../../../agent/actions/judge-run.ts";
+import { judgeAction } from "../../../agent/actions/judge-action.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 
 const MESH = { name: "mesh", state: { running: {} } };
@@ -29,6 +29,6 @@ test.each<[string, JsonObject | null, string | null, number]>([
   const conditions = failure === null ? [] : [{ type: "Failed", status: "True", reason: failure }];
   const job = { apiVersion: "batch/v1", kind: "Job", metadata, spec: { template: { spec } }, status: { conditions } };
   const pod = status && { apiVersion: "v1", kind: "Pod", metadata, spec, status };
-  const { state, message } = judgeRun({ job, pod }, { at: 0, timeoutMs: 60_000 }, seconds * 1000);
+  const { state, message } = judgeAction({ job, pod }, { at: 0, timeoutMs: 60_000 }, seconds * 1000);
   expect(`${state}: ${message}`).toBe(expected);
 });

@@ -6,7 +6,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { syncFolderOf } from "../../shared/files/sync-folder.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Log } from "../../shared/ports.ts";
-import { NO_REPAIRS, type RepairHistory, repairHistory } from "./repair-history.ts";
+import { NO_OPERATIONS, type OperationHistory, operationHistory } from "./operation-history.ts";
 
 /** A `bundle` of null means all bundles. A `forMs` of 0 ends the suspension. */
 const localRequest = z.object({ bundle: z.nullable(z.string()), forMs: z.int().check(z.gte(0)), note: z.string() });
@@ -15,15 +15,15 @@ export type LocalRequest = z.infer<typeof localRequest>;
 const REQUEST_FILE = /^suspend-\d+-[0-9a-f]+\.json$/;
 
 /** The history is kept in a file, so that an older agent can still open the database. */
-export interface RepairFiles {
-  load(): RepairHistory;
-  save(history: RepairHistory): void;
+export interface OperationFiles {
+  load(): OperationHistory;
+  save(history: OperationHistory): void;
   /** Returns the oldest request first. */
   requests(): { file: string; request: LocalRequest | null }[];
   remove(file: string): void;
 }
 
-export function repairFiles(dataDir: string, log: Log): RepairFiles {
+export function operationFiles(dataDir: string, log: Log): OperationFiles {
   const historyFile = join(dataDir, "repairs.json");
   const read = <T>(file: string, schema: z.ZodMiniType<T>): T | null => {
     try {
@@ -34,7 +34,7 @@ export function repairFiles(dataDir: string, log: Log): RepairFiles {
     }
   };
   return {
-    load: () => (existsSync(historyFile) ? read(historyFile, repairHistory) : null) ?? NO_REPAIRS,
+    load: () => (existsSync(historyFile) ? read(historyFile, operationHistory) : null) ?? NO_OPERATIONS,
     save: (history) => writeDurably(historyFile, JSON.stringify(history)),
     requests: () =>
       readdirSync(dataDir)

@@ -1,7 +1,7 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { groupKindOf } from "../../shared/kubernetes/kube-object.ts";
-import type { RepairSource, SiteAction } from "../repair/repair-site.ts";
+import type { OperableBundle, SiteAction } from "../operations/operable-bundle.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { BundleState } from "../store/store.ts";
@@ -10,14 +10,12 @@ import { isMoving } from "./evaluate.ts";
 
 const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment.apps", "StatefulSet.apps", "DaemonSet.apps"]);
 
-/**
- * Only signed documents decide what the hub may repair. These are the version and the site record.
- */
-export function repairSourceOf(
+/** Only signed documents decide what the hub may ask for: the version and the site record. */
+export function operableBundleOf(
   state: BundleState,
   resolver: Pick<BundleResolver, "content">,
   trust: Trust,
-): RepairSource {
+): OperableBundle {
   const content = resolver.content(state.running, trust);
   const repair = content?.manifest.repair;
   const isSelected = repair !== undefined && trust.record !== null && matchesLabels(repair.sites, trust.record.labels);

@@ -1,9 +1,9 @@
 import type { Context } from "hono";
 import { validate } from "../../../shared/documents/validate.ts";
-import { MAX_NOTE_LENGTH, type RepairRequest } from "../../../shared/messages/site-repair.ts";
+import { MAX_NOTE_LENGTH, type OperationRequest } from "../../../shared/messages/site-operation.ts";
 import { actionResultRequest, actionRunRequest } from "../../common/contract/actions.ts";
 import { type RepairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../common/contract/repair.ts";
-import { VERB_OF_REPAIR } from "../../people/commands.ts";
+import { VERB_OF_OPERATION } from "../../people/commands.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";
@@ -17,22 +17,22 @@ const BODIES = {
   result: actionResultRequest,
 } as const;
 
-type Verb = RepairRequest["do"];
+type Verb = OperationRequest["do"];
 type Person = { who?: string | undefined; reason?: string };
 
-export async function handleSiteRepair(context: Context, verb: Verb): Promise<Response> {
+export async function handleSiteOperation(context: Context, verb: Verb): Promise<Response> {
   const caller = signedInCaller(context);
   if (caller instanceof Response) return caller;
   const json = parseJsonBody(await context.req.text(), 'send {"reason": "TEXT"}');
   const { who: statedName, reason = null } = validate<Person>(BODIES[verb], json, "request");
-  const who = authorize(caller, VERB_OF_REPAIR[verb], statedName);
+  const who = authorize(caller, VERB_OF_OPERATION[verb], statedName);
   if (who instanceof Response) return who;
   const { hub } = seenBy(context);
   const site = context.req.param("id") ?? "";
   if (!hub.read().members.some(({ id }) => id === site))
     return problemResponse("not-found", `there is no site ${site}`);
   const request = requestOf(verb, json, `${reason} (${who})`);
-  const result = await hub.repair({ site, request, who, reason, origin: originOf(context) });
+  const result = await hub.operate({ site, request, who, reason, origin: originOf(context) });
   if ("isUnanswered" in result) {
     const doubt = `, but it may have done it: look at \`skerry fleet events --site ${site}\``;
     return problemResponse("busy", `${site}: no answer in time${verb === "result" ? "" : doubt}`);
@@ -42,7 +42,7 @@ export async function handleSiteRepair(context: Context, verb: Verb): Promise<Re
   return context.json(answer, 200, { "cache-control": "no-store" });
 }
 
-function requestOf(verb: Verb, json: unknown, note: string): RepairRequest {
+function requestOf(verb: Verb, json: unknown, note: string): OperationRequest {
   if (verb === "run") {
     const { bundle, action, id, parameters } = actionRunRequest.parse(json);
     return { do: verb, bundle, action, id, parameters };
