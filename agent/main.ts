@@ -26,7 +26,7 @@ import { isJoining, type JoiningConfig, readSiteConfig } from "./join/read-confi
 import { serveJoining } from "./join/serve-joining.ts";
 import { withCircuitBreaker } from "./kube/circuit-breaker.ts";
 import { connect } from "./kube/connect.ts";
-import { openWay } from "./network/open-way.ts";
+import { openSiteConnector } from "./network/open-connector.ts";
 import { newFingerprinter } from "./observe/fingerprint.ts";
 import { LiveState } from "./observe/live-state.ts";
 import { Agent } from "./process/agent.ts";
@@ -104,7 +104,7 @@ async function joinAndRun(
   const joining = new Joining(config, {
     ...deps,
     kube,
-    way: await openWay(config, process.env),
+    connector: await openSiteConnector(config, process.env),
     machine: readMachine,
     openStore: openSiteStore,
   });
@@ -132,7 +132,7 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
   const { fleet, site, dataDir } = config;
   const { clock, journal, log } = deps;
   mkdirSync(dataDir, { recursive: true });
-  const way = await openWay(config, process.env);
+  const connector = await openSiteConnector(config, process.env);
   const counters = newCounters();
   const client = countRequests(await connect(config.kube), counters);
   const kube = withCircuitBreaker(deps.failover?.guard(client) ?? client, deps);
@@ -155,11 +155,11 @@ async function openSite(config: AgentConfig, deps: AgentDeps, events: SiteEvents
     onUntrusted: events.onUntrusted,
     askForFile: (url, request) => events.askForFile?.(url, request),
     login: (nonce, host) => siteAuthorization({ fleet, site, host, nonce }, reportKey.key),
-    way,
+    connector,
   });
   const { trial = newTrialState(null) } = deps;
   const shared = { ...deps, counters, kube, backupLive, storage, reportKey, boxKey, store, sources, trial };
-  return { ...shared, way, openSource: directorySource };
+  return { ...shared, connector, openSource: directorySource };
 }
 
 function ownNode(): string {

@@ -3,7 +3,7 @@ import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
 import type { Connector } from "../../shared/http/connect.ts";
 import { openTransport } from "../hub-link/transport.ts";
-import type { Way } from "../network/way.ts";
+import type { SiteConnector } from "../network/site-connector.ts";
 import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
 import type { Status } from "../status/status.ts";
 
@@ -13,14 +13,14 @@ const OPEN_TIMEOUT_MS = 60_000;
  * It is enough that one hub answers, because standbys accept no sites. `link` is the connection of
  * the running agent.
  */
-export async function checkWayToHubs(
+export async function checkHubConnections(
   hubs: readonly HubWebAddress[],
-  way: Way,
+  connector: SiteConnector,
   link: Status["hub"],
 ): Promise<Finding[]> {
   // A direct connection would hide a proxy that fails.
-  const configured = way.exactly(way.settings);
-  const results = await Promise.all(hubs.map((hub) => checkWay(hub, configured, link)));
+  const configured = connector.withoutFallback();
+  const results = await Promise.all(hubs.map((hub) => checkConnection(hub, configured, link)));
   return (
     results.find((steps) => steps.every(({ isOk }) => isOk)) ??
     results.find((steps) => steps.some(isAnswer)) ??
@@ -33,19 +33,19 @@ function isAnswer({ check, isOk }: Finding): boolean {
 }
 
 /** The WebSocket is tried only if the hub answers, so that a dead hub is named as the cause. */
-async function checkWay(hub: HubWebAddress, way: Connector, link: Status["hub"]): Promise<Finding[]> {
-  const steps = await checkHub({ ...hub, path: "/roots", answer: '{"roots":' }, way);
+async function checkConnection(hub: HubWebAddress, connector: Connector, link: Status["hub"]): Promise<Finding[]> {
+  const steps = await checkHub({ ...hub, path: "/roots", answer: '{"roots":' }, connector);
   const answer = steps.findIndex(isAnswer);
   if (answer === -1 || !hub.url.startsWith("https:")) return steps;
   const webSocket = link?.transport?.startsWith("mqtt")
     ? ok("WebSocket", "not needed, because the site is connected with MQTT alone")
-    : await checkWebSocket(hub, way);
+    : await checkWebSocket(hub, connector);
   return steps.toSpliced(answer, 0, webSocket);
 }
 
-async function checkWebSocket({ url, pins }: HubWebAddress, way: Connector): Promise<Finding> {
+async function checkWebSocket({ url, pins }: HubWebAddress, connector: Connector): Promise<Finding> {
   const problemAt = (address: string): Promise<string | null> =>
-    openTransport({ url: address, ca: pins, way }, AbortSignal.timeout(OPEN_TIMEOUT_MS)).then(({ stream }) => {
+    openTransport({ url: address, ca: pins, connector }, AbortSignal.timeout(OPEN_TIMEOUT_MS)).then(({ stream }) => {
       stream.destroy();
       return null;
     }, messageOf);

@@ -13,14 +13,14 @@ import type { AgentConfig } from "../config.ts";
 import { hubAddress, hubWebAddresses } from "../hub-link/open-connection.ts";
 import { joinAccess } from "../join/join-access.ts";
 import { isJoining, type JoiningConfig, readSiteConfig } from "../join/read-config.ts";
-import { openWay } from "../network/open-way.ts";
+import { openSiteConnector } from "../network/open-connector.ts";
 import { fetchStatus, requestPull } from "../status/client.ts";
 import type { Status } from "../status/status.ts";
 import { readOnlySqliteStore } from "../store/sqlite.ts";
 import { checkApiServer, checkCredentials, checkRights, checkStatus, hasPolled } from "./doctor-checks.ts";
 import { checkFailover } from "./doctor-failover.ts";
 import { checkImages } from "./doctor-images.ts";
-import { checkWayToHubs } from "./doctor-network.ts";
+import { checkHubConnections } from "./doctor-network.ts";
 import { configOption } from "./options.ts";
 
 const POLL_WAIT_MS = 30_000;
@@ -54,7 +54,7 @@ async function examine(config: AgentConfig | JoiningConfig): Promise<Finding[]> 
     ...(known === null ? [] : [await checkRights(config, known.root, known.bundles)]),
     ...(isJoining(config) ? [] : await checkImages(config, status)),
     ...(await checkFailover(config.kube, process.env)),
-    ...(await checkWayToHubs(hubs, await openWay(config, process.env), status?.hub ?? null)),
+    ...(await checkHubConnections(hubs, await openSiteConnector(config, process.env), status?.hub ?? null)),
     ...(status === null ? [{ check: "agent", isOk: false, message: "does not run", fix }] : checkStatus(status, since)),
   ];
 }

@@ -198,10 +198,10 @@ async function comesUp(kube: Kube, { within }: Options): Promise<boolean> {
 }
 
 /** A repair must continue even if the site record cannot be read. */
-async function bundlesOfSite(kube: Kube, { root, bundles, way }: InstallSource): Promise<readonly string[]> {
+async function bundlesOfSite(kube: Kube, { root, bundles, connector }: InstallSource): Promise<readonly string[]> {
   if (bundles.includes("*")) return bundles;
   try {
-    return [...bundles, ...(await siteBundles(kube, root, way))];
+    return [...bundles, ...(await siteBundles(kube, root, connector))];
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     warn(

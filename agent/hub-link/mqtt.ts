@@ -9,7 +9,7 @@ import { type ConnectionEvents, keepConnected, type ReconnectOptions } from "./r
 import type { HubEndpoint } from "./transport.ts";
 import { WebSocketProbe } from "./web-socket-probe.ts";
 
-export interface MqttOptions extends ReconnectOptions, KeepaliveOptions, Pick<HubEndpoint, "ca" | "way"> {
+export interface MqttOptions extends ReconnectOptions, KeepaliveOptions, Pick<HubEndpoint, "ca" | "connector"> {
   /**
    * The address is `mqtt://host:port` or `mqtts://host:port`. With `mqtts`, a WebSocket and plain
    * HTTPS requests are tried too. Several addresses are tried one after the other.

@@ -4,7 +4,7 @@ import { type RootDocument, webAddressOf } from "../../shared/documents/root.ts"
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import type { AgentConfig } from "../config.ts";
-import type { Way } from "../network/way.ts";
+import type { SiteConnector } from "../network/site-connector.ts";
 import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
 import type { HubSession } from "./hub-session.ts";
 import { readIdleLimit, saveIdleLimit } from "./idle-limit-file.ts";
@@ -62,7 +62,7 @@ interface HubConnectionDeps {
   random: Random;
   log: Log;
   reportKey: { key: PrivateKey };
-  way: Way;
+  connector: SiteConnector;
 }
 
 export interface HubConnectionEvents {
@@ -78,14 +78,14 @@ export interface HubConnectionEvents {
 
 export function openHubConnection(
   config: AgentConfig,
-  { clock, random, log, reportKey, way }: HubConnectionDeps,
+  { clock, random, log, reportKey, connector }: HubConnectionDeps,
   { hubs, name }: HubAddress,
   session: HubSession,
   counter: PasswordCounter,
   events: HubConnectionEvents,
 ): Link {
   const { fleet, site, dataDir } = config;
-  const { keepalive } = way;
+  const { keepalive } = connector;
   let { url } = hubs[0];
   let lastProblem = "";
   const link: Link = mqttLink(
@@ -95,7 +95,7 @@ export function openHubConnection(
         url = next;
         return { ca: hubs.find((hub) => hub.url === next)?.ca ?? "" };
       },
-      way,
+      connector,
       lastNumber: counter.number,
       password: (number) => {
         counter.number = number;

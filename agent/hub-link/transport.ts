@@ -32,7 +32,7 @@ export interface HubEndpoint {
   /** If these PEM certificates are given, only their keys are trusted. */
   ca?: string;
   /** By default, the connection is direct. */
-  way?: Connector;
+  connector?: Connector;
   /** Says how long the hub may hold an HTTPS request. */
   keepalive?: Keepalive;
   /** This is called when the server is connected and trusted. */
@@ -48,13 +48,13 @@ const SILENCE_MS = 30_000;
  * Rejects with `unreachable`, or with `signature` if the server is not the hub.
  */
 export async function openTransport(endpoint: HubEndpoint, signal: AbortSignal): Promise<Transport> {
-  const { url, ca: pins = "", way = connectorOf({}) } = endpoint;
+  const { url, ca: pins = "", connector = connectorOf({}) } = endpoint;
   // These modules are loaded only when they are needed, to save memory on small machines.
   const ws = url.startsWith("wss:") ? await import("ws") : null;
   const polled = url.startsWith("https:") ? await import("./polled-transport.ts") : null;
   const server = new URL(url.replace(/^wss:/, "https:"));
   const options = { pins, silenceMs: SILENCE_MS, ...(server.protocol === "https:" && { alpn: WEB_SOCKET_ALPN }) };
-  const connect = () => way.connect(server, { ...options, signal });
+  const connect = () => connector.connect(server, { ...options, signal });
   const opened = polled === null ? ([await connect()] as const) : await polled.connectTwice(connect);
   const [{ socket, inspectedBy, ...proxies }] = opened;
   endpoint.onConnected?.();
@@ -62,7 +62,8 @@ export async function openTransport(endpoint: HubEndpoint, signal: AbortSignal):
   if (ws !== null) return { ...transport, ...(await openWebSocket(ws, socket, endpoint, signal)) };
   if (polled === null) return transport;
   // Later connections offer no ALPN, because a site that is logged in must not queue at a busy hub.
-  const connectAgain = (closing: AbortSignal) => way.connect(server, { pins, silenceMs: SILENCE_MS, signal: closing });
+  const connectAgain = (closing: AbortSignal) =>
+    connector.connect(server, { pins, silenceMs: SILENCE_MS, signal: closing });
   const carried = await polled.openPolledStream({ ...endpoint, opened, connectAgain }, signal);
   return { ...transport, ...carried, offersFiles: true };
 }

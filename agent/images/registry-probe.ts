@@ -2,7 +2,7 @@ import { AppError } from "../../shared/errors.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
 import { retryAfterOf } from "../../shared/http/retry-after.ts";
 import type { Clock } from "../../shared/ports.ts";
-import type { Way } from "../network/way.ts";
+import type { SiteConnector } from "../network/site-connector.ts";
 
 /** A result is kept for as long as the kubelet's longest pause between two pulls. */
 const VALID_MS = 300_000;
@@ -16,13 +16,13 @@ export type RegistryAnswer = "answers" | "limits" | "silent";
  */
 export class RegistryProbe {
   private readonly clock: Pick<Clock, "monotonic">;
-  private readonly way: Way;
+  private readonly connector: SiteConnector;
   /** The key is the host of the registry. */
   private readonly results = new Map<string, { answer: RegistryAnswer | null; until: number }>();
 
-  constructor(clock: Pick<Clock, "monotonic">, way: Way) {
+  constructor(clock: Pick<Clock, "monotonic">, connector: SiteConnector) {
     this.clock = clock;
-    this.way = way;
+    this.connector = connector;
   }
 
   /**
@@ -35,7 +35,7 @@ export class RegistryProbe {
     const result = this.results.get(host) ?? { answer: null, until: now };
     if (result.until <= now) {
       this.results.set(host, Object.assign(result, { until: now + VALID_MS }));
-      void probe(host, this.way).then(({ answer, waitMs = 0 }) =>
+      void probe(host, this.connector).then(({ answer, waitMs = 0 }) =>
         Object.assign(result, { answer, until: Math.max(result.until, this.clock.monotonic() + waitMs) }),
       );
     }
@@ -43,12 +43,12 @@ export class RegistryProbe {
   }
 }
 
-async function probe(host: string, way: Way): Promise<{ answer: RegistryAnswer; waitMs?: number }> {
+async function probe(host: string, connector: SiteConnector): Promise<{ answer: RegistryAnswer; waitMs?: number }> {
   const url = `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/`;
   let client: HttpClient | undefined;
   try {
     // The node does not leave out a proxy that fails, so neither does the probe.
-    client = new HttpClient({ url, way: way.exactly(way.settings), idleTimeoutMs: 20_000 });
+    client = new HttpClient({ url, connector: connector.withoutFallback(), idleTimeoutMs: 20_000 });
     const response = await client.request({ method: "HEAD", url, maxBytes: 0, expects: [401, 403] });
     return { answer: response.status === 429 ? "limits" : "answers", waitMs: retryAfterOf(response).ms };
   } catch (error) {

@@ -14,11 +14,17 @@ import { systemClock } from "../../shared/process/system-clock.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
-import { CA_VARIABLE, installedSettings } from "../network/open-way.ts";
-import { Way } from "../network/way.ts";
+import {
+  CA_VARIABLE,
+  installedSettings,
+  type NetworkVariables,
+  namesProxy,
+  overridden,
+} from "../network/network-variables.ts";
+import { SiteConnector } from "../network/site-connector.ts";
 import { requestRoots } from "../sources/request-roots.ts";
 import type { AgentFiles } from "./agent-objects.ts";
-import { givenVariables, namesProxy, overridden, type Variables } from "./network-objects.ts";
+import { givenVariables } from "./network-objects.ts";
 
 /** The installer needs either `join` or all of the other options. */
 export interface SourceOptions {
@@ -37,8 +43,8 @@ export interface InstallSource {
   site: string | null;
   files: AgentFiles;
   /** The network settings that the installer was given. */
-  variables: Variables;
-  way: Connector;
+  variables: NetworkVariables;
+  connector: Connector;
   /** Says why the agent would not trust the given proxy, unless it gets a CA from elsewhere. */
   distrust: AppError | null;
   /** The newest root that the hub has. */
@@ -58,7 +64,7 @@ export interface KnownNetwork {
   options: NetworkSettings;
   env: ProxyEnv;
   /** The variables of an earlier installation. */
-  stored: Variables;
+  stored: NetworkVariables;
 }
 
 /** Throws `usage`, what `readYaml` throws, and what `fetchRoot` throws. */
@@ -86,7 +92,7 @@ export async function openInstallSource(options: SourceOptions, network: KnownNe
 export function splitJoinFile(
   path: string,
   { options, env }: Omit<KnownNetwork, "stored">,
-): { file: JoinFile; text: string; variables: Variables } {
+): { file: JoinFile; text: string; variables: NetworkVariables } {
   const text = readTextFile(path, "the join file cannot be read", "copy the file of `skerry join create` here");
   const { network, ...file } = readYaml(text, path, joinFileSchema);
   return { file, text: network === undefined ? text : yaml(file), variables: givenVariables(options, env, network) };
@@ -96,18 +102,20 @@ export function splitJoinFile(
 async function reachHub(
   hub: string,
   digest: string,
-  variables: Variables,
-  stored: Variables,
-): Promise<Pick<InstallSource, "root" | "variables" | "way" | "distrust">> {
+  variables: NetworkVariables,
+  stored: NetworkVariables,
+): Promise<Pick<InstallSource, "root" | "variables" | "connector" | "distrust">> {
   const env = overridden(stored, variables);
   const settings = installedSettings({}, env);
-  const way = namesProxy(variables) ? new Way(env).exactly(settings) : new Way(env, {}, settings);
+  const connector = namesProxy(variables)
+    ? new SiteConnector(env).withoutFallback(settings)
+    : new SiteConnector(env, {}, settings);
   try {
-    const root = await fetchRoot(hub, digest, way);
+    const root = await fetchRoot(hub, digest, connector);
     const hasCa = CA_VARIABLE in variables;
-    const distrust = hasCa || namesProxy(variables) ? await checkTrust(hub, root, way) : null;
+    const distrust = hasCa || namesProxy(variables) ? await checkTrust(hub, root, connector) : null;
     if (hasCa && distrust !== null) throw distrust;
-    return { root, variables, way, distrust };
+    return { root, variables, connector, distrust };
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== "unreachable") throw cause;
     const { message, fix } = explainFailure(cause, new URL(hub).host, formatTimestamp(systemClock.now()));
@@ -115,11 +123,11 @@ async function reachHub(
   }
 }
 
-async function checkTrust(hub: string, { document }: TrustedRoot, way: Connector): Promise<AppError | null> {
+async function checkTrust(hub: string, { document }: TrustedRoot, connector: Connector): Promise<AppError | null> {
   const pins = document.hubs.find((each) => webAddressOf(each) === hub)?.ca;
   if (pins === undefined) return null;
   try {
-    (await way.connect(new URL(hub), { pins, silenceMs: SILENCE_MS })).socket.destroy();
+    (await connector.connect(new URL(hub), { pins, silenceMs: SILENCE_MS })).socket.destroy();
     return null;
   } catch (cause) {
     return new AppError("config", `the agent would not trust the hub with these settings: ${messageOf(cause)}`, {
@@ -179,8 +187,8 @@ const SILENCE_MS = 30_000;
  * Fetches the hub's newest root, and verifies the chain from the root with this digest. So the
  * server's certificate need not be trusted, and may be one that only the root names.
  */
-async function fetchRoot(hub: string, digest: string, way: Connector): Promise<TrustedRoot> {
-  const client = new HttpClient({ url: hub, pins: null, way, idleTimeoutMs: SILENCE_MS });
+async function fetchRoot(hub: string, digest: string, connector: Connector): Promise<TrustedRoot> {
+  const client = new HttpClient({ url: hub, pins: null, connector, idleTimeoutMs: SILENCE_MS });
   try {
     const { roots } = await requestRoots(client, hub);
     const { newRoots, refused } = extendRootChain(new Map(), roots.map(fromRelay), digest);

@@ -7,13 +7,17 @@ import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import { PROXY_OBJECTS } from "../../shared/kubernetes/agent-deployment.ts";
 import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import { CA_VARIABLE, KEEPALIVE_VARIABLE, PROXY_VARIABLES } from "../network/open-way.ts";
-
-/** An empty value switches a setting off. */
-export type Variables = Readonly<Record<string, string>>;
+import {
+  CA_VARIABLE,
+  KEEPALIVE_VARIABLE,
+  type NetworkVariables,
+  overridden,
+  PROXY_VARIABLES,
+  variablesOf,
+} from "../network/network-variables.ts";
 
 export interface InstalledNetwork {
-  variables: Variables;
+  variables: NetworkVariables;
   /**
    * Counts the changes. The Pod has this number too, so it restarts even if the installer that
    * stored the change was interrupted. A hash would let people guess the password.
@@ -25,7 +29,11 @@ export const NO_NETWORK: InstalledNetwork = { variables: {}, revision: 0 };
 const REVISION_ANNOTATION = "skerry.dev/network";
 
 /** The installer's options come first, then its environment, and then the join file. */
-export function givenVariables(options: NetworkSettings, env: ProxyEnv, ofJoinFile: NetworkSettings = {}): Variables {
+export function givenVariables(
+  options: NetworkSettings,
+  env: ProxyEnv,
+  ofJoinFile: NetworkSettings = {},
+): NetworkVariables {
   const ofEnv = [...PROXY_VARIABLES, "NO_PROXY", CA_VARIABLE, KEEPALIVE_VARIABLE].flatMap((name) => {
     const value = env[name.toLowerCase()] || env[name];
     // The agent cannot use a SOCKS proxy, which is meant for other programs.
@@ -34,34 +42,7 @@ export function givenVariables(options: NetworkSettings, env: ProxyEnv, ofJoinFi
   return [Object.fromEntries(ofEnv), variablesOf(options)].reduce(overridden, variablesOf(ofJoinFile));
 }
 
-function variablesOf({ proxy, noProxy, ca, keepalive }: NetworkSettings): Variables {
-  const all = {
-    HTTPS_PROXY: proxy,
-    HTTP_PROXY: proxy,
-    NO_PROXY: noProxy,
-    [CA_VARIABLE]: ca,
-    [KEEPALIVE_VARIABLE]: keepalive,
-  };
-  return Object.fromEntries(
-    Object.entries(all).flatMap(([name, value]) => (value === undefined ? [] : [[name, value === NONE ? "" : value]])),
-  );
-}
-
-export function namesProxy(variables: Variables): boolean {
-  return PROXY_VARIABLES.some((name) => name in variables);
-}
-
-/**
- * A new proxy replaces the old one in all variables. They are emptied and not left out, because an
- * apply does not remove a key that somebody has edited by hand.
- */
-export function overridden(before: Variables, given: Variables): Variables {
-  const replaced = new Set([...Object.keys(given), ...(namesProxy(given) ? PROXY_VARIABLES : [])]);
-  const kept = Object.entries(before).map(([name, value]) => [name, replaced.has(name.toUpperCase()) ? "" : value]);
-  return { ...Object.fromEntries(kept), ...given };
-}
-
-export function nextNetwork(present: InstalledNetwork, given: Variables): InstalledNetwork {
+export function nextNetwork(present: InstalledNetwork, given: NetworkVariables): InstalledNetwork {
   const variables = overridden(present.variables, given);
   return equalJson(variables, present.variables) ? present : { variables, revision: present.revision + 1 };
 }

@@ -14,6 +14,7 @@ import {
   objectsAt,
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
+import type { NetworkVariables } from "../network/network-variables.ts";
 import { podStatus } from "../observe/pod-status.ts";
 import {
   AGENT_NAME,
@@ -35,7 +36,6 @@ import {
   nextNetwork,
   restartObject,
   revisionAnnotation,
-  type Variables,
 } from "./network-objects.ts";
 
 /**
@@ -83,7 +83,7 @@ export const EMPTY_CLUSTER: Present = {
 export interface Wanted {
   files: AgentFiles;
   /** The network settings that the installer was given. The agent keeps its other ones. */
-  variables: Variables;
+  variables: NetworkVariables;
   image: string;
   rights: readonly KubeObject[];
   /** The value of `--rights` in this or an earlier installation. */

@@ -15,7 +15,7 @@ import { openHubMirror } from "../sources/open-hub-mirror.ts";
  * Returns the bundles in the signed record of this cluster's site, which may be more than its join
  * file names. The request to the hub is signed with the site's report key. Throws `AppError`.
  */
-export async function siteBundles(kube: Pick<Kube, "get">, root: TrustedRoot, way: Connector): Promise<string[]> {
+export async function siteBundles(kube: Pick<Kube, "get">, root: TrustedRoot, connector: Connector): Promise<string[]> {
   const secret = await kube.get(SECRET);
   const owner = ownerOf(secret);
   const backup = owner && parseSecret(secret, owner);
@@ -30,7 +30,7 @@ export async function siteBundles(kube: Pick<Kube, "get">, root: TrustedRoot, wa
       }),
     onUntrusted: () => {},
     login: (nonce, host) => siteAuthorization({ fleet, site, host, nonce }, parsePrivateKey(key)),
-    way,
+    connector,
   });
   try {
     const branch = recordBranch(sha256Hex(site));

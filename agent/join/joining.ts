@@ -41,7 +41,7 @@ export interface JoiningDeps {
   journal: Journal;
   log: Log;
   kube: Pick<Kube, "get">;
-  way: Connector;
+  connector: Connector;
   machine(): Machine;
   openStore(): AgentStore;
 }
@@ -113,7 +113,7 @@ export class Joining {
     try {
       const { statement, key } = await this.statement(backup);
       const request = joinRequestFor(statement, key, secret);
-      client = new HttpClient({ url: access.url, pins, way: deps.way, idleTimeoutMs: SILENCE_MS });
+      client = new HttpClient({ url: access.url, pins, connector: deps.connector, idleTimeoutMs: SILENCE_MS });
       const answer = await askToJoin(client, access.url, request, secret && joinToken(secret));
       if (answer.state === "waiting") {
         this.report({ message: "the hub knows this machine; an operator must accept it", fix: null });

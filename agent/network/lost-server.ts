@@ -14,13 +14,13 @@ const ANSWERS = [301, 302, 303, 307, 308, 401, 403];
  */
 export async function findLostServer(
   servers: readonly Server[],
-  ways: { present: Connector; next: Connector },
+  connectors: { present: Connector; next: Connector },
   signal: AbortSignal,
 ): Promise<string | null> {
   for (const server of servers) {
-    const next = await statusOf(server, ways.next, signal).catch(messageOf);
+    const next = await statusOf(server, connectors.next, signal).catch(messageOf);
     if (next === 200) continue;
-    const present = await statusOf(server, ways.present, signal).catch(() => null);
+    const present = await statusOf(server, connectors.present, signal).catch(() => null);
     if (present === null || present === next || present >= 500) continue;
     const reason = typeof next === "string" ? next : `the answer has the status ${next}`;
     return `they do not reach ${new URL(server.url).host} (${reason})`;
@@ -28,9 +28,9 @@ export async function findLostServer(
   return null;
 }
 
-async function statusOf(server: Server, way: Connector, signal: AbortSignal): Promise<number> {
+async function statusOf(server: Server, connector: Connector, signal: AbortSignal): Promise<number> {
   signal.throwIfAborted();
-  const client = new HttpClient({ ...server, way, idleTimeoutMs: SILENCE_MS });
+  const client = new HttpClient({ ...server, connector, idleTimeoutMs: SILENCE_MS });
   const close = (): void => client.close();
   signal.addEventListener("abort", close);
   try {

@@ -326,7 +326,7 @@ export class Agent {
     if (deployment === null) return undefined;
     const { dataDir, images: limits = {} } = this.config;
     const mirror = new SiteMirror({ ...this.site, dataDir, limits, onChange: () => loop.wake() });
-    const registries = new RegistryProbe(this.site.clock, this.site.way);
+    const registries = new RegistryProbe(this.site.clock, this.site.connector);
     const keeper = new ImageKeeper({ ...this.site, deployment, mirror, registries });
     const loop: ImageLoop = new ImageLoop({ ...this.site, keeper, onChange: this.wake });
     return { mirror, loop };

@@ -72,7 +72,7 @@ export class HubAccess {
     this.rootFetcher = new RootFetcher({
       newestRoot: () => deps.trust().root?.document.number ?? null,
       onRoots: deps.onRoots,
-      way: deps.site.way,
+      connector: deps.site.connector,
       log: deps.site.log,
     });
   }
@@ -107,7 +107,7 @@ export class HubAccess {
     if (this.connected) this.attempts = { isAnswered: true, failures: 0 };
   }
 
-  /** Replaces the connection, because the way has other settings. */
+  /** Replaces the connection, because the network settings have changed. */
   reopen(): void {
     if (this.cancelLoan === null) this.open(this.deps.config);
   }

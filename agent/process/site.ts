@@ -3,7 +3,7 @@ import type { Source } from "../../shared/source/source.ts";
 import type { BackupStorage } from "../identity/site-backup.ts";
 import type { BoxKey, ReportKey } from "../identity/site-keys.ts";
 import type { Kube, Rights, Servers } from "../kube/kube.ts";
-import type { Way } from "../network/way.ts";
+import type { SiteConnector } from "../network/site-connector.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import type { TrialState } from "../reconcile/trial-state.ts";
 import type { Counters } from "../status/counters.ts";
@@ -32,7 +32,7 @@ export interface Site {
   backupLive: LiveState;
   reportKey: ReportKey;
   boxKey: BoxKey;
-  way: Way;
+  connector: SiteConnector;
   store: AgentStore;
   /** The sources are asked in this order. */
   sources: readonly Source[];

@@ -5,10 +5,9 @@ import { readCredentials } from "../../shared/http/credential-files.ts";
 import { splitCredentials } from "../../shared/http/source-address.ts";
 import type { AgentConfig } from "../config.ts";
 import { findLostServer, type Server } from "../network/lost-server.ts";
-import { installedSettings, waySettings } from "../network/open-way.ts";
+import { installedSettings } from "../network/network-variables.ts";
 import { parseHistory, type SealedSettings, unsealSettings } from "../network/settings-history.ts";
 import { SettingsTrial, type SettingsTrialDeps } from "../network/settings-trial.ts";
-import type { WaySettings } from "../network/way.ts";
 import type { HubAccess } from "./hub-access.ts";
 import type { Site } from "./site.ts";
 
@@ -28,21 +27,23 @@ export function startSettingsTrial(
   { config, site, hub, pull }: TrialParts,
   events: Pick<SettingsTrialDeps, "save" | "onReport">,
 ): SettingsTrial {
-  const { way, boxKey } = site;
+  const { connector, boxKey } = site;
   const unseal = (sealed: SealedSettings): NetworkSettings => unsealSettings(sealed, config.site, boxKey.identity);
-  const forWay = (signed: NetworkSettings): WaySettings =>
-    waySettings({ ...installedSettings(config, process.env), ...signed });
+  const withInstalled = (signed: NetworkSettings): NetworkSettings => ({
+    ...installedSettings(config, process.env),
+    ...signed,
+  });
   const connectWith = (settings: NetworkSettings): void => {
-    way.use(forWay(settings));
+    connector.use(withInstalled(settings));
     hub.reopen();
     // If the hub has moved, only a source has the root that names its new address.
     pull();
   };
   let history = parseHistory(stored);
   try {
-    // The way lacks these settings if they come from the backup.
+    // The connector lacks these settings if they come from the backup.
     const used = unseal(history.used);
-    if (!equalJson(forWay(used), way.settings)) connectWith(used);
+    if (!equalJson(withInstalled(used), connector.settings)) connectWith(used);
   } catch {
     // The values are sealed for a key that the site has lost.
     history = { ...history, used: {} };
@@ -56,7 +57,11 @@ export function startSettingsTrial(
     progress: () => hub.progress(),
     findLostServer: (settings, signal) => {
       const servers = [...hub.webAddresses(), ...sourceServers(config)];
-      return findLostServer(servers, { present: way, next: way.exactly(forWay(settings)) }, signal);
+      return findLostServer(
+        servers,
+        { present: connector, next: connector.withoutFallback(withInstalled(settings)) },
+        signal,
+      );
     },
   });
 }

@@ -9,7 +9,7 @@ export interface RootFetcherOptions {
   /** Returns the number of the site's newest root, or null if it has none. */
   newestRoot(): number | null;
   onRoots(message: TrustMessage): void;
-  way: Connector;
+  connector: Connector;
   log: Log;
 }
 
@@ -32,8 +32,8 @@ export class RootFetcher {
   /** `url` is the `https://host:port` of the hub. */
   fetch(url: string): void {
     if (this.clients.has(url) || this.isStopped) return;
-    const { way, log, onRoots } = this.options;
-    const client = new HttpClient({ url, way, pins: null, idleTimeoutMs: 30_000 });
+    const { connector, log, onRoots } = this.options;
+    const client = new HttpClient({ url, connector, pins: null, idleTimeoutMs: 30_000 });
     this.clients.set(url, client);
     void requestRoots(client, url, (this.options.newestRoot() ?? 0) + 1)
       .then(

@@ -24,11 +24,11 @@ export interface HubMirrorOptions {
    * no such connection.
    */
   askForFile?(url: string, request: FileRequest): Promise<FileAnswer> | undefined;
-  way: Connector;
+  connector: Connector;
 }
 
 /** Opens the hub's own mirror as a source. A poll tries each hub until one answers. */
-export function openHubMirror({ hubs, onUntrusted, login, askForFile, way }: HubMirrorOptions): Source {
+export function openHubMirror({ hubs, onUntrusted, login, askForFile, connector }: HubMirrorOptions): Source {
   let current: { address: HubWebAddress; source: Source } | null = null;
   const source = (): Source => {
     if (current !== null) return current.source;
@@ -41,7 +41,7 @@ export function openHubMirror({ hubs, onUntrusted, login, askForFile, way }: Hub
     await current?.source.close();
     const { url, pins } = address;
     const ask = async (request: FileRequest) => askForFile?.(url, request) ?? USE_HTTPS;
-    current = { address, source: httpMirrorSource({ url: `${url}/mirror`, pins, login, way, askForFile: ask }) };
+    current = { address, source: httpMirrorSource({ url: `${url}/mirror`, pins, login, connector, askForFile: ask }) };
   };
   return {
     get address() {

@@ -38,7 +38,7 @@ export class LeaderMirror {
     const problems = new Map<string, string>();
     for (const { url, pins } of await this.addresses(hubs)) {
       await this.source?.close();
-      this.source = httpMirrorSource({ url: `${url}/mirror`, pins, login, way: this.way() });
+      this.source = httpMirrorSource({ url: `${url}/mirror`, pins, login, connector: this.connector() });
       try {
         await this.source.heads();
         return this.source;
@@ -61,7 +61,7 @@ export class LeaderMirror {
   }
 
   /** A download resumes when its connection is closed, which would delay a takeover. */
-  private way(): Connector {
+  private connector(): Connector {
     const direct = connectorOf({});
     return {
       ...direct,

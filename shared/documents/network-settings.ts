@@ -26,7 +26,9 @@ export function isNetworkSetting(bundle: string, name: string): boolean {
 
 /**
  * Says how a site reaches its hub. `proxy` is a URL that may contain a password, and `ca` has
- * certificates in PEM. A setting that is left out keeps the value that it had before.
+ * certificates in PEM. A setting that is left out keeps the value that it had before, and `NONE`
+ * switches it off. Command-line options, environment variables and sealed values are converted to
+ * this type where they are read.
  */
 export type NetworkSettings = Readonly<Partial<Record<SettingName, string>>>;
 

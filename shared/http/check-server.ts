@@ -25,7 +25,7 @@ const SILENCE_MS = 30_000;
 const ANSWER_MAX_BYTES = 32 * 1024 * 1024;
 
 /** Checks DNS, TCP, the proxy, TLS, and the hub's answer and clock. Stops at the first failure. */
-export async function checkHub(hub: CheckedHub, way: Connector): Promise<Finding[]> {
+export async function checkHub(hub: CheckedHub, connector: Connector): Promise<Finding[]> {
   const url = new URL(hub.url);
   const results = new Map<ConnectionStep, string>();
   const onStep = (step: ConnectionStep, result: string): void => void results.set(step, result);
@@ -33,14 +33,17 @@ export async function checkHub(hub: CheckedHub, way: Connector): Promise<Finding
     url: url.origin,
     pins: hub.pins,
     idleTimeoutMs: SILENCE_MS,
-    way: { proxyFor: (to) => way.proxyFor(to), connect: (to, options) => way.connect(to, { ...options, onStep }) },
+    connector: {
+      proxyFor: (to) => connector.proxyFor(to),
+      connect: (to, options) => connector.connect(to, { ...options, onStep }),
+    },
   });
   const passed = (steps: readonly ConnectionStep[]): Finding[] =>
     steps.map((step) => ok(step, results.get(step) ?? ""));
   // An invalid proxy setting fails before the other steps are known.
   let steps: ConnectionStep[] = ["proxy"];
   try {
-    const proxy = way.proxyFor(url);
+    const proxy = connector.proxyFor(url);
     steps = stepsTo(url, proxy);
     if (proxy === null || url.protocol === "http:") results.set("proxy", proxy?.host ?? "none");
     const answer = await checkAnswer(client, hub);

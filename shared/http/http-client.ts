@@ -36,7 +36,7 @@ export interface HttpClientOptions {
   /** The environment variables that `proxyFor` reads. */
   proxy?: ProxyEnv;
   /** Opens the connections, in place of `proxy`. */
-  way?: Connector | undefined;
+  connector?: Connector | undefined;
   /** This is called for each new connection. */
   onConnection?(connection: OpenConnection): void;
   /** A connection counts as lost after this many milliseconds without data. */
@@ -80,25 +80,25 @@ export interface HttpResponse {
 export class HttpClient {
   readonly #options: HttpClientOptions;
   readonly #origin: string;
-  readonly #way: Connector;
+  readonly #connector: Connector;
   readonly #agent: http.Agent;
   #opening = new AbortController();
 
   /** Throws `config` where a proxy variable is not an address. */
   constructor(options: HttpClientOptions) {
     const url = new URL(options.url);
-    const { ca, pins, idleTimeoutMs: silenceMs, way = connectorOf(options.proxy ?? {}) } = options;
+    const { ca, pins, idleTimeoutMs: silenceMs, connector = connectorOf(options.proxy ?? {}) } = options;
     this.#options = options;
     this.#origin = url.origin;
-    this.#way = way;
-    // A wrong variable is reported when the program starts. The settings of a way can still change.
-    if (options.way === undefined) way.proxyFor(url);
+    this.#connector = connector;
+    // A wrong variable is reported when the program starts. A connector's settings can change.
+    if (options.connector === undefined) connector.proxyFor(url);
     const resumption = {};
     this.#agent = new (url.protocol === "https:" ? https : http).Agent({ keepAlive: true });
     this.#agent.createConnection = (_request, done) => {
       // Any number of requests may wait for their connections.
       setMaxListeners(0, this.#opening.signal);
-      way.connect(url, { ca, pins, silenceMs, resumption, signal: this.#opening.signal }).then(
+      connector.connect(url, { ca, pins, silenceMs, resumption, signal: this.#opening.signal }).then(
         (connection) => {
           options.onConnection?.(connection);
           done?.(null, connection.socket);
@@ -147,7 +147,7 @@ export class HttpClient {
       ...(body !== undefined && { "content-length": String(body.length) }),
     };
     if (url.protocol === "https:") return https.request(url, { ...common, headers: sent });
-    const proxy = this.#way.proxyFor(url);
+    const proxy = this.#connector.proxyFor(url);
     if (proxy === null) return http.request(url, { ...common, headers: sent });
     // Naming the proxy keeps the request, with its password, off connections that lead elsewhere.
     const place = { host: proxy.hostname, port: proxy.port, path: url.href };

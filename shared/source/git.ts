@@ -32,7 +32,7 @@ export interface GitSourceOptions {
   /** Environment variables such as `HTTPS_PROXY` and `NO_PROXY`. By default, no proxy is used. */
   proxy?: ProxyEnv;
   /** Opens the connections, in place of `proxy`. */
-  way?: Connector;
+  connector?: Connector;
   /** The cache folder for fetched objects. It may be deleted at any time. */
   dir: string;
   /** The path of the child process's script. */
@@ -69,7 +69,7 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
       ...(options.ca !== undefined && { ca: options.ca }),
       ...(options.proxy !== undefined && { proxy: options.proxy }),
       ...(options.minimumRate !== undefined && { minimumRate: options.minimumRate }),
-      way: options.way,
+      connector: options.connector,
       dir: options.dir,
       idleTimeoutMs: options.idleTimeoutMs ?? 30_000,
       // Several copies of a response are in memory while it is unpacked.

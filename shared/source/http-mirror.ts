@@ -37,7 +37,7 @@ export interface HttpMirrorOptions {
   login?(nonce: string, host: string): string;
   /** Requests a file over the MQTT connection to the hub. This is tried before HTTP. */
   askForFile?: AskForFile;
-  way?: Connector;
+  connector?: Connector;
   /** A connection counts as lost after this many ms without data. The default is 30 s. */
   idleTimeoutMs?: number;
   minimumRate?: TransferRate;
@@ -62,14 +62,14 @@ const DRAIN_MAX_BYTES = 64 * 1024;
  */
 export function httpMirrorSource(options: HttpMirrorOptions): Source {
   const { url, auth = options.auth } = splitCredentials(options.url);
-  const { ca, pins, login, askForFile, way, minimumRate, idleTimeoutMs = 30_000 } = options;
+  const { ca, pins, login, askForFile, connector, minimumRate, idleTimeoutMs = 30_000 } = options;
   const client = new HttpClient({
     url,
     idleTimeoutMs,
     ...(auth !== undefined && { authorization: authorizationHeader(auth) }),
     ...(ca !== undefined && { ca }),
     ...(pins !== undefined && { pins }),
-    way,
+    connector,
     ...(minimumRate !== undefined && { minimumRate }),
   });
   const files = new HttpFiles(client, url, login);

@@ -8,7 +8,7 @@ import { connectAsync } from "mqtt";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { Link } from "../../agent/hub-link/link.ts";
 import { type MqttOptions, mqttLink } from "../../agent/hub-link/mqtt.ts";
-import { Way } from "../../agent/network/way.ts";
+import { SiteConnector } from "../../agent/network/site-connector.ts";
 import { runSkerry } from "../../cli/program.ts";
 import { askForDependencies, isRunning } from "../../hub/admin/local-hub.ts";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
@@ -116,7 +116,7 @@ async function view(): Promise<FleetView> {
   return (await response.json()) as FleetView;
 }
 
-function connect(url: string, security: Pick<MqttOptions, "ca" | "way" | "password"> = {}): FakeSite {
+function connect(url: string, security: Pick<MqttOptions, "ca" | "connector" | "password"> = {}): FakeSite {
   const site = new FakeSite({
     id: "s-1",
     key: keys.report,
@@ -404,7 +404,7 @@ test("the page names the proxy that opens TLS between a site and the hub", async
   const proof = { fleet: FLEET, site: "s-1", hub: url, boot: "0123456789abcdef" };
   connect(`mqtts://127.0.0.1:${new URL(hub.httpsUrl ?? "").port}`, {
     // The site trusts this certificate, and its root names another one.
-    way: new Way({}, { hub: { caFile: join(dir, "hub", "tls.pem") } }),
+    connector: new SiteConnector({}, { hub: { caFile: join(dir, "hub", "tls.pem") } }),
     ca: createAuthority().ca,
     password: (number) => connectPassword({ ...proof, number }, keys.report),
   });

@@ -43,7 +43,7 @@ export function useLab(): () => NetworkLab {
   return () => lab;
 }
 
-/** The promise is that Skerry works wherever curl does, so each network is first tried with curl. */
+/** Each network is first tried with curl, which shows that the lab itself works. */
 async function expectCurlToWork(shop: LabShop, env: Record<string, string> = {}): Promise<void> {
   const curl = ["curl", "-sS", "--insecure", "--max-time", "60", `https://${HUB_HOST}/livez`];
   await waitFor(

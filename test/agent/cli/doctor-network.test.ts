@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { checkWayToHubs } from "../../../agent/cli/doctor-network.ts";
-import { Way } from "../../../agent/network/way.ts";
+import { checkHubConnections } from "../../../agent/cli/doctor-network.ts";
+import { SiteConnector } from "../../../agent/network/site-connector.ts";
 import type { Status } from "../../../agent/status/status.ts";
 import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
 import type { Finding } from "../../../shared/finding.ts";
@@ -20,7 +20,9 @@ async function failures(shown: KeyAndCertificate, status: number, link: Status["
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
   const hub = { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, pins: createAuthority().ca };
-  return (await checkWayToHubs([hub], new Way({}, {}, { ca: company.ca }), link)).filter(({ isOk }) => !isOk);
+  return (await checkHubConnections([hub], new SiteConnector({}, {}, { ca: company.ca }), link)).filter(
+    ({ isOk }) => !isOk,
+  );
 }
 
 test.each([2001, 2045])("a certificate of the company from %d points to the machine's clock", async (year) => {

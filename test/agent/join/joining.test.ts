@@ -6,7 +6,7 @@ import { EMPTY_BACKUP } from "../../../agent/identity/site-backup.ts";
 import { Joining, type JoiningDeps } from "../../../agent/join/joining.ts";
 import type { Machine } from "../../../agent/join/machine.ts";
 import { isJoining, readAcceptedConfig, readSiteConfig } from "../../../agent/join/read-config.ts";
-import { Way } from "../../../agent/network/way.ts";
+import { SiteConnector } from "../../../agent/network/site-connector.ts";
 import { openStore } from "../../../agent/store/open-store.ts";
 import { formatAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
@@ -55,7 +55,7 @@ function joiningAt(file: string, deps: Partial<JoiningDeps> = {}): Joining {
     journal: noJournal,
     log: quiet,
     kube: { get: async () => null },
-    way: new Way({}),
+    connector: new SiteConnector({}),
     machine: () => TILL,
     openStore: () => openStore(join(config.dataDir, "agent.db"), noJournal, quiet, systemClock),
     ...deps,

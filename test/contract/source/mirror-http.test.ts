@@ -364,7 +364,7 @@ describe("a hostile server", () => {
 test("uses the proxy of the environment", async () => {
   const proxy = await startProxy();
   try {
-    const heads = await open({ way: connectorOf({ http_proxy: proxy.url }) }).heads();
+    const heads = await open({ connector: connectorOf({ http_proxy: proxy.url }) }).heads();
     expect(heads).toEqual(await open().heads());
     expect(proxy.asked.map(({ what }) => what)).toEqual([`GET ${server.url}/index.zst`]);
   } finally {

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import * as tls from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { Way } from "../../../agent/network/way.ts";
+import { SiteConnector } from "../../../agent/network/site-connector.ts";
 import { type KeyAndCertificate, selfSigned } from "../../../hub/common/tls/certificate.ts";
 import type { Connector, OpenConnection } from "../../../shared/http/connect.ts";
 import type { ExpectedServer } from "../../../shared/http/verified-connection.ts";
@@ -17,7 +17,7 @@ const HERE = ["127.0.0.1"] as const;
 const LONG_AGO = { from: new Date("2001-01-01"), until: new Date("2002-01-01") };
 const hub = selfSigned(HERE, Date.now());
 const company = createAuthority("Company");
-const withCompany = new Way({}, {}, { ca: company.ca });
+const withCompany = new SiteConnector({}, {}, { ca: company.ca });
 
 async function listening(server: Server): Promise<string> {
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -27,21 +27,21 @@ async function listening(server: Server): Promise<string> {
 
 /** Connects to a new server that shows this certificate. */
 async function reach(
-  way: Connector,
+  connector: Connector,
   shown: KeyAndCertificate,
   expected: ExpectedServer = { pins: hub.cert },
 ): Promise<OpenConnection> {
   const host = await listening(tls.createServer(shown, (socket) => socket.on("error", () => {}).resume()));
-  const connection = await way.connect(new URL(`https://${host}`), { ...expected, silenceMs: PATIENCE_MS });
+  const connection = await connector.connect(new URL(`https://${host}`), { ...expected, silenceMs: PATIENCE_MS });
   connection.socket.destroy();
   return connection;
 }
 
-async function proxyThatAnswers(head: string): Promise<Way> {
+async function proxyThatAnswers(head: string): Promise<SiteConnector> {
   const server = createServer((socket) =>
     socket.on("error", () => {}).once("data", () => socket.end(`HTTP/1.1 ${head}\r\n\r\n`)),
   );
-  return new Way({ HTTPS_PROXY: await listening(server) });
+  return new SiteConnector({ HTTPS_PROXY: await listening(server) });
 }
 
 test("a company's CA is trusted in addition to the pin, and to the CA of a source", async () => {
@@ -55,11 +55,13 @@ test("it is added to the public authorities, which still cannot vouch for a pinn
   const [before, everybody, own] = [tls.getCACertificates(), createAuthority("Public"), createAuthority("Own")];
   tls.setDefaultCACertificates([everybody.ca]);
   onTestFinished(() => tls.setDefaultCACertificates(before));
-  const way = new Way({}, {}, { ca: own.ca });
-  expect((await reach(way, everybody.issue(HERE), { pins: "" })).inspectedBy).toBeUndefined();
-  expect((await reach(way, own.issue(HERE), { pins: "" })).inspectedBy).toBe("CN=Own");
-  for (const ca of [own.ca, undefined, "", "no certificate"])
-    await expect(reach(new Way({}, {}, { ca }), everybody.issue(HERE))).rejects.toMatchObject({ code: "signature" });
+  const connector = new SiteConnector({}, {}, { ca: own.ca });
+  expect((await reach(connector, everybody.issue(HERE), { pins: "" })).inspectedBy).toBeUndefined();
+  expect((await reach(connector, own.issue(HERE), { pins: "" })).inspectedBy).toBe("CN=Own");
+  for (const ca of [own.ca, "none", "", "no certificate"])
+    await expect(reach(new SiteConnector({}, {}, { ca }), everybody.issue(HERE))).rejects.toMatchObject({
+      code: "signature",
+    });
 });
 
 test.each([
@@ -74,15 +76,15 @@ test.each([
 test("`hub.caFile` adds pins for the hub only, and its last content counts while it is missing or empty", async () => {
   const caFile = temporaryFile("proxy.pem");
   writeFileSync(caFile, company.ca);
-  const way = new Way({}, { hub: { caFile } });
-  await reach(way, hub);
-  await expect(reach(way, company.issue(HERE), {})).rejects.toThrow("not trusted");
+  const connector = new SiteConnector({}, { hub: { caFile } });
+  await reach(connector, hub);
+  await expect(reach(connector, company.issue(HERE), {})).rejects.toThrow("not trusted");
   rmSync(caFile);
-  await reach(way, company.issue(HERE, LONG_AGO));
+  await reach(connector, company.issue(HERE, LONG_AGO));
   writeFileSync(caFile, "");
-  await reach(way, company.issue(HERE));
+  await reach(connector, company.issue(HERE));
   writeFileSync(caFile, createAuthority("Next").ca);
-  await expect(reach(way, company.issue(HERE))).rejects.toThrow("not trusted");
+  await expect(reach(connector, company.issue(HERE))).rejects.toThrow("not trusted");
 });
 
 test.each([
@@ -93,32 +95,35 @@ test.each([
   const { url, stop } = await startProxy(`till:${meant}`);
   onTestFinished(stop);
   const { host } = new URL(url);
-  expect((await reach(new Way({ HTTPS_PROXY: `http://till:${written}@${host}` }), hub)).proxy).toBe(host);
+  expect((await reach(new SiteConnector({ HTTPS_PROXY: `http://till:${written}@${host}` }), hub)).proxy).toBe(host);
 });
 
 test("each new connection follows the settings, and the environment where they say nothing", async () => {
   const [first, second] = [await startProxy(), await startProxy()];
   for (const { stop } of [first, second]) onTestFinished(stop);
-  const way = new Way({ HTTPS_PROXY: first.url });
+  const connector = new SiteConnector({ HTTPS_PROXY: first.url });
   for (const [settings, used] of [
     [{ proxy: second.url }, second],
-    [{ proxy: null }],
+    [{ proxy: "none" }],
     [{ noProxy: "127.0.0.0/8" }],
     [{}, first],
   ] as const) {
-    way.use(settings);
-    expect((await reach(way, hub)).proxy).toBe(used && new URL(used.url).host);
+    connector.use(settings);
+    expect((await reach(connector, hub)).proxy).toBe(used && new URL(used.url).host);
   }
 });
 
 test("a proxy that is gone or has lost its line is left out, unless the settings are to be proved", async () => {
-  for (const way of [new Way({ HTTPS_PROXY: `127.0.0.1:${await freePort()}` }), await proxyThatAnswers("503 No")]) {
-    expect(await reach(way, hub)).toMatchObject({
+  for (const connector of [
+    new SiteConnector({ HTTPS_PROXY: `127.0.0.1:${await freePort()}` }),
+    await proxyThatAnswers("503 No"),
+  ]) {
+    expect(await reach(connector, hub)).toMatchObject({
       proxy: undefined,
       failedProxy: expect.stringContaining("127.0.0.1:"),
     });
-    await expect(reach(way.exactly({}), hub)).rejects.toThrow("the proxy 127.0.0.1");
-    await expect(reach(way, company.issue(HERE))).rejects.toMatchObject({ code: "signature" });
+    await expect(reach(connector.withoutFallback({}), hub)).rejects.toThrow("the proxy 127.0.0.1");
+    await expect(reach(connector, company.issue(HERE))).rejects.toMatchObject({ code: "signature" });
   }
 });
 
@@ -138,5 +143,5 @@ test.each([
   [{ ALL_PROXY: "socks5h://all:1" }, undefined],
   [{ ALL_PROXY: "no address" }, undefined],
 ])("with %j, the proxy is %s", (env, host) => {
-  expect(new Way(env).proxyFor(new URL("https://hub.test"))?.host).toBe(host);
+  expect(new SiteConnector(env).proxyFor(new URL("https://hub.test"))?.host).toBe(host);
 });

@@ -1,4 +1,5 @@
 /** Every connection from the agent to a server outside its cluster is opened here. */
+import { type NetworkSettings, NONE } from "../../shared/documents/network-settings.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { followFiles } from "../../shared/files/follow-files.ts";
 import { type ConnectOptions, type Connector, connectThrough, type OpenConnection } from "../../shared/http/connect.ts";
@@ -6,51 +7,43 @@ import { readCredentials } from "../../shared/http/credential-files.ts";
 import { firstToConnect } from "../../shared/http/first-to-connect.ts";
 import { type ProxyEnv, ProxyRefusal, parseProxy, proxyFor } from "../../shared/http/proxy.ts";
 import { type AgentConfig, DEFAULT_KEEPALIVE } from "../config.ts";
+import { overridden, variablesOf } from "./network-variables.ts";
 
-/** For each missing key, the machine's own environment and configuration apply. */
-export interface WaySettings {
-  /** The proxy as `http://user:password@host:port`, or null for no proxy. */
-  proxy?: string | null | undefined;
-  /** The hosts that are reached without the proxy, in the format of `NO_PROXY`. */
-  noProxy?: string | undefined;
-  /** The company's certificate authorities in PEM. They are trusted in addition. */
-  ca?: string | undefined;
-  /** A duration such as `60s`. */
-  keepalive?: string | undefined;
-}
-
-type WayConfig = Partial<Pick<AgentConfig, "hub" | "keepalive">>;
+type ConnectorConfig = Partial<Pick<AgentConfig, "hub" | "keepalive">>;
 
 /** A working proxy needs three round trips, so it also wins on a satellite line. */
 const PROXY_HEAD_START_MS = 10_000;
 
-/** The way out of the site's network. Each new connection uses the settings of that moment. */
-export class Way implements Connector {
+/**
+ * Each new connection uses the network settings of that moment. Where a setting is left out, the
+ * machine's environment and the agent's configuration apply.
+ */
+export class SiteConnector implements Connector {
   private readonly env: ProxyEnv;
-  private readonly config: WayConfig;
+  private readonly config: ConnectorConfig;
   private readonly hubCaFile: () => string | undefined;
-  private current: WaySettings;
+  private current: NetworkSettings;
 
   /** Throws `config` if `hub.caFile` cannot be read. */
-  constructor(env: ProxyEnv, config: WayConfig = {}, settings: WaySettings = {}) {
+  constructor(env: ProxyEnv, config: ConnectorConfig = {}, settings: NetworkSettings = {}) {
     this.env = env;
     this.config = config;
     this.hubCaFile = followCaFile(config.hub?.caFile);
     this.current = settings;
   }
 
-  get settings(): WaySettings {
+  get settings(): NetworkSettings {
     return this.current;
   }
 
   /** The keep-alive that people have chosen for the link to the hub, as a duration. */
   get keepalive(): string | undefined {
     const { keepalive } = this.config;
-    return this.current.keepalive ?? (keepalive === DEFAULT_KEEPALIVE ? undefined : keepalive);
+    return unlessNone(this.current.keepalive) ?? (keepalive === DEFAULT_KEEPALIVE ? undefined : keepalive);
   }
 
   /** Replaces the settings. Connections that are open stay open. */
-  use(settings: WaySettings): void {
+  use(settings: NetworkSettings): void {
     this.current = settings;
   }
 
@@ -58,17 +51,21 @@ export class Way implements Connector {
    * Returns a connector that uses these settings, and never leaves out their proxy. So a connection
    * proves that the settings work.
    */
-  exactly(settings: WaySettings): Connector {
+  withoutFallback(settings: NetworkSettings = this.current): Connector {
     const env = withSettings(this.env, settings);
     return {
       proxyFor: (url) => proxyFor(url, env),
       connect: async (url, options) =>
-        connectThrough(proxyFor(url, env), url, { ...options, companyCa: settings.ca, morePins: this.hubCaFile() }),
+        connectThrough(proxyFor(url, env), url, {
+          ...options,
+          companyCa: unlessNone(settings.ca),
+          morePins: this.hubCaFile(),
+        }),
     };
   }
 
   proxyFor(url: URL): URL | null {
-    return this.exactly(this.current).proxyFor(url);
+    return this.withoutFallback().proxyFor(url);
   }
 
   /**
@@ -76,10 +73,10 @@ export class Way implements Connector {
    * reach the shop's proxy. A proxy that forbids the connection is obeyed.
    */
   async connect(url: URL, options: ConnectOptions): Promise<OpenConnection> {
-    const configured = this.exactly(this.current);
+    const configured = this.withoutFallback();
     const proxy = configured.proxyFor(url);
     if (url.protocol !== "https:" || proxy === null) return configured.connect(url, options);
-    const attempts = [configured, this.exactly({ ...this.current, proxy: null })].map(
+    const attempts = [configured, this.withoutFallback({ ...this.current, proxy: NONE })].map(
       (connector) => (signal: AbortSignal) => connector.connect(url, { ...options, signal }),
     );
     const connection = await firstToConnect(attempts, {
@@ -98,16 +95,15 @@ function failureOfBoth([withProxy, direct]: readonly unknown[]): unknown {
   return new AppError("signature", `${messageOf(withProxy)}; without the proxy, ${direct.message}`, direct);
 }
 
-function withSettings(env: ProxyEnv, { proxy, noProxy }: WaySettings): ProxyEnv {
-  if (proxy === null) return {};
+function withSettings(env: ProxyEnv, settings: NetworkSettings): ProxyEnv {
+  const merged = overridden(env, variablesOf(settings));
   // `ALL_PROXY` may name a SOCKS proxy that is meant for other programs.
-  const forAll = parseProxy(env["all_proxy"] || env["ALL_PROXY"] || "");
-  return {
-    ...env,
-    HTTPS_PROXY: env["HTTPS_PROXY"] || forAll?.href,
-    ...(proxy !== undefined && { https_proxy: proxy, http_proxy: proxy }),
-    ...(noProxy !== undefined && { no_proxy: noProxy, NO_PROXY: noProxy }),
-  };
+  const forAll = parseProxy(merged["all_proxy"] || merged["ALL_PROXY"] || "");
+  return { ...merged, HTTPS_PROXY: merged["HTTPS_PROXY"] || forAll?.href };
+}
+
+function unlessNone(setting: string | undefined): string | undefined {
+  return setting === NONE ? undefined : setting;
 }
 
 /** Returns a function that reads the current content of the file. */
