@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { Catalog, kindNamed } from "./catalog.ts";
+import { type ContainerFailures, containerFailures } from "./crashes.ts";
 import { Faults } from "./faults.ts";
 import { runGarbageCollector } from "./garbage.ts";
 import { labServer } from "./http.ts";
@@ -58,6 +59,7 @@ export interface LabCluster {
   token: string;
   faults: Faults;
   node: NodeFailures;
+  containers: ContainerFailures;
   /** The datastore, for tests that judge its writes or make it lose some. */
   store: Store;
   /** Can be changed while the server runs. */
@@ -119,9 +121,10 @@ export async function startLabCluster(options: LabOptions = {}): Promise<LabClus
     requests[verb] = (requests[verb] ?? 0) + 1;
   };
   const isSilent = (): boolean => faults.current().silentWatches;
+  const containers = containerFailures(resources);
   const server = labServer(
     { resources, catalog, watches, forbid, isSilent, served },
-    { faults, state: () => ({ ...state() }), closeWatches, forgetHistory },
+    { faults, containers, state: () => ({ ...state() }), closeWatches, forgetHistory },
     users,
   );
   server.listen(options.port ?? 0, "127.0.0.1");
@@ -132,6 +135,7 @@ export async function startLabCluster(options: LabOptions = {}): Promise<LabClus
     token,
     faults,
     node: nodeFailures(resources),
+    containers,
     store,
     forbid,
     state,

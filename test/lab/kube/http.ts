@@ -2,6 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Json } from "../../../shared/kubernetes/kube-object.ts";
 import { type Api, serveResources } from "./api.ts";
+import { type ContainerFailures, isCrash } from "./crashes.ts";
 import { discover, VERSION } from "./discovery.ts";
 import { type Faults, readSettings } from "./faults.ts";
 import { readBody, readJson } from "./request.ts";
@@ -11,6 +12,7 @@ import { badRequest, failure, notImplemented, Refusal } from "./status.ts";
 /** Commands of `/lab`, besides faults. */
 export interface Admin {
   faults: Faults;
+  containers: ContainerFailures;
   state: () => Json;
   closeWatches: () => void;
   forgetHistory: () => void;
@@ -105,8 +107,8 @@ function unauthenticated(path: string): string | null {
 }
 
 /**
- * GET and POST `/lab/faults` (DELETE clears), POST `/lab/close-watches`, `/lab/forget-history`, GET
- * `/lab/state`.
+ * GET and POST `/lab/faults` (DELETE clears), POST `/lab/crash`, `/lab/restart`,
+ * `/lab/close-watches`, `/lab/forget-history`, GET `/lab/state`.
  */
 async function serveAdmin(admin: Admin, request: IncomingMessage, path: string): Promise<Json> {
   const route = `${request.method} ${path}`;
@@ -115,7 +117,12 @@ async function serveAdmin(admin: Admin, request: IncomingMessage, path: string):
     const settings = isMap(body) ? readSettings(body) : "the body is no object";
     if (typeof settings === "string") throw badRequest(settings);
     admin.faults.set(settings);
-  } else if (route === "DELETE /lab/faults") admin.faults.clear();
+  } else if (route === "POST /lab/crash") {
+    const body = readJson(await readBody(request));
+    if (!isMap(body) || !isCrash(body)) throw badRequest("`how` must name a way in which a container ends");
+    return { ended: admin.containers.crash(body) };
+  } else if (route === "POST /lab/restart") admin.containers.restart();
+  else if (route === "DELETE /lab/faults") admin.faults.clear();
   else if (route === "POST /lab/close-watches") admin.closeWatches();
   else if (route === "POST /lab/forget-history") admin.forgetHistory();
   else if (route === "GET /lab/state") return admin.state();

@@ -1,5 +1,6 @@
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { kindNamed } from "./catalog.ts";
+import { newContainerId } from "./crashes.ts";
 import { mapAt, mapsAt } from "./defaults-pod.ts";
 import { isDeleting } from "./deletion.ts";
 import { timestamp } from "./lifecycle.ts";
@@ -88,6 +89,7 @@ function containers(pod: KubeObject, state: JsonObject, ready: boolean, restartC
     imageID: "waiting" in state && restartCount === 0 ? "" : (container["image"] ?? ""),
     ready,
     started: ready,
+    ...("running" in state && { containerID: newContainerId() }),
     restartCount,
     state,
   }));
@@ -147,13 +149,18 @@ function hasExited(pod: KubeObject): boolean {
 function crashed(pod: KubeObject, now: Date): JsonObject {
   const isFirst = phaseOf(pod) === "Pending";
   const restarts = count(firstContainer(pod)["restartCount"]);
-  const exited = { terminated: { exitCode: 1, reason: "Error", finishedAt: timestamp(now) } };
+  const at = timestamp(now);
+  const exited = {
+    terminated: { exitCode: 1, reason: "Error", containerID: newContainerId(), startedAt: at, finishedAt: at },
+  };
+  const before = firstContainer(pod);
+  const lastState = mapAt(before, hasExited(pod) ? "state" : "lastState") ?? {};
   const message = `back-off ${5 * 2 ** restarts}s restarting failed container`;
   const next =
     restarts > 0 && hasExited(pod)
       ? containers(pod, { waiting: { reason: "CrashLoopBackOff", message } }, false, restarts)
       : containers(pod, exited, false, isFirst ? 0 : restarts + 1);
-  const containerStatuses = next.map((container) => ({ ...container, lastState: isFirst ? {} : exited }));
+  const containerStatuses = next.map((container) => ({ ...container, lastState }));
   return { ...statusOfObject(pod), phase: "Running", podIP: "10.244.0.1", containerStatuses };
 }
 
