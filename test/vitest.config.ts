@@ -1,33 +1,16 @@
 import { join } from "node:path";
-import { configDefaults, defineConfig, type TestProjectConfiguration } from "vitest/config";
+import { defineConfig, type TestProjectConfiguration } from "vitest/config";
 import { longestFirst } from "./support/longest-first.ts";
 
-const NEED_MORE = [...configDefaults.exclude, "**/*.{k8s,node,install,fleet,network}.test.ts"];
-/** These tests try every route, bit, key type or moment of a kill, or thousands of random inputs. */
-const EXHAUSTIVE = [
-  "test/hub/{http/routes-and-roles,http/any-report,rollout/step.property}.test.ts",
-  "test/shared/{*/*ssh*,verify/garbage,yaml/yaml-kubectl}.test.ts",
-  "test/agent/{failover/failover-lease,promises/*sequences,reconcile/killed,reconcile/recovery.property}.test.ts",
-  "test/{bench/fuzz-verify,contract/store/property}.test.ts",
-];
-/** `npm run test:stories` runs these long stories with whole programs, Git or servers. */
-const STORIES = [
-  ...EXHAUSTIVE,
-  "test/{applications,attacks,deploy,e2e,faults,promises,sim}/**/*.test.ts",
-  "test/hub/*.test.ts",
-  "test/{hub/admin,cli/build,cli/import,cli/publish,cli/release,cli/secrets}/**/*.test.ts",
-  "test/{contract/bus,contract/source,shared/source}/**/*.test.ts",
-  "test/cli/{bundle-inspect,documents,init,revert,sign/history,sign/sign-file}.test.ts",
-  "test/agent/{images/download-image,reconcile/*-trouble,reconcile/ownership}.test.ts",
-  "test/agent/{adopt/adopt,cli/once,cli/plan,drift/killed,hold/site,status/site}.test.ts",
-];
+/** `npm test` runs every test file whose name has none of these endings. */
+const NOT_QUICK = "**/*.{story,long,k8s,node,network,browser,fleet,install}.test.ts";
 /** It is slow to start processes from one with much memory, so each of these files has its own. */
 const STARTING = ["test/cli/{cli,completion,doctor}.test.ts"];
 
-function project(name: string, include: string[], others: string[], isolate: boolean): TestProjectConfiguration {
+function project(name: string, include: string[], exclude: string[], isolate: boolean): TestProjectConfiguration {
   // Workers that run many files save processor time with fewer garbage collections, in one thread.
   const execArgv = isolate ? [] : ["--single-threaded-gc", "--min-semi-space-size=32"];
-  return { extends: true, test: { name, include, exclude: [...NEED_MORE, ...others], isolate, execArgv } };
+  return { extends: true, test: { name, include, exclude, isolate, execArgv } };
 }
 
 // oxlint-disable-next-line import/no-default-export, no-default-export -- vitest needs a default export
@@ -46,9 +29,10 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     projects: [
-      project("stories", STORIES, [], true),
-      project("starting", STARTING, STORIES, true),
-      project("others", ["test/**/*.test.ts"], [...STORIES, ...STARTING], false),
+      project("stories", ["test/**/*.story.test.ts"], [], true),
+      project("long", ["test/**/*.long.test.ts"], [], true),
+      project("starting", STARTING, [], true),
+      project("others", ["test/**/*.test.ts"], [NOT_QUICK, ...STARTING], false),
     ],
   },
 });

@@ -4,7 +4,7 @@ import { onItsWay } from "./picture-scene.ts";
 
 const README_PICTURE = join(import.meta.dirname, "../../docs/fleet.png");
 
-/** `SKERRY_PICTURE=1 npm run test:browser -- picture` writes the picture of the README again. */
+/** `SKERRY_PICTURE=1 npm run test:browser -- -t picture` writes the picture of the README again. */
 export const PICTURE_CHECKS: readonly Check[] = [
   {
     what: "the picture for the README shows a rollout on a map",

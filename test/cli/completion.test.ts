@@ -102,7 +102,8 @@ zpty -r -m shell text "*\${LINE% *} status*" && print -r -- status`,
 describe.each(Object.entries(SHELLS))("in a shell", (shell, script) => {
   const isMissing = spawnSync(shell, ["-c", "exit"]).status !== 0;
 
-  test.skipIf(isMissing)(`${shell} completes commands${isMissing ? ` (${shell} is not installed)` : ""}`, async () => {
+  test(`${shell} completes commands`, async ({ skip }) => {
+    skip(isMissing, `${shell} is not installed`);
     const { url, folder } = fleet;
     const path = `${folder}${delimiter}${process.env["PATH"]}`;
     const env = { ...process.env, PATH: path, SKERRY_HUB: url, HOME: folder, TERM: "xterm" };

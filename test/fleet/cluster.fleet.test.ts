@@ -12,6 +12,7 @@ import { stageHubs } from "../faults/hub-stage.ts";
 import { startProgram } from "../lab/demo/program.ts";
 import { freePort } from "../support/free-port.ts";
 import { rabbitFolder, startRabbitCluster } from "../support/rabbitmq.ts";
+import { skipUnless } from "../support/skip-unless.ts";
 import { waitUntil } from "../support/wait.ts";
 
 /** Two hubs, three nodes of a broker and a database, each as on a machine of its own. */
@@ -34,8 +35,9 @@ const PATIENCE_MS = 600_000;
 const until = (holds: () => boolean | Promise<boolean>) =>
   waitUntil(holds, String(holds), { withinMs: PATIENCE_MS, everyMs: 200 });
 
-test.runIf(hasPostgres && rabbitFolder !== undefined)(
+test(
   "a rollout to 300 sites goes on while a broker node, the database and the leading hub are killed in turn",
+  skipUnless(hasPostgres && rabbitFolder !== undefined, "set SKERRY_POSTGRES=1 and SKERRY_RABBITMQ"),
   async () => {
     const dir = mkdtempSync(join(tmpdir(), "skerry-cluster-"));
     const undo: (() => unknown)[] = [() => rmSync(dir, { recursive: true, force: true })];

@@ -17,14 +17,14 @@ import { ask } from "../lab/demo/cluster.ts";
 import { realClusters } from "../lab/demo/clusters.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { cloneOverSsh, SLOWLY, startMachine } from "../lab/git/ssh-fleet.ts";
-import { LACKS_SSHD } from "../lab/git/sshd.ts";
+import { NEEDS_SSHD } from "../lab/git/sshd.ts";
 import { freePort } from "../support/free-port.ts";
 import { blockOf } from "../support/page-blocks.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 useImportTools();
 
-test.skipIf(LACKS_SSHD)("after the printed commands, each store has its own values and applications", async () => {
+test("after the printed commands, each store has its own values and applications", NEEDS_SSHD, async () => {
   const undo = new Undo();
   onTestFinished(() => undo.all());
   const clusters = await realClusters(2, undo);

@@ -21,7 +21,7 @@ import {
 import { realClusters } from "../lab/demo/clusters.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { cloneOverSsh, joinSite, SLOWLY } from "../lab/git/ssh-fleet.ts";
-import { LACKS_SSHD } from "../lab/git/sshd.ts";
+import { NEEDS_SSHD } from "../lab/git/sshd.ts";
 import { freePort } from "../support/free-port.ts";
 import { blockOf } from "../support/page-blocks.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
@@ -127,13 +127,13 @@ async function startTakeover(sites: 1 | 2, liveTag = "1") {
   return { run: fleet.run, config: fleet.config, atEachSite, before, running, owned };
 }
 
-test.skipIf(LACKS_SSHD)("an imported application is taken over without a restart or a new UID", async () => {
+test("an imported application is taken over without a restart or a new UID", NEEDS_SSHD, async () => {
   const { run, before, running, owned } = await startTakeover(1);
   await waitFor(() => run("skerry rollout status pos"), SLOWLY);
   expect([await owned(), await running()]).toEqual([[TAKEN_OVER], before]);
 });
 
-test.skipIf(LACKS_SSHD)("a takeover that is paused and reverted half way deletes and restarts nothing", async () => {
+test("a takeover that is paused and reverted half way deletes and restarts nothing", NEEDS_SSHD, async () => {
   const { run, before, running, owned } = await startTakeover(2);
   const expectHalfWay = async (status: RegExp): Promise<void> => {
     await waitFor(async () => expect(await run("skerry rollout status pos").catch(String)).toMatch(status), SLOWLY);
@@ -148,7 +148,7 @@ test.skipIf(LACKS_SSHD)("a takeover that is paused and reverted half way deletes
   await expectHalfWay(/reverted/i);
 });
 
-test.skipIf(LACKS_SSHD)("a site that runs another tag is taken over only after an approval", async () => {
+test("a site that runs another tag is taken over only after an approval", NEEDS_SSHD, async () => {
   const { run, config, atEachSite, before, running, owned } = await startTakeover(1, "hotfix");
   await waitFor(async () => {
     const status = await run("skerry rollout status pos").catch(String);

@@ -1,7 +1,7 @@
 import path from "node:path";
-import { parseArgs } from "node:util";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { type Counts, closeWith, runVitest } from "../support/run-vitest.ts";
+import { parseSuiteArgs } from "../support/suite-args.ts";
 import { releaseNamed } from "./binaries.ts";
 import { startControlPlane } from "./cluster.ts";
 
@@ -11,13 +11,10 @@ import { startControlPlane } from "./cluster.ts";
  */
 
 async function main(): Promise<Counts> {
-  const { values, positionals } = parseArgs({
-    options: {
-      sites: { type: "string", default: "3" },
-      kubernetes: { type: "string", default: "prebuilt" },
-      long: { type: "boolean" },
-    },
-    allowPositionals: true,
+  const { values, selection } = parseSuiteArgs({
+    sites: { type: "string", default: "3" },
+    kubernetes: { type: "string", default: "prebuilt" },
+    long: { type: "boolean" },
   });
   if (!/^[1-3]$/.test(values.sites)) throw new AppError("usage", `--sites ${values.sites}`, { fix: "1, 2 or 3" });
   if (values.long) process.env["SKERRY_K8S_LONG"] = "1";
@@ -27,7 +24,7 @@ async function main(): Promise<Counts> {
   try {
     for (const leg of plane.cannotRun) process.stdout.write(`cannot run here: ${leg}\n`);
     process.env["SKERRY_K8S_SITES"] = plane.sitesFile;
-    return await runVitest(path.join(import.meta.dirname, "vitest.config.ts"), positionals);
+    return await runVitest(path.join(import.meta.dirname, "vitest.config.ts"), selection);
   } finally {
     await plane.stop();
   }

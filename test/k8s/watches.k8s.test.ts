@@ -15,6 +15,7 @@ import {
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { fingerprint } from "../support/secrets.ts";
+import { skipUnless } from "../support/skip-unless.ts";
 import { waitUntil } from "../support/wait.ts";
 import { type ControlPlane, startControlPlane } from "./cluster.ts";
 import type { SiteCluster } from "./site.ts";
@@ -31,6 +32,7 @@ const clock = {
 };
 const OURS = { manager: "skerry", force: true, dryRun: false };
 const foreign = (process.env["SKERRY_TEST_KUBECONFIG"] ?? "") !== "";
+const NEEDS_OWN_CLUSTER = skipUnless(!foreign, "a cluster that is not ours is not stopped or changed");
 
 let plane: ControlPlane;
 let site: SiteCluster;
@@ -74,7 +76,7 @@ afterAll(async () => {
   await plane?.stop();
 });
 
-test.skipIf(foreign)("a server that is killed and started again: what happened after is seen", async () => {
+test("a server that is killed and started again: what happened after is seen", NEEDS_OWN_CLUSTER, async () => {
   await site.restartApiServer();
   await until("writable", () =>
     apply("a", "2").then(
@@ -86,7 +88,7 @@ test.skipIf(foreign)("a server that is killed and started again: what happened a
   expect(unseen()).toBeUndefined();
 });
 
-test.skipIf(foreign)("an agent that starts while the server is down sees all once it is up", async () => {
+test("an agent that starts while the server is down sees all once it is up", NEEDS_OWN_CLUSTER, async () => {
   await site.killApiServer();
   const late = watching(agent);
   await until("told why", () => /no answer/.test(unseenReason(late.view(), refOf(configMap("a", ""))) ?? ""));
@@ -96,7 +98,7 @@ test.skipIf(foreign)("an agent that starts while the server is down sees all onc
   await until("seen by the first too", () => unseen() === undefined);
 });
 
-test.skipIf(foreign)("notices a silent server, and continues when it answers again", async () => {
+test("notices a silent server, and continues when it answers again", NEEDS_OWN_CLUSTER, async () => {
   const pid = plane.running().find(({ name }) => name.endsWith("kube-apiserver"))?.pid as number;
   process.kill(pid, "SIGSTOP");
   try {
@@ -113,7 +115,7 @@ test.skipIf(foreign)("notices a silent server, and continues when it answers aga
   await until("seen again", () => isUpToDate("a"));
 });
 
-test.skipIf(foreign)("a cluster that is put back to an earlier state is seen as that", async () => {
+test("a cluster that is put back to an earlier state is seen as that", NEEDS_OWN_CLUSTER, async () => {
   await apply("a", "before");
   await until("seen", () => isUpToDate("a"));
   const putBack = await plane.keepState();
@@ -131,7 +133,7 @@ test.skipIf(foreign)("a cluster that is put back to an earlier state is seen as 
   expect(seen("a")?.resourceVersion).not.toBe(newer);
 });
 
-test.skipIf(foreign)("a new schema ends the watch of a custom resource, and later changes are seen", async () => {
+test("a new schema ends the watch of a custom resource, and later changes are seen", NEEDS_OWN_CLUSTER, async () => {
   const definition = (extra: object) => ({
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
@@ -179,7 +181,7 @@ test.skipIf(foreign)("a new schema ends the watch of a custom resource, and late
   await until("seen again", current);
 });
 
-test.skipIf(foreign)("who may watch one namespace only sees that", async () => {
+test("who may watch one namespace only sees that", NEEDS_OWN_CLUSTER, async () => {
   const rules = [{ apiGroups: [""], resources: ["configmaps"], verbs: ["get", "list", "watch"] }];
   const rbac = "rbac.authorization.k8s.io/v1";
   const metadata = { name: "narrow", namespace: "watched" };

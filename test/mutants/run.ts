@@ -4,4 +4,4 @@ import { parseArgs } from "node:util";
 import { closeWith, runVitest } from "../support/run-vitest.ts";
 
 process.env["SKERRY_MUTANTS"] = JSON.stringify(parseArgs({ allowPositionals: true }).positionals);
-closeWith(await runVitest(join(import.meta.dirname, "vitest.config.ts"), []));
+closeWith(await runVitest(join(import.meta.dirname, "vitest.config.ts"), { filters: [] }));

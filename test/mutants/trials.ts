@@ -30,8 +30,7 @@ beforeEach(({ task }) => {
 });
 
 for (const file of globSync(FOLDERS.map((folder) => `test/${folder}/**/*.test.ts`)).toSorted()) {
-  // Property tests are not among the quick tests.
-  if (!file.endsWith(".property.test.ts")) describe(`${file}`, () => import(pathToFileURL(file).href));
+  if (!/\.(?:story|long)\.test\.ts$/.test(file)) describe(`${file}`, () => import(pathToFileURL(file).href));
 }
 
 test.for(FOLDERS.filter((folder) => mutants.some(({ file }) => file.startsWith(folder))))(

@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { INSIDE_VARIABLE } from "../lab/network/internet.ts";
 import { closeWith, runVitest } from "../support/run-vitest.ts";
+import { parseSuiteArgs } from "../support/suite-args.ts";
 
 /** Debian's packages, each with one of its programs. */
 const PACKAGES: Readonly<Record<string, string>> = {
@@ -35,9 +35,9 @@ function runInNamespaces(): number {
   return spawnSync("unshare", [...namespaces, ...process.argv], { env, stdio: "inherit" }).status ?? 1;
 }
 
-const { values, positionals } = parseArgs({ options: { long: { type: "boolean" } }, allowPositionals: true });
+const { values, selection } = parseSuiteArgs({ long: { type: "boolean" } });
 if (process.env[INSIDE_VARIABLE] === undefined) process.exitCode = runInNamespaces();
 else
   closeWith(
-    await runVitest(join(import.meta.dirname, "vitest.config.ts"), positionals, [values.long ? "long" : "short"]),
+    await runVitest(join(import.meta.dirname, "vitest.config.ts"), selection, [values.long ? "long" : "short"]),
   );

@@ -1,21 +1,17 @@
-/** `npm run test:node [-- [--keep] [--long] [--name WORDS] FILTER...]`: the tests on a real kubelet. */
+/** `npm run test:node [-- [--keep] [--long] FILTER...]`: the tests on a real kubelet. */
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { formatError } from "../../shared/errors.ts";
 import { closeWith, runVitest } from "../support/run-vitest.ts";
+import { parseSuiteArgs } from "../support/suite-args.ts";
 import { programPath, whyNoNode } from "./requirements.ts";
 
-const { values, positionals } = parseArgs({
-  options: { keep: { type: "boolean" }, long: { type: "boolean" }, name: { type: "string", default: "" } },
-  allowPositionals: true,
-});
+const { values, selection } = parseSuiteArgs({ keep: { type: "boolean" }, long: { type: "boolean" } });
 if (values.keep) process.env["SKERRY_NODE_KEEP"] = "1";
 if (values.long) process.env["SKERRY_NODE_LONG"] = "1";
-process.env["SKERRY_TEST_NAME"] = values.name;
 
 const reason = whyNoNode() ?? (await programPath().then(() => null, formatError));
 if (reason === null) {
-  closeWith(await runVitest(join(import.meta.dirname, "vitest.config.ts"), positionals));
+  closeWith(await runVitest(join(import.meta.dirname, "vitest.config.ts"), selection));
 } else {
   process.stdout.write(`this machine cannot start a node: ${reason}\n`);
   if (process.env["CI"] === "true") closeWith({ passed: 0, failed: 1, skipped: 0 });

@@ -7,7 +7,6 @@ export default defineConfig({
   test: {
     root: join(import.meta.dirname, "../.."),
     include: [process.env["SKERRY_NODE_LONG"] === "1" ? "test/node/long/*.node.test.ts" : "test/node/*.node.test.ts"],
-    testNamePattern: process.env["SKERRY_TEST_NAME"] ?? "",
     reporters: ["verbose"],
     // Each file has a node, and mostly waits for it.
     maxWorkers: 5,

@@ -4,7 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { skipUnless } from "./skip-unless.ts";
 import { waitFor } from "./wait.ts";
+
+export const NEEDS_MOSQUITTO = skipUnless(
+  process.env["SKERRY_MOSQUITTO"] === "1",
+  "set SKERRY_MOSQUITTO=1 where Mosquitto is installed",
+);
 
 /** A mosquitto on this port of 127.0.0.1, which lets in every client and remembers nothing. */
 export async function startMosquitto(port: number): Promise<{ stop(): Promise<void> }> {

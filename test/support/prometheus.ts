@@ -3,6 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort } from "./free-port.ts";
+import { skipUnless } from "./skip-unless.ts";
+
+export const NEEDS_PROMETHEUS = skipUnless(
+  process.env["SKERRY_PROMETHEUS"] === "1",
+  "set SKERRY_PROMETHEUS=1 where Prometheus is installed",
+);
 
 const ROOT = join(import.meta.dirname, "../..");
 

@@ -1,4 +1,7 @@
-import type { Vitest } from "vitest/node";
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import type { TestCase, Vitest } from "vitest/node";
+import type { Selection } from "./suite-args.ts";
 
 export interface Counts {
   passed: number;
@@ -6,39 +9,59 @@ export interface Counts {
   skipped: number;
 }
 
-const NO_NOTE = "something that it needs is missing or not enabled here, see docs/develop/testing.md";
+const ROOT = join(import.meta.dirname, "../..");
+const NO_REASON = "a program that they need is missing or not enabled here, see docs/develop/testing.md";
 
-/** Runs the tests of a configuration. Filters are parts of paths. No projects means all. */
-export async function runVitest(config: string, filters: readonly string[], projects: string[] = []): Promise<Counts> {
+/** Runs the tests of a configuration. No projects means all. */
+export async function runVitest(config: string, selection: Selection, projects: string[] = []): Promise<Counts> {
   // Runners that need only `closeWith` should not load vitest.
   const { startVitest } = await import("vitest/node");
-  const vitest = await startVitest([...filters], { config, watch: false, project: projects });
-  const counts = countsOf(vitest);
+  const { filters, name, watch = false } = selection;
+  const vitest = await startVitest([...filters], {
+    config,
+    project: projects,
+    watch,
+    // Many tests start the built programs, so their imports do not show which sources they depend on.
+    forceRerunTriggers: [join(ROOT, "{agent,cli,hub,shared}/**")],
+    ...(name !== undefined && { testNamePattern: name, hideSkippedTests: true }),
+  });
+  if (watch) await rebuildUntilClosed(vitest);
+  const counts = countsOf(vitest, name);
   await vitest.close();
   return counts;
+}
+
+function rebuildUntilClosed(vitest: Vitest): Promise<void> {
+  vitest.onTestsRerun(() => void spawnSync(process.execPath, ["build.ts"], { cwd: ROOT, stdio: "inherit" }));
+  return new Promise((resolve) => vitest.onClose(resolve));
 }
 
 /**
  * Prints why tests were skipped. A file that does not load, a failed setup and an error outside of
  * a test each count as a failure.
  */
-function countsOf(vitest: Vitest): Counts {
+function countsOf(vitest: Vitest, name: RegExp | undefined): Counts {
   const modules = vitest.state.getTestModules();
-  const results = modules
+  const tests = modules
     .flatMap((module) => [...module.children.allTests()])
-    .map((test) => {
-      const result = test.result();
-      const note = result.state === "skipped" ? (result.note ?? NO_NOTE) : "";
-      if (note !== "") process.stdout.write(`skipped: ${test.fullName}: ${note}\n`);
-      return result.state;
-    });
+    .filter((test) => test.result().state !== "skipped" || (name?.test(test.fullName) ?? true));
+  const having = (...states: string[]): TestCase[] => tests.filter((test) => states.includes(test.result().state));
+  for (const [reason, { length }] of Map.groupBy(having("skipped"), whySkipped)) {
+    process.stdout.write(`skipped ${length} ${length === 1 ? "test" : "tests"}: ${reason}\n`);
+  }
   const suites = modules.flatMap((module) => [module, ...module.children.allSuites()]);
   const broken = suites.flatMap((suite) => suite.errors()).length + vitest.state.getUnhandledErrors().length;
   return {
-    passed: results.filter((state) => state === "passed").length,
-    failed: results.filter((state) => state === "failed" || state === "pending").length + broken,
-    skipped: results.filter((state) => state === "skipped").length,
+    passed: having("passed").length,
+    failed: having("failed", "pending").length + broken,
+    skipped: having("skipped").length,
   };
+}
+
+function whySkipped(test: TestCase): string {
+  const result = test.result();
+  const note = result.state === "skipped" ? result.note : undefined;
+  return note ?? test.meta().skipReason ?? (test.module.ok() ? NO_REASON : "an earlier step of their file has failed");
 }
 
 /** Prints the counts and sets the exit code. A run without tests has failed. */

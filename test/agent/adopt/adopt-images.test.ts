@@ -21,7 +21,7 @@ const LAST_LAYER = imagePath.blob(IMAGE.layers[1]?.digest ?? "");
 const BUNDLE = signedBundle({ images: [{ ref: "shop/till:1", digest: IMAGE.digest }] });
 const ADOPTED = { failed: false, lines: ["pos 1.0.0: adopted"], adoptions: 1 };
 
-/** The version itself is verified and stored already. adopt.test.ts has that part. */
+/** The version itself is verified and stored already. adopt.story.test.ts has that part. */
 function siteWithStick() {
   const dataDir = mkdtempSync(join(tmpdir(), "skerry-adopt-"));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));

@@ -12,7 +12,7 @@ import { KubeError } from "../../../agent/kube/kube.ts";
 import type { PrometheusQuery } from "../../../shared/documents/health-check.ts";
 import { FIELD_MANAGER, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { FakeClock } from "../../support/clock.ts";
-import { startPrometheus } from "../../support/prometheus.ts";
+import { NEEDS_PROMETHEUS, startPrometheus } from "../../support/prometheus.ts";
 import { waitFor, waitUntil } from "../../support/wait.ts";
 import { application, serviceFor } from "./application.ts";
 
@@ -116,7 +116,7 @@ test.each([
   expect(await ask(port, { query: "up", min: 1, allowNoData: true })).toEqual(result);
 });
 
-describe.skipIf(process.env["SKERRY_PROMETHEUS"] !== "1")("with the real Prometheus", () => {
+describe("with the real Prometheus", NEEDS_PROMETHEUS, () => {
   test("each series must be within the bounds, and no data passes only where that is allowed", async () => {
     const till = await application((_, response) => response.end('errors{till="a"} 0\nerrors{till="b"} 0.25\n'));
     const { port, stop } = await startPrometheus(`127.0.0.1:${till.port}`);

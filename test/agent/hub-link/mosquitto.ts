@@ -3,12 +3,11 @@ import { describe, expect, it } from "vitest";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
 import { clock, FAST, recordLinkEvents, text } from "../../contract/bus/link-events.ts";
 import { freePort } from "../../support/free-port.ts";
-import { startMosquitto } from "../../support/mosquitto.ts";
+import { NEEDS_MOSQUITTO, startMosquitto } from "../../support/mosquitto.ts";
 import { waitFor } from "../../support/wait.ts";
 
-/** Tests the link with mosquitto, and fails where it is not installed. */
 export function mosquittoLeg(): void {
-  describe("MQTT link and a real mosquitto", () => {
+  describe("MQTT link and a real mosquitto", NEEDS_MOSQUITTO, () => {
     it("connects, publishes, gets retained messages, leaves its will, and reconnects", async () => {
       const port = await freePort();
       let broker = await startMosquitto(port);

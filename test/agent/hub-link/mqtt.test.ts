@@ -224,4 +224,4 @@ describe("MQTT link", () => {
   });
 });
 
-if (process.env["SKERRY_MOSQUITTO"] === "1") mosquittoLeg();
+mosquittoLeg();

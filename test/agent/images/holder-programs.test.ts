@@ -16,7 +16,9 @@ it.for([
   "on $platform, `true` exits with 0, and `sleep` waits in the kernel",
   async ({ platform, arch, emulator }, { skip }) => {
     const runner = process.arch === arch ? "/usr/bin/env" : emulator;
-    if (process.platform !== "linux" || runner === null || !existsSync(runner)) return skip();
+    if (process.platform !== "linux" || runner === null || !existsSync(runner)) {
+      return skip(`this machine cannot run programs for ${platform}`);
+    }
     const folder = mkdtempSync(join(tmpdir(), "skerry-holder-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     for (const [name, content] of Object.entries(holderPrograms(platform)))

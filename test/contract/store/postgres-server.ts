@@ -5,9 +5,11 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Client } from "pg";
 import { freePort } from "../../support/free-port.ts";
+import { skipUnless } from "../../support/skip-unless.ts";
 
 /** Tests on PostgreSQL need Debian's package, so they run only where `.ci/run` has installed it. */
 export const hasPostgres = process.env["SKERRY_POSTGRES"] === "1";
+export const NEEDS_POSTGRES = skipUnless(hasPostgres, "set SKERRY_POSTGRES=1 where PostgreSQL is installed");
 
 const START_MS = 120_000;
 const PACKAGES = "/usr/lib/postgresql";

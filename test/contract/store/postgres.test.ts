@@ -5,11 +5,11 @@ import { type Journal, noJournal } from "../../../shared/ports.ts";
 import type { ProcessIdentity } from "../../../shared/process/process-identity.ts";
 import { FakeMachine } from "../../support/machine.ts";
 import { writerOf } from "../../support/writer.ts";
-import { hasPostgres, PostgresServer } from "./postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "./postgres-server.ts";
 import { archived, run } from "./samples.ts";
 import { retentionContract, storeContract } from "./suite.ts";
 
-describe.runIf(hasPostgres)("PostgreSQL", () => {
+describe("PostgreSQL", NEEDS_POSTGRES, () => {
   let server: PostgresServer;
   let databases = 0;
   beforeAll(async () => {

@@ -7,7 +7,7 @@ import { postgresStore } from "../../../hub/store/postgres.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Store } from "../../../hub/store/store.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
-import { hasPostgres, PostgresServer } from "../../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../../contract/store/postgres-server.ts";
 import { event, everything, notice, progress, run, site } from "../../contract/store/samples.ts";
 import { observe } from "../../contract/store/suite.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
@@ -15,7 +15,7 @@ import { writerOf } from "../../support/writer.ts";
 
 const ADA = { name: "ada", hash: "h1", roles: ["operator"], emails: [], createdAt: 5 } as const;
 
-describe.runIf(hasPostgres)("moving a fleet between SQLite and PostgreSQL", () => {
+describe("moving a fleet between SQLite and PostgreSQL", NEEDS_POSTGRES, () => {
   let server: PostgresServer;
   let databases = 0;
   beforeAll(async () => {

@@ -8,13 +8,13 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { postgresStore } from "../../../hub/store/postgres.ts";
 import type { Store, Writer } from "../../../hub/store/store.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
-import { hasPostgres, PostgresServer, serverUser } from "../../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer, serverUser } from "../../contract/store/postgres-server.ts";
 import { auditEntry, event, notice, site } from "../../contract/store/samples.ts";
 import { waitFor } from "../../support/wait.ts";
 import { writerOf } from "../../support/writer.ts";
 
 /** Whatever happens to the server, the hub loses nothing that it acknowledged, and goes on. */
-describe.runIf(hasPostgres)("PostgreSQL that goes away", () => {
+describe("PostgreSQL that goes away", NEEDS_POSTGRES, () => {
   let server: PostgresServer;
   let databases = 0;
   beforeAll(async () => {

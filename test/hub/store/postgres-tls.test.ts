@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connectPostgres } from "../../../hub/store/postgres-connection.ts";
 import { noJournal } from "../../../shared/ports.ts";
-import { hasPostgres, PostgresServer, serverUser } from "../../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer, serverUser } from "../../contract/store/postgres-server.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 
 const MODES = ["", "disable", "allow", "prefer", "require"];
 
-test.runIf(hasPostgres)("sslmode means what it means for psql", async () => {
+test("sslmode means what it means for psql", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start(["fsync=off"]);
   onTestFinished(() => server.remove());
   const way = async (url: string, mode: string, ca?: string) => {

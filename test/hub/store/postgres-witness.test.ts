@@ -4,7 +4,7 @@ import { commandEntry } from "../../../hub/admin/command-entry.ts";
 import { openHubStore } from "../../../hub/process/open-store.ts";
 import type { Batch, Store } from "../../../hub/store/store.ts";
 import { noJournal } from "../../../shared/ports.ts";
-import { hasPostgres, PostgresServer } from "../../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../../contract/store/postgres-server.ts";
 import { site } from "../../contract/store/samples.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
@@ -17,7 +17,7 @@ function command(action: string): Batch {
   return { audit: [commandEntry(0, { action, target: "fleet", before: null, after: null })] };
 }
 
-describe.runIf(hasPostgres)("a failover to a replica", () => {
+describe("a failover to a replica", NEEDS_POSTGRES, () => {
   let server: PostgresServer;
   let databases = 0;
   beforeAll(async () => {

@@ -5,10 +5,12 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { freePort } from "../../support/free-port.ts";
+import { skipUnless } from "../../support/skip-unless.ts";
 import { waitUntil } from "../../support/wait.ts";
 
 const SSHD = "/usr/sbin/sshd";
 export const LACKS_SSHD: boolean = !existsSync(SSHD);
+export const NEEDS_SSHD = skipUnless(!LACKS_SSHD, "sshd is not installed");
 export const GIT_SHELL = 'git-shell -c "$SSH_ORIGINAL_COMMAND"';
 
 export interface Sshd {

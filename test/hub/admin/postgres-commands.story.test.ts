@@ -11,7 +11,7 @@ import { moveHubStore, openHubStore, recordBackup, serverStore } from "../../../
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { noJournal } from "../../../shared/ports.ts";
-import { hasPostgres, PostgresServer } from "../../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../../contract/store/postgres-server.ts";
 import { everything, site } from "../../contract/store/samples.ts";
 import { observe } from "../../contract/store/suite.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
@@ -26,7 +26,7 @@ mqtt: { port: 1883 }
 http: { port: 8080 }
 `;
 
-describe.runIf(hasPostgres)("commands of skerry-hub with PostgreSQL", () => {
+describe("commands of skerry-hub with PostgreSQL", NEEDS_POSTGRES, () => {
   let server: PostgresServer;
   let databases = 0;
   let url: string;

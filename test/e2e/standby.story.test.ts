@@ -8,7 +8,7 @@ import type { FleetView } from "../../hub/common/contract/fleet.ts";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
-import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
+import { hasPostgres, NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { commitFiles } from "../lab/git/repository.ts";
 import { type Replica, tlsFleet } from "../lab/solo/tls-fleet.ts";
@@ -16,6 +16,7 @@ import { JumpingClock } from "../support/clock.ts";
 import { configMap, filesOfBundle, signedBundle } from "../support/fleet.ts";
 import { hasHaproxy, startHaproxy } from "../support/haproxy.ts";
 import { imageOf, noise, writeBlobs, writeMirrorFile } from "../support/oci-image.ts";
+import { skipUnless } from "../support/skip-unless.ts";
 import { waitFor, waitUntil } from "../support/wait.ts";
 
 const undo = new Undo();
@@ -83,8 +84,9 @@ test("a standby opens only its monitoring port, and leads as soon as the leader 
   expect(await metrics()).toMatch(/^skerry_hub_leader 1$.*^skerry_hub_connected_sites 0$/ms);
 });
 
-test.runIf(hasPostgres && hasHaproxy)(
+test(
   "behind the haproxy of the manual, the new leader has the site, and every version and image",
+  skipUnless(hasPostgres && hasHaproxy, "set SKERRY_POSTGRES=1 and SKERRY_HAPROXY=1 where both are installed"),
   async () => {
     const store = await openStore();
     const fleet = await openFleet();
@@ -123,7 +125,7 @@ test.runIf(hasPostgres && hasHaproxy)(
   },
 );
 
-test.runIf(hasPostgres)("the leader names the versions and images that its standby cannot get", async () => {
+test("the leader names the versions and images that its standby cannot get", NEEDS_POSTGRES, async () => {
   const store = await openStore();
   const fleet = await openFleet();
   const repository = join(fleet.dir, "served/fleet.git");
@@ -146,7 +148,7 @@ test.runIf(hasPostgres)("the leader names the versions and images that its stand
   await waitFor(async () => expect(await shown()).toMatchObject({ state: "unused" }));
 });
 
-test.runIf(hasPostgres)("a standby copies from `leaderUrl`, and deletes only what its leader has deleted", async () => {
+test("a standby copies from `leaderUrl`, and deletes only what its leader has deleted", NEEDS_POSTGRES, async () => {
   const store = await openStore();
   const clock = new JumpingClock();
   const fleet = await openFleet(clock);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Run } from "../../hub/rollout/run.ts";
-import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { freePort } from "../support/free-port.ts";
 import { HubSite } from "./hub-site.ts";
 import { SITES, stageHubs } from "./hub-stage.ts";
@@ -13,8 +13,9 @@ import { bundleVictims, type Victim } from "./victims.ts";
 const NEVER = { failure: null };
 
 /** Both hubs have folders of their own, as on two machines. */
-test.runIf(hasPostgres)(
+test(
   "two hubs share a fleet in PostgreSQL: the leading hub, the database and the next hub are killed in turn, and rollouts go on",
+  NEEDS_POSTGRES,
   async () => {
     const dir = mkdtempSync(join(tmpdir(), "skerry-postgres-hubs-"));
     const server = await PostgresServer.start();

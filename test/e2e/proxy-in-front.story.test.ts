@@ -8,6 +8,7 @@ import { type KeyAndCertificate, selfSigned } from "../../hub/common/tls/certifi
 import { Undo } from "../lab/demo/undo.ts";
 import { type TlsFleet, tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { freePort } from "../support/free-port.ts";
+import { skipUnless } from "../support/skip-unless.ts";
 import { waitFor, waitUntil } from "../support/wait.ts";
 
 const undo = new Undo();
@@ -83,23 +84,22 @@ ${replaced}
 `;
 }
 
-// Needs `/usr/sbin/nginx`, which the CI installs.
-if (process.env["SKERRY_NGINX"] === "1") {
-  test("a site works behind nginx with the configuration in the docs", async () => {
-    const fleet = await tlsFleet(undo);
-    const port = await freePort();
-    const certificate = selfSigned(["localhost"], Date.now());
-    writeFileSync(join(fleet.dir, "proxy.pem"), certificate.key + certificate.cert);
-    mkdirSync(join(fleet.dir, "nginx"));
-    const file = join(fleet.dir, "nginx.conf");
-    writeFileSync(file, nginxConfig(fleet.dir, port, fleet.hubPort));
-    const nginx = spawn("/usr/sbin/nginx", ["-c", file, "-p", fleet.dir], { stdio: ["ignore", "ignore", "inherit"] });
-    undo.add(async () => {
-      if (nginx.exitCode !== null) return;
-      nginx.kill("SIGTERM");
-      await once(nginx, "exit");
-    });
-    await rollsOutThrough(fleet, port, { shown: certificate, ofHub: selfSigned(["localhost"], Date.now()) });
-    expect(nginx.exitCode).toBeNull();
+const NEEDS_NGINX = skipUnless(process.env["SKERRY_NGINX"] === "1", "set SKERRY_NGINX=1 where nginx is installed");
+
+test("a site works behind nginx with the configuration in the docs", NEEDS_NGINX, async () => {
+  const fleet = await tlsFleet(undo);
+  const port = await freePort();
+  const certificate = selfSigned(["localhost"], Date.now());
+  writeFileSync(join(fleet.dir, "proxy.pem"), certificate.key + certificate.cert);
+  mkdirSync(join(fleet.dir, "nginx"));
+  const file = join(fleet.dir, "nginx.conf");
+  writeFileSync(file, nginxConfig(fleet.dir, port, fleet.hubPort));
+  const nginx = spawn("/usr/sbin/nginx", ["-c", file, "-p", fleet.dir], { stdio: ["ignore", "ignore", "inherit"] });
+  undo.add(async () => {
+    if (nginx.exitCode !== null) return;
+    nginx.kill("SIGTERM");
+    await once(nginx, "exit");
   });
-}
+  await rollsOutThrough(fleet, port, { shown: certificate, ofHub: selfSigned(["localhost"], Date.now()) });
+  expect(nginx.exitCode).toBeNull();
+});

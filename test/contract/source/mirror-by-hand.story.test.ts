@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compressZstd } from "../../../shared/files/zstd.ts";
 import { buildAndSign, type FleetFixture, fleetFixture } from "../../cli/fleet-fixture.ts";
 import { type StaticServer, startStaticServer } from "../../lab/mirror/server.ts";
+import { skipUnless } from "../../support/skip-unless.ts";
 
 /** Runs the commands of `docs/bundles/mirror.md` against a mirror over HTTP. */
 
@@ -43,7 +44,9 @@ const follow = async () => {
   }
 };
 
-describe.skipIf(missing.length > 0)(`a mirror by hand (without: ${missing.join(", ") || "nothing"})`, () => {
+const NEEDS_TOOLS = skipUnless(missing.length === 0, `these programs are not installed: ${missing.join(", ")}`);
+
+describe("a mirror by hand", NEEDS_TOOLS, () => {
   test("passes the checks of the page", async () => {
     const out = await follow();
     expect(out).toMatch(/^[0-9a-f]{64} {2}root\.json$/m);

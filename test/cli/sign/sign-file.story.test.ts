@@ -11,6 +11,7 @@ import { verifySsh } from "../../../shared/crypto/sshsig.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { Authenticator } from "../../shared/crypto/authenticator.ts";
 import { ACCEPTED_KINDS } from "../../shared/crypto/ssh-keygen.ts";
+import { skipUnless } from "../../support/skip-unless.ts";
 import { fleetFixture } from "../fleet-fixture.ts";
 
 const NAMESPACE = "skerry-bundle@v1";
@@ -26,7 +27,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-describe.skipIf(!hasAgent)("a key in ssh-agent", () => {
+describe("a key in ssh-agent", skipUnless(hasAgent, "ssh-agent is not installed"), () => {
   let agent: ChildProcess;
   beforeAll(async () => {
     const socket = join(folder, "agent");

@@ -4,7 +4,7 @@ import { postgresStore } from "../../hub/store/postgres.ts";
 import { PostgresWitness } from "../../hub/store/postgres-witness.ts";
 import type { Store } from "../../hub/store/store.ts";
 import { noJournal } from "../../shared/ports.ts";
-import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
 import { waitFor } from "../support/wait.ts";
@@ -15,7 +15,7 @@ const LEASE_MS = 1;
 const PAUSE = { audit: [commandEntry(0, { action: "pause", target: "fleet", before: null, after: null })] };
 const NOT_PAUSED = { term: 1, restored: null };
 
-describe.runIf(hasPostgres)("a database that is restarted or replaced", () => {
+describe("a database that is restarted or replaced", NEEDS_POSTGRES, () => {
   let server: PostgresServer;
   let fleets = 0;
   let now = 0;

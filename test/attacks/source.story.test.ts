@@ -6,7 +6,7 @@ import { attackedSite, untilRunning, v } from "./site.ts";
 
 /**
  * An attacker controls the first source. The site reports the failure and uses the next source.
- * `test/contract/source/mirror-http.test.ts` and `test/shared/source/` have more answers of such
+ * `test/contract/source/mirror-http.story.test.ts` and `test/shared/source/` have more answers of such
  * servers, slow ones among them.
  */
 

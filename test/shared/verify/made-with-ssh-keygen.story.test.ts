@@ -9,6 +9,7 @@ import { verifyDsse } from "../../../shared/crypto/dsse.ts";
 import { type PublicKey, parsePublicKey, publicKeyOf } from "../../../shared/crypto/ssh-public-key.ts";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { buildAndSign, fleetFixture } from "../../cli/fleet-fixture.ts";
+import { skipUnless } from "../../support/skip-unless.ts";
 
 /** Runs the commands of `docs/security/verify-by-hand.md`, section by section, in one folder. */
 
@@ -66,7 +67,9 @@ it("has commands in these sections", () => {
   expect(page.match(/^```/gm)).toHaveLength(2 * sections.flatMap((each) => each.blocks).length);
 });
 
-describe.skipIf(missing.length > 0)(`the page's commands (without: ${missing.join(", ") || "nothing"})`, () => {
+const NEEDS_TOOLS = skipUnless(missing.length === 0, `these programs are not installed: ${missing.join(", ")}`);
+
+describe("the page's commands", NEEDS_TOOLS, () => {
   it("verify a root", () => {
     const { status, out, err } = run(section("The root"));
     expect({ status, err }).toEqual({ status: 0, err: "" });

@@ -10,12 +10,13 @@ import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { freePort } from "../support/free-port.ts";
-import { startMosquitto } from "../support/mosquitto.ts";
+import { NEEDS_MOSQUITTO, startMosquitto } from "../support/mosquitto.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 import { waitUntil } from "../support/wait.ts";
 
-test.runIf(process.env["SKERRY_MOSQUITTO"] === "1").concurrent.for(["today", "0.5.0", "0.3.0"])(
+test.concurrent.for(["today", "0.5.0", "0.3.0"])(
   "an agent of %s that has fallen back to the hub returns to the broker",
+  NEEDS_MOSQUITTO,
   async (version, { onTestFinished }) => {
     const undo = new Undo();
     onTestFinished(() => undo.all());

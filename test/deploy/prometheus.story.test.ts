@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { startPrometheus } from "../support/prometheus.ts";
+import { NEEDS_PROMETHEUS, startPrometheus } from "../support/prometheus.ts";
 import { waitFor } from "../support/wait.ts";
 import { hubAnswer } from "./hub-answer.ts";
 
@@ -13,7 +13,7 @@ const ROOT = join(import.meta.dirname, "../..");
 /** In Debian's package `prometheus`. */
 const PROMTOOL = "promtool";
 
-describe.skipIf(process.env["SKERRY_PROMETHEUS"] !== "1")("with the real Prometheus", () => {
+describe("with the real Prometheus", NEEDS_PROMETHEUS, () => {
   test("promtool finds no fault in the rules, and each does what its test says", () => {
     const run = (...args: string[]) => execFileSync(PROMTOOL, args, { cwd: ROOT, encoding: "utf8" });
     expect(run("check", "rules", "deploy/alerts.yaml")).toContain("SUCCESS: 24 rules found");

@@ -46,7 +46,8 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "agent/status/server.ts": "the socket of this process; the next process makes its own",
   "agent/process/agent.ts": "passes a hold to hold-files.ts",
   "agent/process/facts-watcher.ts": "keeps facts in memory for the next report",
-  "agent/failover/failover-lease.ts": "test/agent/failover/failover-lease.test.ts ends agents between these writes",
+  "agent/failover/failover-lease.ts":
+    "test/agent/failover/failover-lease.story.test.ts ends agents between these writes",
   "agent/failover/state-keeper.ts": "one object, written whole; test/agent/failover/state.test.ts",
   "agent/failover/local-state.ts": "repeated at each start until the cluster names this folder",
   "agent/failover/open-failover.ts": "deletes keys that site-keys.ts restores from the cluster",

@@ -15,6 +15,6 @@ if (process.env["SKERRY_MOSQUITTO"] === "1") {
   }
 } else {
   describe("bus over mosquitto", () => {
-    it("passes the contract", ({ skip }) => skip("set SKERRY_MOSQUITTO=1 where mosquitto is installed"));
+    it("passes the contract", ({ skip }) => skip("set SKERRY_MOSQUITTO=1 where Mosquitto is installed"));
   });
 }

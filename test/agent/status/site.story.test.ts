@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { socketPath } from "../../../agent/status/client.ts";
 import type { Status } from "../../../agent/status/status.ts";
 import { type AttackedSite, attackedSite, runningSite, until, v } from "../../attacks/site.ts";
+import { skipUnless } from "../../support/skip-unless.ts";
 
 /** The built program starts five times as fast. */
 const program = join(import.meta.dirname, "../../../dist/skerry-agent.js");
@@ -52,15 +53,19 @@ describe("a person at a site", () => {
     });
   });
 
-  it.runIf(MAY_MOUNT)("sees that the agent runs on a read-only disk, where it has no socket", async () => {
-    const site = await runningSite();
-    const [config, data] = [`${site.config}.copy`, join(dirname(site.config), "data")];
-    writeFileSync(config, readFileSync(site.config, "utf8").replace("127.0.0.1:0", new URL(pageOf(site)).host));
-    rmSync(socketPath(data));
-    const script = `mount --bind -o ro ${data} ${data} && ${process.execPath} ${program} status --config ${config}`;
-    const { stdout } = await promisify(execFile)("unshare", ["--mount", "sh", "-c", script]);
-    expect(stdout).toMatch(/^Up to date and healthy/);
-  });
+  it(
+    "sees that the agent runs on a read-only disk, where it has no socket",
+    skipUnless(MAY_MOUNT, "only root may mount a disk"),
+    async () => {
+      const site = await runningSite();
+      const [config, data] = [`${site.config}.copy`, join(dirname(site.config), "data")];
+      writeFileSync(config, readFileSync(site.config, "utf8").replace("127.0.0.1:0", new URL(pageOf(site)).host));
+      rmSync(socketPath(data));
+      const script = `mount --bind -o ro ${data} ${data} && ${process.execPath} ${program} status --config ${config}`;
+      const { stdout } = await promisify(execFile)("unshare", ["--mount", "sh", "-c", script]);
+      expect(stdout).toMatch(/^Up to date and healthy/);
+    },
+  );
 
   it("holds updates by the page, sees why none starts, and releases them", async () => {
     const site = await runningSite();

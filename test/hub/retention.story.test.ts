@@ -12,7 +12,7 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { directorySource } from "../../shared/source/directory.ts";
-import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { signedRoot } from "../support/fleet.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { DAY_MS, imageOfVersion, MirrorLab } from "./mirror/mirror-lab.ts";
@@ -79,7 +79,7 @@ test("with SQLite, the mirror and each table but the audit log stop growing", ()
     return Number(rows);
   }));
 
-test.runIf(hasPostgres)("with PostgreSQL, the mirror and each table but the audit log stop growing", async () => {
+test("with PostgreSQL, the mirror and each table but the audit log stop growing", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start();
   onTestFinished(() => server.remove());
   const url = await server.database("retention");

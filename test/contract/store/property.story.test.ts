@@ -9,7 +9,7 @@ import { noJournal } from "../../../shared/ports.ts";
 import { memoryStore } from "../../sim/hub/memory-store.ts";
 import { fc } from "../../support/property.ts";
 import { writerOf } from "../../support/writer.ts";
-import { hasPostgres, PostgresServer } from "./postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "./postgres-server.ts";
 import { assignment, event, notice, progress, record, run, seen, signed, site } from "./samples.ts";
 import { observe } from "./suite.ts";
 
@@ -88,7 +88,7 @@ it("the stores in memory and on disk behave the same for any sequence of commits
   }
 });
 
-it.runIf(hasPostgres)("PostgreSQL behaves as the store in memory for any sequence of commits", async () => {
+it("PostgreSQL behaves as the store in memory for any sequence of commits", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start();
   let databases = 0;
   try {

@@ -63,7 +63,7 @@ for (const kind of ["MQTT over WebSocket", "MQTT with TLS", "HTTPS requests"] as
           { host: "127.0.0.1", port: 0, fleet, isKnownSite: allows, log: quiet },
           events,
         );
-        // The suite is about messages. `test/hub/main.test.ts` is about the proof.
+        // The suite is about messages. `test/hub/main.story.test.ts` is about the proof.
         const onSite: typeof broker.accept = (stream, remote) => broker.accept(stream, remote, false);
         const address = { host: "127.0.0.1", port };
         const server =

@@ -5,10 +5,10 @@ import { openWorkTree } from "../../cli/git/repository.ts";
 import { fleetSetup, type SetupOptions } from "../../cli/init/fleet-setup.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { cloneOverSsh, expectSoundHub, releaseOverSsh, type SshFleet } from "../lab/git/ssh-fleet.ts";
-import { LACKS_SSHD, newSshKey } from "../lab/git/sshd.ts";
+import { NEEDS_SSHD, newSshKey } from "../lab/git/sshd.ts";
 import { PATIENCE_MS } from "../support/wait.ts";
 
-describe.skipIf(LACKS_SSHD)("with sshd, from the package openssh-server", { timeout: 5 * PATIENCE_MS }, () => {
+describe("with sshd, from the package openssh-server", { ...NEEDS_SSHD, timeout: 5 * PATIENCE_MS }, () => {
   let undo: Undo;
   let fleet: SshFleet;
   beforeEach(async () => {

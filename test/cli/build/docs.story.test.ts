@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { examplesOf } from "../../support/doc-examples.ts";
 import { fleetFixture } from "../fleet-fixture.ts";
 
-/** `test/k8s/build-tools.k8s.test.ts` and `charts.test.ts` build these, because they need tools. */
+/** These need tools, so `test/k8s/build-tools.k8s.test.ts` and the tests of charts build them. */
 const WITH_TOOLS = new Set(["Kustomize", "Helm", "Helm values for groups of sites"]);
 
 const examples = ["bundles/build.md", "bundles/site-values.md", "bundles/health.md"].flatMap((page) =>

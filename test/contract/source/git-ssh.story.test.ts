@@ -10,7 +10,7 @@ import type { GitSourceOptions } from "../../../shared/source/git.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { openLine } from "../../lab/git/line.ts";
 import { commitFiles, createRepository } from "../../lab/git/repository.ts";
-import { GIT_SHELL, LACKS_SSHD, newSshKey, startSshd } from "../../lab/git/sshd.ts";
+import { GIT_SHELL, NEEDS_SSHD, newSshKey, startSshd } from "../../lab/git/sshd.ts";
 import { headOf } from "../../shared/source/git-lab.ts";
 import { GIT_CHILD } from "../../support/git-child.ts";
 import { PATIENCE_MS, waitUntil } from "../../support/wait.ts";
@@ -47,7 +47,7 @@ async function withCommit(...settings: string[]) {
   return lab;
 }
 
-describe.skipIf(LACKS_SSHD)("with sshd, from the package openssh-server", () => {
+describe("with sshd, from the package openssh-server", NEEDS_SSHD, () => {
   sourceSuite("git over SSH", async () => {
     const { open, repository, line, stop } = await sshLab();
     return {

@@ -8,6 +8,7 @@ import { parse, parseAllDocuments, stringify } from "yaml";
 import { readConfig } from "../../hub/config.ts";
 import { VERSION } from "../../shared/version.ts";
 import { pathWithBuiltTools } from "../k8s/build-tools.ts";
+import { skipUnless } from "../support/skip-unless.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const CHART = join(ROOT, "deploy");
@@ -56,7 +57,7 @@ test("the chart has the version of the programs", () => {
   });
 });
 
-describe.skipIf(!hasHelm)("the chart (needs helm)", () => {
+describe("the chart", skipUnless(hasHelm, "helm is not on the PATH"), () => {
   test("one hub has no permissions, and no budget that would block a drain", () => {
     const objects = render({});
     expect(Object.keys(objects).toSorted()).toEqual([

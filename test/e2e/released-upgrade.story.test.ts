@@ -18,7 +18,7 @@ import { writerOf } from "../support/writer.ts";
 
 /**
  * The present engine opens the database of each release, and the test reads every assignment that
- * it signs. No agent answers, so no further wave opens. The stories in `released-X.test.ts` follow
+ * it signs. No agent answers, so no further wave opens. The stories of each release follow
  * the same fleets into the clusters.
  */
 

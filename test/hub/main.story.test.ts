@@ -27,7 +27,7 @@ import { type Clock, noJournal } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";
 import { recordBranch } from "../../shared/source/source.ts";
-import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { createAuthority } from "../lab/git/certificates.ts";
 import { commitFiles, createRepository, type Files } from "../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../lab/git/server.ts";
@@ -536,7 +536,7 @@ test("a used password is refused after a restart of the hub, and a new start of 
   await waitUntil(() => restarted.acks.length > 0);
 });
 
-test.runIf(hasPostgres)("a hub without its database is not ready and lets its sites go, until it is back", async () => {
+test("a hub without its database is not ready and lets its sites go, until it is back", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start(["fsync=off"]);
   onTestFinished(() => server.remove());
   config = { ...config, store: { postgres: await server.database("hub") } };
