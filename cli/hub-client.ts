@@ -5,10 +5,10 @@ import {
   eventList,
   type FleetView,
   fleetView,
-  type ReturnView,
+  type RevertView,
   type RolloutList,
   type RunView,
-  returnView,
+  revertView,
   rolloutList,
 } from "../hub/common/contract/fleet.ts";
 import type { FleetExport } from "../hub/common/contract/fleet-export.ts";
@@ -179,8 +179,8 @@ export class HubClient {
     return this.get(rolloutList, "/api/v1/rollouts", { ...query, last: last?.toString() });
   }
 
-  revertPreview({ id, rollout }: Pick<RunView, "id" | "rollout">): Promise<ReturnView> {
-    return this.#request(returnView, `/api/v1/rollouts/${rollout}/runs/${id}/return`);
+  revertPreview({ id, rollout }: Pick<RunView, "id" | "rollout">): Promise<RevertView> {
+    return this.#request(revertView, `/api/v1/rollouts/${rollout}/runs/${id}/return`);
   }
 
   runVerb({ id, rollout }: Pick<RunView, "id" | "rollout">, verb: string, body: object): Promise<VerbAnswer> {

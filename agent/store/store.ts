@@ -198,7 +198,7 @@ export interface Revision {
   given: VariableValues;
   record: number;
   /**
-   * Once it runs this revision, the site does not return to a site record with a lower number than
+   * Once it runs this revision, the site does not roll back to a site record with a lower number than
    * this.
    */
   recordFloor?: number;

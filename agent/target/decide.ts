@@ -8,7 +8,7 @@ import { type Blocked, blocked } from "./blocked.ts";
 import { type GiveUpReason, isSameRevision } from "./bundle-state.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { isUpgrade } from "./job-records.ts";
-import { firstBlocker, forbiddenReturn, isBeforeUpgrade, type Start, type StartContext } from "./start-checks.ts";
+import { firstBlocker, forbiddenRollback, isBeforeUpgrade, type Start, type StartContext } from "./start-checks.ts";
 
 /** The next step for one bundle. */
 export type Decision =
@@ -89,7 +89,7 @@ function awaitingOpenJob(failure: Failure, { openJob, elapsedMs, deadlineMs }: U
 }
 
 function withoutForbiddenRollback(failure: Failure, { running, committed }: BundleState): Failure {
-  const reason = committed === null ? null : forbiddenReturn(running, committed);
+  const reason = committed === null ? null : forbiddenRollback(running, committed);
   return reason === null ? failure : { ...failure, message: `${failure.message}; ${reason}`, needsPerson: true };
 }
 
@@ -175,7 +175,7 @@ function checkStuck(state: BundleState, progress: UpdateProgress): Decision {
  */
 function hasAwaitedJobFailed({ up, passed, jobs = [], running, committed }: BundleState): boolean {
   if (up !== true || passed !== undefined) return false;
-  if (committed !== null && (isSameRevision(committed, running) || forbiddenReturn(running, committed) !== null))
+  if (committed !== null && (isSameRevision(committed, running) || forbiddenRollback(running, committed) !== null))
     return false;
   const own = jobs.filter(({ digest }) => digest === running.digest);
   return own.every(({ result }) => result !== null) && own.some(({ result }) => result === "failed");

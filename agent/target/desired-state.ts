@@ -9,7 +9,7 @@ export interface VersionOnDisk {
   pair: VersionOrder;
   floor: VersionOrder;
   /**
-   * Once it runs this version, the site does not return to a site record with a lower number than
+   * Once it runs this version, the site does not roll back to a site record with a lower number than
    * this.
    */
   recordFloor?: number;

@@ -65,7 +65,7 @@ export class Sealer {
       });
     }
     if (box === undefined) return NO_SECRETS;
-    // A new machine has no older record to return to.
+    // A new machine has no older record to roll back to.
     const kept = before?.box === box ? had.bundles : {};
     const bundles = new Map<string, SiteSecrets["bundles"][string]>();
     for (const [bundle, { floor }] of Object.entries(kept)) if (floor) bundles.set(bundle, { floor, values: {} });

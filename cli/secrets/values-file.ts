@@ -30,7 +30,7 @@ const common = {
   bundle: dnsLabel,
   name: variableName,
   setAt: timestamp,
-  /** If this is set, a site that has received this value does not return to older values. */
+  /** If this is set, a site that has received this value does not roll back to older values. */
   noReturn: z.optional(z.literal(true)),
   /** Names the former readers who could decrypt the entry. */
   knownTo: z.optional(z.array(readerName)),

@@ -88,7 +88,7 @@ function toRun(
 const CHANGING = ["record", "ended", "reportEvery", "emergency", "notAfter"] as const;
 
 function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"] {
-  if (reason === "pinned" || reason === "rolling-back") return "return";
+  if (reason === "pinned" || reason === "rolling-back") return "rollback";
   if (reason === "admitted" || reason === "catching-up") return undefined;
   // An update that the site started without reporting it counts for the run that wants the update.
   return reason === "finishing" && run === owner?.run.id ? undefined : "repeat";
@@ -101,7 +101,7 @@ function isIntroduced(desired: Desired, revision: Revision, before: Assignment, 
   const { target, record, retry = 0 } = revision;
   if (desired.reason === "admitted" || desired.reason === "catching-up") return isSent(revision, undefined, site);
   if (desired.reason === "pinned" || desired.reason === "rolling-back") {
-    return isSent(revision, "return", site) && (before.back === true) === revision.mayGoDown;
+    return isSent(revision, "rollback", site) && (before.back === true) === revision.mayGoDown;
   }
   const { sent } = site;
   return (
@@ -206,7 +206,7 @@ function reportInterval(run: Run, site: string): string | undefined {
   if (!isUnderWay(run)) return undefined;
   const { reportEvery } = run.spec.site;
   const progress = run.sites.get(site);
-  if (run.revert !== undefined) return progress?.returnTo == null ? undefined : reportEvery;
+  if (run.revert !== undefined) return progress?.rollbackTo == null ? undefined : reportEvery;
   const wave = progress?.wave === openWave(run) ? run.plan.waves[progress.wave] : undefined;
   if (wave === undefined || soakOf(run, wave) === 0) return wave && reportEvery;
   // Only a report can end a soak, so sites report more often during a short soak.

@@ -56,7 +56,8 @@ function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run 
     rollout === run.rollout && keepsVersions === run.keepsVersions && versionKey(target) === versionKey(run.target);
   const last = [...runs.values()].findLast(isSame) ?? run;
   // A revert of a return lets sites go on to its version, which is the opposite of the request.
-  if (isUnrevertedReturn(last) && !run.back) throw new AppError("usage", hasSteppedBackText(last), { where: run.id });
+  if (isUnrevertedReturn(last) && !run.isReturn)
+    throw new AppError("usage", hasSteppedBackText(last), { where: run.id });
   return last;
 }
 

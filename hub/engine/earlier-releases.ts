@@ -42,7 +42,7 @@ type OldRun = Omit<StoredRun["run"] | ArchivedRun, "phase" | "stage"> & {
   fleetPause?: { isLifted?: true };
 };
 
-type OldProgress = Omit<SiteProgress, "returnTo"> & { returnTo?: number | null; record?: number };
+type OldProgress = Omit<SiteProgress, "rollbackTo"> & { rollbackTo?: number | null; record?: number };
 type OldAssigned = Assigned & { alone?: true; isReturn?: true; back?: true; keptFrom?: string; repeatsReport?: true };
 
 const DROPPED = new Set([
@@ -115,7 +115,7 @@ function convertRun(
     stage,
     phase: phaseOf(shown),
     ...(stage.kind !== "planned" && { begunAt: old.begunAt ?? old.startedAt }),
-    ...(old.back && { provenFrom: 0 }),
+    ...(old.isReturn && { provenFrom: 0 }),
     ...(revert && { revert }),
     ...(phase.kind === "aborted" && { abort: { who: phase.who, reason: phase.reason, at: phase.at } }),
     ...(superseded && { superseded }),
@@ -155,7 +155,7 @@ function pauseOf(because: PauseReason, { paused }: Meta): Pause | null {
 }
 
 function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: Meta): Revert | undefined {
-  const { target, milestones, takesBack, repeats, back } = old;
+  const { target, milestones, takesBack, repeats, isReturn } = old;
   const isPaused = old.phase.kind === "paused" || meta.restored !== null;
   const common = {
     at: "since" in phase ? phase.since : "at" in phase ? phase.at : old.startedAt,
@@ -169,7 +169,7 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
   // If a newer run superseded a return, its rollback was for the version of the run before the
   // return.
   const rollback =
-    phase.kind === "superseded" ? (back ? undefined : phase.rollback) : "jobs" in phase ? phase : undefined;
+    phase.kind === "superseded" ? (isReturn ? undefined : phase.rollback) : "jobs" in phase ? phase : undefined;
   if (rollback === undefined && takesBack === undefined && milestones?.reverted === undefined) return undefined;
   const {
     because = { kind: "person", who: "hub", reason: "the reason was not kept" },
@@ -189,10 +189,10 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
 
 function convertSites({ run, sites }: StoredRun): StoredRun["sites"] {
   const { known = [], target } = run as unknown as OldRun;
-  return (sites as unknown as [string, OldProgress][]).map(([site, { returnTo, record: _record, ...progress }]) => {
-    if (returnTo === undefined) return [site, progress];
-    const { version, digest, values } = [...known, target][returnTo ?? -1] ?? target;
-    return [site, { ...progress, returnTo: returnTo === null ? null : { version, digest, values } }];
+  return (sites as unknown as [string, OldProgress][]).map(([site, { rollbackTo, record: _record, ...progress }]) => {
+    if (rollbackTo === undefined) return [site, progress];
+    const { version, digest, values } = [...known, target][rollbackTo ?? -1] ?? target;
+    return [site, { ...progress, rollbackTo: rollbackTo === null ? null : { version, digest, values } }];
   });
 }
 
@@ -202,13 +202,13 @@ function convertAssignment(
   runs: ReadonlyMap<string, Pick<Run, "target">>,
 ): SiteAssignment {
   const entries = Object.entries<OldAssigned>(assignment.assigned).map(([bundle, old]): [string, Assigned] => {
-    const { alone: _alone, back: _back, keptFrom: _keptFrom, isReturn, repeatsReport, ...assigned } = old;
+    const { alone: _alone, back: _back, keptFrom: _keptFrom, isReturn: isRollback, repeatsReport, ...assigned } = old;
     const item = assignment.set.items.find((each) => each.bundle === bundle && each.mode === "run");
-    // Hubs before 0.4.0 did not mark returns, but only a return assigns another version than its
+    // Hubs before 0.4.0 did not mark rollbacks, but only a rollback assigns another version than its
     // run has.
     const isOther = versionKey(runs.get(old.run)?.target ?? old) !== versionKey(old);
     const target = isOther ? targets.get(versionKey(old)) : undefined;
-    const kind = isReturn || isOther ? "return" : repeatsReport ? "repeat" : undefined;
+    const kind = isRollback || isOther ? "rollback" : repeatsReport ? "repeat" : undefined;
     return [
       bundle,
       { ...assigned, ...(kind && { kind }), ...(item?.retry && { retry: old.at }), ...(target && { target }) },

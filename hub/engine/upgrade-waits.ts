@@ -107,23 +107,23 @@ function admissionOf({ owner, waits }: Desired, site: SiteState, facts: BundleFa
 }
 
 function rollbackOf({ owner, rollbackPlan }: Desired, { member }: SiteState, facts: BundleFacts): Move | null {
-  if (rollbackPlan?.kind !== "back") return null;
+  if (rollbackPlan?.kind !== "rollback") return null;
   const { run, target } = rollbackPlan;
-  const returnTo = facts.runs.get(run.id)?.run.sites.get(member.id)?.returnTo;
-  const wasPlanned = returnTo != null && isSameVersion(returnTo, target);
+  const rollbackTo = facts.runs.get(run.id)?.run.sites.get(member.id)?.rollbackTo;
+  const wasPlanned = rollbackTo != null && isSameVersion(rollbackTo, target);
   // Before 0.5.0, only the new run took sites back when a file went down, and a pause held it.
-  const wasReturning = owner?.blockers.length === 0 && owner.run.back && isSameVersion(owner.run.target, target);
+  const wasReturning = owner?.blockers.length === 0 && owner.run.isReturn && isSameVersion(owner.run.target, target);
   return { run: run.id, target, wasDue: wasPlanned || wasReturning };
 }
 
 /** A site that is still updating or rolling back catches up afterwards. */
 function catchUpOf({ owner, rollbackPlan }: Desired, site: SiteState, facts: BundleFacts): Move | null {
   if (owner === undefined || activePin(site) !== undefined || rollbackPlan?.kind === "stays") return null;
-  const back = rollbackPlan && {
+  const rolledBack = rollbackPlan && {
     digest: shortenDigest(rollbackPlan.target.digest),
     values: rollbackPlan.target.values,
   };
-  const settled: SiteState = { ...site, item: site.item && { ...site.item, ...back, state: "committed" } };
+  const settled: SiteState = { ...site, item: site.item && { ...site.item, ...rolledBack, state: "committed" } };
   const stable = missedRun(owner.run.rollout, settled, facts);
   if (stable === undefined || whyNoCatchUp(stable, settled, facts) !== null) return null;
   return willServe(stable, settled, facts) ? { run: stable.run.id, target: stable.run.target, wasDue: false } : null;

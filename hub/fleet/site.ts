@@ -149,10 +149,10 @@ export interface Assigned {
   /** Says when the introducing set was stored, in ms. */
   at: number;
   /**
-   * `return` rolls the site back to an earlier version, and `repeat` only names what the site
+   * `rollback` takes the site back to an earlier version, and `repeat` only names what the site
    * already has. Without a kind, the run gives the site its target.
    */
-  kind?: "return" | "repeat";
+  kind?: "rollback" | "repeat";
   /** Identifies a person's request to try the version again. */
   retry?: number;
   /**

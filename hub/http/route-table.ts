@@ -3,7 +3,7 @@ import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Permission } from "../../shared/user-roles.ts";
 import { actionAnswer, actionResultRequest, actionRunRequest } from "../common/contract/actions.ts";
-import { fleetView, returnView } from "../common/contract/fleet.ts";
+import { fleetView, revertView } from "../common/contract/fleet.ts";
 import { fleetExport } from "../common/contract/fleet-export.ts";
 import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../common/contract/images.ts";
 import { joinBatchView, joinList, newJoinBatch } from "../common/contract/joins.ts";
@@ -60,7 +60,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
     summary: "What a run would change at the sites that reported this hash",
     answer: diff,
   },
-  { name: "getReturn", path: `${runPath}/return`, summary: "What the verb `revert` would do", answer: returnView },
+  { name: "getReturn", path: `${runPath}/return`, summary: "What the verb `revert` would do", answer: revertView },
   {
     name: "streamFleet",
     path: "/api/v1/stream",

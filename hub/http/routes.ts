@@ -3,7 +3,7 @@ import { compress } from "hono/compress";
 import { etag } from "hono/etag";
 import { stream } from "hono/streaming";
 import { formatError } from "../../shared/errors.ts";
-import type { ReturnView } from "../common/contract/fleet.ts";
+import type { RevertView } from "../common/contract/fleet.ts";
 import { exportFleet } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { json } from "./api-route.ts";
@@ -120,7 +120,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
       left: [],
       jobs: found.run.ran ?? [],
     };
-    const view: ReturnView = { ...counts, left: left.map(({ site, why }) => ({ site, why })), jobs: [...jobs] };
+    const view: RevertView = { ...counts, left: left.map(({ site, why }) => ({ site, why })), jobs: [...jobs] };
     return json(context, view);
   });
   addSiteRoutes(app);

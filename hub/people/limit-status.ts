@@ -85,9 +85,9 @@ export function limitStatus(status: RunStatus, limits: StatusLimits): RunStatus 
     case "reverting":
     case "reverted": {
       const sites = countSites(run, null);
-      const isSentBack = ({ returnTo }: SiteProgress) => returnTo != null;
-      const back = sites.where((progress) => isSentBack(progress) && progress.outcome === "reverted").count;
-      const behind = sites.where((progress) => isSentBack(progress) && progress.outcome !== "reverted");
+      const hasRollback = ({ rollbackTo }: SiteProgress) => rollbackTo != null;
+      const back = sites.where((progress) => hasRollback(progress) && progress.outcome === "reverted").count;
+      const behind = sites.where((progress) => hasRollback(progress) && progress.outcome !== "reverted");
       const left = status.left.filter((site) => run.sites.has(site));
       const of = back + behind.count + left.length;
       // Jobs are left out, because their counts include all sites.

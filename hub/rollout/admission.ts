@@ -73,7 +73,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   if (takeover !== null) return takeover;
 
   // A site that is still below the version of a return has to upgrade, and so waits for its wave.
-  const skipsGates = run.back && compareRunning(site, target, facts) >= 0 && hasProved(run, site, facts.history);
+  const skipsGates = run.isReturn && compareRunning(site, target, facts) >= 0 && hasProved(run, site, facts.history);
   if (progress.wave > lastOpenedWave(run) && !skipsGates) return { reason: "wave" };
   const needsDryRun = preparesFirst(run) && progress.assignedAt === null && progress.retriedAt === undefined;
   // A stopped run asks no site to prepare.
@@ -209,7 +209,7 @@ export function waitForPace(
 ): Wait | null {
   const { member, sent } = site;
   const found = run?.sites.get(member.id);
-  const progress = (found?.returnTo != null) === (kind === "return") ? found : undefined;
+  const progress = (found?.rollbackTo != null) === (kind === "rollback") ? found : undefined;
   const hasIt = isSent(revision, kind, site);
   // A site that once had the stable version needs a new slot to catch up to it again.
   const isAgain = run?.catchUp !== undefined && progress?.outcome === "succeeded" && !hasIt;

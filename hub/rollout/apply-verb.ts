@@ -127,7 +127,7 @@ export function supersededBy(run: Run, { id, startedAt }: Run): Run {
 function withoutUnaccepted(run: Run, now: number): Run {
   if (run.abort !== undefined) return run;
   const waiting = [...run.sites].filter(
-    ([, { outcome, returnTo }]) => returnTo === undefined && (outcome === "notified" || outcome === "offline"),
+    ([, { outcome, rollbackTo }]) => rollbackTo === undefined && (outcome === "notified" || outcome === "offline"),
   );
   return { ...run, sites: run.sites.with(waiting.map(([site, { wave }]) => [site, pendingProgress(wave, now)])) };
 }

@@ -48,7 +48,7 @@ export function runsToArchive(runs: readonly Run[], counts: ReadonlyMap<string, 
  */
 function mayStillRollBack(run: Run, runs: readonly Run[], counts: SiteCounts | undefined): boolean {
   if (run.revert === undefined || counts === undefined) return run.revert !== undefined;
-  const isOwed = counts.ofRoles(["back", "stays"]) > counts.count(null, ["reverted"], ["back"]);
+  const isOwed = counts.ofRoles(["rollback", "stays"]) > counts.count(null, ["reverted"], ["rollback"]);
   const isLater = ({ id, rollout }: Run) => rollout === run.rollout && runNumber(id) > runNumber(run.id);
   return isOwed || !runs.some((other) => isLater(other) && !other.keepsVersions && other.stage.kind === "completed");
 }

@@ -146,8 +146,8 @@ function invalidFile({ rollout, stage, keepsVersions }: Run, { files }: BlockerF
  * Before it begins, a run waits for the rollouts in `after`. Once it has begun, it is blocked only
  * if one of those rollouts takes the version back.
  */
-function precedingRollouts({ spec, back, stage, target }: Run, { history, now }: BlockerFacts): Blocker[] {
-  return (back ? [] : (spec.after ?? [])).flatMap(({ rollout, soak = "0" }): Blocker[] => {
+function precedingRollouts({ spec, isReturn, stage, target }: Run, { history, now }: BlockerFacts): Blocker[] {
+  return (isReturn ? [] : (spec.after ?? [])).flatMap(({ rollout, soak = "0" }): Blocker[] => {
     const at = completedAt(history, rollout, target);
     if (stage.kind === "planned") {
       const [forSeconds, soakSeconds] = [
@@ -187,8 +187,8 @@ function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
 }
 
 /** A return never waits for the mirror, because sites keep their previous version on disk. */
-function unavailableVersion({ target, back, keepsVersions }: Run, { unavailable }: BlockerFacts): Blocker[] {
-  if (back || keepsVersions || unavailable?.has(target.digest) !== true) return [];
+function unavailableVersion({ target, isReturn, keepsVersions }: Run, { unavailable }: BlockerFacts): Blocker[] {
+  if (isReturn || keepsVersions || unavailable?.has(target.digest) !== true) return [];
   const reason = `sites cannot download ${target.bundle} ${target.version} from the hub's mirror`;
   return [{ kind: "mirror", id: "mirror", because: { kind: "person", who: "hub", reason } }];
 }

@@ -54,7 +54,7 @@ function unlessAdmitted(
   }
 
   // A site that only waits for a slot in its run's pace need not roll back first.
-  const rollback = waits?.reason === "pace" && site.sent?.kind !== "return" ? null : rollbackPlan(site, facts);
+  const rollback = waits?.reason === "pace" && site.sent?.kind !== "rollback" ? null : rollbackPlan(site, facts);
   if (rollback !== null) return rollingBack(desired, rollback, site, facts, takeSlot);
 
   const stable = owner && missedRun(owner.run.rollout, site, facts);
@@ -75,7 +75,7 @@ function rollingBack(
   const { target, mayGoDown, run } = plan;
   const { record = plan.record, retry } = requestFor(site, run.id, target) ?? {};
   const revision = { target, record, run: run.id, mayStart: true, mayGoDown, retry };
-  const waits = plan.waits ?? waitForPace(facts.runs.get(run.id)?.run, "return", revision, site, facts, takeSlot);
+  const waits = plan.waits ?? waitForPace(facts.runs.get(run.id)?.run, "rollback", revision, site, facts, takeSlot);
   if (waits !== null) return staying({ ...desired, rollbackPlan: { ...plan, waits } }, site, facts);
   return { ...desired, reason: "rolling-back", revision, rollbackPlan: plan };
 }
@@ -102,7 +102,7 @@ function withNewestRecord(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   const target = item && targetOf(item, sent, facts);
   if (item === undefined || target === undefined) return { ...desired, waits: NO_VERSION };
   const isBusy = isUpdating(item) && assignmentOfRun(owner.run, site) === undefined;
-  if (isBusy || desired.reason === "catching-up" || desired.rollbackPlan?.kind === "back") {
+  if (isBusy || desired.reason === "catching-up" || desired.rollbackPlan?.kind === "rollback") {
     return { ...desired, waits: CHANGES_VERSION };
   }
   const admitted = admission(

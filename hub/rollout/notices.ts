@@ -22,9 +22,9 @@ const FAILED: Partial<Record<SiteOutcome, string>> = {
 export function noticesOf(before: Run, after: Run): RunNotice[] {
   const failures: RunNotice[] = [];
   for (const index of after.sites.changedSince(before.sites)) {
-    const { outcome, code, returnTo, notReady } = after.sites.at(index);
+    const { outcome, code, rollbackTo, notReady } = after.sites.at(index);
     const failure = notReady === true ? "is not ready" : FAILED[outcome];
-    const isRolledBack = returnTo !== undefined && outcome === "reverted";
+    const isRolledBack = rollbackTo !== undefined && outcome === "reverted";
     if (failure === undefined || isRolledBack) continue;
     if (index < before.sites.size && before.sites.at(index).outcome === outcome) continue;
     failures.push({ message: `${after.id}: ${after.target.version} ${failure}`, site: after.sites.idAt(index), code });

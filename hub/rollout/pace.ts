@@ -38,7 +38,7 @@ export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: n
 
 /** In a reverted run, sites that are still updating take no slot from sites that roll back. */
 function sitesOnTheirWay({ run, counts }: CountedRun): number {
-  return counts.count(null, [...UPDATING, "preparing"], [run.revert === undefined ? "out" : "back"]);
+  return counts.count(null, [...UPDATING, "preparing"], [run.revert === undefined ? "out" : "rollback"]);
 }
 
 export function recordAssignments(run: Run, count: number, now: number): Run {

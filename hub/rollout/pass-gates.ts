@@ -121,7 +121,7 @@ function afterFailures(run: Run, because: PauseReason, { facts, fleet }: GateCon
   const hasFailed =
     because.kind === "failures" ||
     (because.kind === "cannotPass" && exceeds(because.failed.length, over, because.counted));
-  if (!hasFailed || then === "pause" || run.back) {
+  if (!hasFailed || then === "pause" || run.isReturn) {
     return hasPause(run, "gate") ? run : withPause(run, { kind: "gate", because });
   }
   const covers = then === "revertWave" ? run.plan.waves.findIndex(({ name }) => name === because.wave) : "changed";
@@ -150,15 +150,15 @@ function sitesKeeping({ target, rollout }: Run, counts: SiteCounts, { history }:
 }
 
 function followRevert(run: Run, revert: Revert, counts: SiteCounts, { facts }: GateContext): Transition {
-  if (revert.finishedAt === undefined && counts.count(null, ["pending", ...UPDATING], ["back"]) === 0) {
+  if (revert.finishedAt === undefined && counts.count(null, ["pending", ...UPDATING], ["rollback"]) === 0) {
     return { run: { ...run, revert: { ...revert, finishedAt: facts.now } } };
   }
   const left = counts.list(null, ["ineligible"], ["stays"]).map(({ site }) => site);
-  const back = counts.count(null, ["reverted"], ["back"]);
-  const notBack = SITE_OUTCOMES.filter((outcome) => outcome !== "reverted");
-  const behind = counts.sample(null, notBack, ["back"]);
+  const rolledBack = counts.count(null, ["reverted"], ["rollback"]);
+  const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "reverted");
+  const behind = counts.sample(null, unfinished, ["rollback"]);
   const kind = revert.finishedAt === undefined ? "reverting" : "reverted";
-  const figures = { back, of: back + behind.count + left.length, behind, left, jobs: revert.jobs };
+  const figures = { back: rolledBack, of: rolledBack + behind.count + left.length, behind, left, jobs: revert.jobs };
   return { status: { kind, why: revert.because, ...figures, ...sitesKeeping(run, counts, facts) } };
 }
 

@@ -151,9 +151,11 @@ export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "ta
  */
 export function describeRollback({ covers, because, jobs }: Revert, run: Pick<Run, "plan" | "sites">): string {
   const sites = typeof covers === "number" ? `wave ${run.plan.waves[covers]?.name}` : "all sites";
-  const left = [...run.sites].flatMap(([site, { why, returnTo }]) => (returnTo === null ? [`${site} (${why})`] : []));
-  const notBack = left.length === 0 ? "" : `; ${firstOf(left)} cannot roll back`;
-  return `is reverted at ${sites} ${describeRevert(because)}${notBack}${describeJobs(jobs)}`;
+  const left = [...run.sites].flatMap(([site, { why, rollbackTo }]) =>
+    rollbackTo === null ? [`${site} (${why})`] : [],
+  );
+  const staying = left.length === 0 ? "" : `; ${firstOf(left)} cannot roll back`;
+  return `is reverted at ${sites} ${describeRevert(because)}${staying}${describeJobs(jobs)}`;
 }
 
 /** Returns a clause to append to the text of an event, or nothing if no Job has run. */

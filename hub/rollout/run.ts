@@ -31,7 +31,7 @@ export interface Run {
    */
   place?: number;
   /** Is true if the run is a return, in which the file stepped back to a proven version. */
-  back: boolean;
+  isReturn: boolean;
   /** In a return, the version has proved itself for all sites from the wave with this index on. */
   provenFrom?: number;
   /** In a return, this lists the Jobs that ran at the run's sites and are not undone. */
@@ -179,8 +179,8 @@ export function isStopped({ revert, abort }: Pick<Run, "revert" | "abort">): boo
 }
 
 /** Returns true for a return that nobody has reverted. A revert then only lets it continue. */
-export function isUnrevertedReturn({ back, revert }: Pick<Run, "back" | "revert">): boolean {
-  return back && revert === undefined;
+export function isUnrevertedReturn({ isReturn, revert }: Pick<Run, "isReturn" | "revert">): boolean {
+  return isReturn && revert === undefined;
 }
 
 /** Returns the index of the open wave, even while the run is paused, or null if no wave is open. */

@@ -215,13 +215,13 @@ function waveToJoin(run: Run, { owner, waits, rollbackPlan, catchUp }: Desired):
 
 /** Yields the sites that would start if the pace allowed it, wave by wave. */
 function* waitingSites({ run, blockers }: RunFacts, counts: SiteCounts): Generator<number> {
-  if (run.revert !== undefined) return yield* counts.indexes(null, ["pending"], ["back"]);
+  if (run.revert !== undefined) return yield* counts.indexes(null, ["pending"], ["rollback"]);
   // A site that runs nothing gets the stable version even if it is stopped.
   const isBlocked = run.stage.kind === "completed" ? !blockers.every(isStop) : blockers.length > 0;
   if (isBlocked || run.stage.kind === "planned") return;
   const opened = lastOpenedWave(run);
   for (let wave = 0; wave < run.plan.waves.length; wave += 1) {
     if (wave <= opened) yield* counts.indexes(wave, ["pending", "ready"], ["out"]);
-    else if (run.back || preparesFirst(run)) yield* counts.indexes(wave, ["pending"], ["out"]);
+    else if (run.isReturn || preparesFirst(run)) yield* counts.indexes(wave, ["pending"], ["out"]);
   }
 }

@@ -42,12 +42,12 @@ export function startRun(
   const members = new Map(fleet.map((member) => [member.id, member]));
   const isProven = (site: string) =>
     hasProved(order, siteState(members.get(site) as FleetMember, target.bundle), history);
-  const isStepBack = continued?.back ?? (last !== undefined && stepsBack(last, target, history));
+  const isStepBack = continued?.isReturn ?? (last !== undefined && stepsBack(last, target, history));
   const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : 0;
-  const back = isStepBack && (hasCompleted(order, history) || provenFrom === 0);
+  const isReturn = isStepBack && (hasCompleted(order, history) || provenFrom === 0);
   const had = continued === undefined ? sitesWith(order, facts, fleet) : continued.plan.had;
   const repeats = continued === undefined ? repeatedFor(order, history, had, members) : continued.repeats;
-  const ran = back ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
+  const ran = isReturn ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
   const lifts = liftsStops
     ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
     : (continued?.lifts ?? []);
@@ -56,8 +56,8 @@ export function startRun(
   const pauses = newest === undefined || order.reason !== undefined ? [] : inheritedPauses(newest, target);
   return {
     ...order,
-    back,
-    ...(back && { provenFrom }),
+    isReturn,
+    ...(isReturn && { provenFrom }),
     ...(ran.length > 0 && { ran }),
     ...(repeats && { repeats }),
     ...(lifts.length > 0 && { lifts }),
@@ -97,7 +97,7 @@ export function startRunOfRecords(
     target,
     startedBy: who,
     reason,
-    back: false,
+    isReturn: false,
     repeats: "records",
     keepsVersions: true,
     plan: { ...plan, had: Object.fromEntries(had) },

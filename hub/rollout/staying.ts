@@ -22,7 +22,7 @@ export function presentRevision(site: SiteState, serving: RunFacts | undefined, 
   const { item, sent } = site;
   if (item === undefined) return forEmptyMachine(site, facts);
   if (isUpdating(item)) {
-    const mayStart = sent?.kind === "return" && sent.ended === undefined && isReportOf(item, sent);
+    const mayStart = sent?.kind === "rollback" && sent.ended === undefined && isReportOf(item, sent);
     return knownRevision(item, { record: item.record, mayStart }, site, facts);
   }
   // The assignment keeps naming a version that has failed, so that people see which one is wanted.

@@ -27,6 +27,6 @@ export function runFromStore({ run, sites }: StoredRun): Run {
   return { ...run, sites: initialProgress(run.plan, run.startedAt).with(sites) };
 }
 
-function hasBegun({ outcome, since, returnTo, retriedAt }: SiteProgress, { startedAt }: StoredRun["run"]): boolean {
-  return outcome !== "pending" || since !== startedAt || returnTo !== undefined || retriedAt !== undefined;
+function hasBegun({ outcome, since, rollbackTo, retriedAt }: SiteProgress, { startedAt }: StoredRun["run"]): boolean {
+  return outcome !== "pending" || since !== startedAt || rollbackTo !== undefined || retriedAt !== undefined;
 }

@@ -25,6 +25,7 @@ import {
   type Store,
   type StoredState,
 } from "./store.ts";
+import { assignedFromRow, progressFromRow, runFromRow } from "./stored-names.ts";
 import type { Value } from "./table.ts";
 
 /** Reads rows. The SQL is valid in both databases, with `?` for each value. */
@@ -51,7 +52,7 @@ export function readsOver(all: Query): Reads {
       meta: await loadMeta(all),
       sites: (await documents<Site>("SELECT body FROM sites ORDER BY id")).map(withStoredBlockCodes),
       runs: await loadLiveRuns(all),
-      archive: await documents<ArchivedRun>("SELECT body FROM archive ORDER BY rowid"),
+      archive: (await documents<ArchivedRun>("SELECT body FROM archive ORDER BY rowid")).map(runFromRow),
       assignments: await loadAssignments(all),
       statuses: await documents<CommitStatus>("SELECT body FROM statuses ORDER BY rollout"),
       alerts: (await documents<AlertState>("SELECT body FROM alerts"))[0] ?? { alerts: [], pending: {} },
@@ -129,8 +130,11 @@ async function loadRun(all: Query, id: string): Promise<StoredRun | null> {
   if (row === undefined) return null;
   const sites = await all<Body & { site: string }>("SELECT site, body FROM run_sites WHERE run = ? ORDER BY rowid", id);
   return {
-    run: { ...(parseRow(row.body) as Omit<StoredRun["run"], "plan">), plan: parseRow(row.plan) as Run["plan"] },
-    sites: sites.map(({ site, body }) => [site, parseRow(body) as SiteProgress] as const),
+    run: {
+      ...runFromRow(parseRow(row.body) as Omit<StoredRun["run"], "plan">),
+      plan: parseRow(row.plan) as Run["plan"],
+    },
+    sites: sites.map(({ site, body }) => [site, progressFromRow(parseRow(body) as SiteProgress)] as const),
   };
 }
 
@@ -141,7 +145,7 @@ async function loadAssignments(all: Query): Promise<SiteAssignment[]> {
     site,
     set: parseRow(body) as SiteAssignment["set"],
     frame: bytesOf(frame),
-    assigned: parseRow(assigned) as SiteAssignment["assigned"],
+    assigned: assignedFromRow(parseRow(assigned) as SiteAssignment["assigned"]),
   }));
 }
 

@@ -1,6 +1,7 @@
 import { signedDocumentColumns } from "../../shared/database/rows.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { chainRows } from "../common/audit/chain.ts";
+import { assignedToRow, progressToRow, runToRow } from "./stored-names.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
 /**
@@ -74,7 +75,7 @@ export const TABLES = {
       rows: runs?.map(({ run: { plan, ...rest } }) => ({
         id: rest.id,
         started_at: rest.startedAt,
-        body: JSON.stringify(rest),
+        body: JSON.stringify(runToRow(rest)),
         plan: stored.runs.has(rest.id) ? "" : JSON.stringify(plan),
       })),
       deleted: { id: expiredRuns },
@@ -86,7 +87,7 @@ export const TABLES = {
     byArrival: true,
     changes: ({ runs, expiredRuns }) => ({
       rows: runs?.flatMap(({ run, sites }) =>
-        sites.map(([site, progress]) => ({ run: run.id, site, body: JSON.stringify(progress) })),
+        sites.map(([site, progress]) => ({ run: run.id, site, body: JSON.stringify(progressToRow(progress)) })),
       ),
       deleted: { run: expiredRuns },
     }),
@@ -96,7 +97,7 @@ export const TABLES = {
     key: ["id"],
     byArrival: true,
     changes: ({ archive, unarchived = [], expiredRuns = [] }) => ({
-      rows: archive?.map((run) => ({ id: run.id, body: JSON.stringify(run) })),
+      rows: archive?.map((run) => ({ id: run.id, body: JSON.stringify(runToRow(run)) })),
       deleted: { id: [...unarchived, ...expiredRuns] },
     }),
   }),
@@ -107,7 +108,7 @@ export const TABLES = {
       rows: assignments?.map(({ site, set, assigned, frame }) => ({
         site,
         body: JSON.stringify(set),
-        assigned: JSON.stringify(assigned),
+        assigned: JSON.stringify(assignedToRow(assigned)),
         frame,
         // The schema requires this column, but nothing reads it.
         published: 0,

@@ -96,10 +96,12 @@ function describeStepBack(run: Run, { runs }: FleetFacts): string | null {
   if (run.stage.kind === "completed" || run.revert !== undefined || isFinal(run)) return null;
   const before = runs.find((seen) => seen.run.superseded?.by === run.id)?.run;
   if (before?.revert?.because.kind !== "file") return null;
-  const back = [...before.sites].filter(([, { outcome, returnTo }]) => outcome === "reverted" && returnTo != null);
-  if (back.length === 0) return null;
-  const sites = back.map(([site]) => site).toSorted();
-  const versions = new Set(back.map(([, { returnTo }]) => returnTo?.version));
+  const rolledBack = [...before.sites].filter(
+    ([, { outcome, rollbackTo }]) => outcome === "reverted" && rollbackTo != null,
+  );
+  if (rolledBack.length === 0) return null;
+  const sites = rolledBack.map(([site]) => site).toSorted();
+  const versions = new Set(rolledBack.map(([, { rollbackTo }]) => rollbackTo?.version));
   const subject = `${listFirst(sites, 3)} ${sites.length === 1 ? "has" : "have"}`;
   return `${subject} rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.words}`;
 }
@@ -115,8 +117,8 @@ function detailsOf(
   }
   // The cause of such a revert names the file's version, but sites may roll back to another one.
   const versions = new Set<string>();
-  for (const [, { outcome, returnTo }] of revert?.because.kind === "file" ? sites : []) {
-    if (outcome === "reverted" && returnTo != null) versions.add(returnTo.version);
+  for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {
+    if (outcome === "reverted" && rollbackTo != null) versions.add(rollbackTo.version);
   }
   return { version: keepsVersions ? "the new site records" : target.version, unhealthy, rolledBackTo: [...versions] };
 }

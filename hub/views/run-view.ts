@@ -85,7 +85,7 @@ function headOf(
     version: run.target.version,
     digest: run.target.digest,
     values: run.target.given,
-    back: run.back,
+    back: run.isReturn,
     ...(run.keepsVersions && { recordsOnly: true }),
     startedAt: formatTimestamp(run.startedAt),
     phase: run.phase.kind,

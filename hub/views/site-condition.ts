@@ -133,8 +133,8 @@ function agentProblem({ member, connection }: Facts): Finding[] {
 
 function noRollback({ member, context }: Facts): Finding[] {
   for (const { target, passed = [], sites } of context.rollbacks) {
-    const { returnTo, why } = sites.get(member.id) ?? {};
-    if (returnTo !== null) continue;
+    const { rollbackTo, why } = sites.get(member.id) ?? {};
+    if (rollbackTo !== null) continue;
     // A file that steps back also reverts the versions that it passes, and the site may run one.
     const running = itemOf(member.site, target.bundle)?.digest;
     const { version } = passed.find((each) => shortenDigest(each.target.digest) === running)?.target ?? target;

@@ -125,8 +125,9 @@ function isPinned(progress: SiteProgress | undefined): boolean {
 /** Returns null unless the site is rolling back. If a site cannot roll back, its cause says so. */
 function reasonInRollback(run: Run, bundle: BundleView, site: SiteView): string | null {
   const progress = run.target.bundle === bundle.bundle ? run.sites.get(site.id) : undefined;
-  if (progress?.returnTo == null || progress.outcome === "reverted" || progress.outcome === "ahead") return null;
+  if (progress?.rollbackTo == null || progress.outcome === "reverted" || progress.outcome === "ahead") return null;
   return (
-    reasonDuringRollback(progress.outcome, progress.returnTo.version, bundle, site) ?? reasonByAssignment(bundle, site)
+    reasonDuringRollback(progress.outcome, progress.rollbackTo.version, bundle, site) ??
+    reasonByAssignment(bundle, site)
   );
 }

@@ -66,7 +66,7 @@ const manifestShape = z.strictObject({
   version,
   epoch: positiveInteger,
   seq: positiveInteger,
-  /** The oldest version that a site may return to from this one. */
+  /** The oldest version that a site may roll back to from this one. */
   floor: versionOrder,
   /** The oldest version that a site may upgrade from. */
   from: z.optional(versionOrder),

@@ -25,7 +25,7 @@ export const sealedValue = z.object({
 });
 
 const bundleSecrets = z.object({
-  /** A site that runs this record does not return to a record with a lower number. */
+  /** A site that runs this record does not roll back to a record with a lower number. */
   floor: z.optional(z.int()),
   values: z.record(z.string(), sealedValue),
 });
@@ -73,7 +73,7 @@ export function sealedValuesOf(record: WithValues, bundle: string): Readonly<Rec
 }
 
 /**
- * Returns the lowest record number that a site may return to after it has run the bundle with this
+ * Returns the lowest record number that a site may roll back to after it has run the bundle with this
  * record.
  */
 export function recordFloor(record: WithValues, bundle: string): number {

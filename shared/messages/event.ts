@@ -11,7 +11,7 @@ export const EVENT_KINDS = [
   "started", // the agent started
   "assigned", // the site accepted an assignment set
   "applying", // the agent started to apply another version
-  "committed", // the version stayed healthy; a rollback returns to it
+  "committed", // the version stayed healthy; a rollback goes to it
   "failed", // the site gave up a version, with the code
   "reverting", // a rollback to the last committed version started
   "reverted", // the rollback is complete and healthy

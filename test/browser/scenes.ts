@@ -127,7 +127,7 @@ export function runFor(outcomes: Readonly<Record<string, SiteOutcome>>, phase: R
         return [shop.id, { wave: waveOf(shop), outcome, since, assignedAt: since, dueAt: null, code }];
       }),
     ),
-    back: false,
+    isReturn: false,
   };
 }
 

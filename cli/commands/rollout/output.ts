@@ -1,4 +1,4 @@
-import type { ReturnView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
+import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
 import { formatCount, standingText } from "../../../hub/common/texts/labels.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
@@ -47,7 +47,7 @@ function summaryLines(run: RunView): string[] {
 /** `revert` is what a revert would do, or null if the run cannot be reverted at the moment. */
 export function runDetails(
   run: RunView,
-  revert: ReturnView | null,
+  revert: RevertView | null,
   dryRun: readonly string[] = [],
   rollout?: RolloutView,
 ): string[] {
@@ -93,7 +93,7 @@ function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): strin
   });
 }
 
-function revertLines(revert: ReturnView): string[] {
+function revertLines(revert: RevertView): string[] {
   const { migrated, left, jobs } = revert;
   return [
     `if you revert: ${revertEffect(revert)}`,

@@ -365,7 +365,7 @@ export const runView = z.object({
 });
 
 /** The hub answers `GET .../runs/{id}/return` with this preview of what `revert` would do. */
-export const returnView = z.object({
+export const revertView = z.object({
   /** Counts the sites that would roll back to the version that they ran before. */
   sites: count,
   /** Counts further sites that had the version and have already rolled back, if there are any. */
@@ -511,7 +511,7 @@ export type HealthCounts = z.infer<typeof healthCounts>;
 export type Verdict = z.infer<typeof verdict>;
 export type WaveView = z.infer<typeof waveView>;
 export type RunView = z.infer<typeof runView>;
-export type ReturnView = z.infer<typeof returnView>;
+export type RevertView = z.infer<typeof revertView>;
 export type RolloutView = z.infer<typeof rolloutView>;
 export type FreezeView = z.infer<typeof freezeView>;
 export type FleetPauseView = z.infer<typeof fleetPauseView>;

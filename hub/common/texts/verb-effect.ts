@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../../../shared/run-verbs.ts";
-import type { FleetView, ReturnView, RunView } from "../contract/fleet.ts";
+import type { FleetView, RevertView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
 import { formatCount } from "./labels.ts";
 import { blockersOf } from "./verdict.ts";
@@ -35,7 +35,7 @@ export function revertEffect({
   sites,
   alreadyBack = 0,
   left,
-}: Pick<ReturnView, "sites" | "alreadyBack" | "left">): string {
+}: Pick<RevertView, "sites" | "alreadyBack" | "left">): string {
   const back = `${formatCount(alreadyBack, "site")} ${alreadyBack === 1 ? "has" : "have"} rolled back already.`;
   const moving =
     sites + left.length === 0

@@ -42,29 +42,31 @@ export function nextProgress(
   const rollback = desired.rollbackPlan?.run.id === run.id ? desired.rollbackPlan : null;
   if (rollback?.kind === "stays") {
     const { code, why } = rollback;
-    if (before.returnTo === null && before.why === why) return before;
-    return { ...pendingProgress(before.wave, now), outcome: "ineligible", code, why, returnTo: null };
+    if (before.rollbackTo === null && before.why === why) return before;
+    return { ...pendingProgress(before.wave, now), outcome: "ineligible", code, why, rollbackTo: null };
   }
   if (rollback !== null) {
     const { version, digest, values } = rollback.target;
-    const isSame = before.returnTo?.digest === digest && before.returnTo.values === values;
-    const progress = isSame ? before : { ...pendingProgress(before.wave, now), returnTo: { version, digest, values } };
+    const isSame = before.rollbackTo?.digest === digest && before.rollbackTo.values === values;
+    const progress = isSame
+      ? before
+      : { ...pendingProgress(before.wave, now), rollbackTo: { version, digest, values } };
     const revision = rollback.waits === null ? desired.revision : null;
     const verdict = revision
-      ? onItsWay(progress, revision, "return", site, context)
+      ? onItsWay(progress, revision, "rollback", site, context)
       : verdictOfWait(rollback.waits as Wait);
     return withVerdict(progress, verdict, site, context);
   }
-  if (before.returnTo !== undefined) {
+  if (before.rollbackTo !== undefined) {
     const { sent } = site;
     const isRollingBack =
-      before.returnTo !== null &&
-      sent?.kind === "return" &&
+      before.rollbackTo !== null &&
+      sent?.kind === "rollback" &&
       desired.revision?.run === run.id &&
-      isSent(desired.revision, "return", site);
+      isSent(desired.revision, "rollback", site);
     if (isRollingBack) return withVerdict(before, followAssignment(before, sent, site, context), site, context);
     // A site may go on to the stable version as soon as it has rolled back.
-    if (desired.reason === "catching-up" && before.returnTo !== null && isSameVersion(site.item, before.returnTo))
+    if (desired.reason === "catching-up" && before.rollbackTo !== null && isSameVersion(site.item, before.rollbackTo))
       return withVerdict(before, assignedAs("reverted"), site, context);
     // Another run has taken over the site.
     return before.outcome === "reverted"
@@ -141,7 +143,7 @@ function evaluate(before: SiteProgress, site: SiteState, desired: Desired, conte
   if (EXCLUDED.has(waits.reason) && (waits.reason !== "ahead" || run.stage.kind !== "planned"))
     return verdictOfWait(waits);
   const prepares = preparesFirst(run) && !isClosed && run.revert === undefined && before.retriedAt === undefined;
-  if (!prepares || !isOwner) return isClosed && !run.back ? PENDING : verdictOfWait(waits);
+  if (!prepares || !isOwner) return isClosed && !run.isReturn ? PENDING : verdictOfWait(waits);
   // A site that loses its assignment prepares again.
   const ready = readiness(before.assignedAt === null ? before : { ...before, outcome: "pending" }, site, context);
   const waiting = verdictOfWait(waits);
@@ -192,7 +194,7 @@ function followAssignment(
   const { now, timeouts } = context;
   if ("introduced" in assigned && hasAcknowledged(member.site, assigned)) {
     const verdict = evaluateReport(before, assigned, site, context);
-    if (before.returnTo !== undefined) verdict.outcome = AFTER_ROLLBACK[verdict.outcome] ?? verdict.outcome;
+    if (before.rollbackTo !== undefined) verdict.outcome = AFTER_ROLLBACK[verdict.outcome] ?? verdict.outcome;
     return verdict;
   }
   // A refusal stays in effect until the site has seen the assignment again.
@@ -240,9 +242,9 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
  * While a gate or a rollback waits for the site, only fresh reports count. At other times a site
  * reports only changes, so its last report stays valid.
  */
-export function needsFreshReport({ wave, returnTo, outcome }: SiteProgress, run: Run): boolean {
+export function needsFreshReport({ wave, rollbackTo, outcome }: SiteProgress, run: Run): boolean {
   if (run.revert === undefined) return wave === openWave(run);
-  return isUnderWay(run) && returnTo !== undefined && outcome !== "reverted";
+  return isUnderWay(run) && rollbackTo !== undefined && outcome !== "reverted";
 }
 
 function isReportValid(progress: SiteProgress, { member }: SiteState, { run, timeouts, now }: SiteContext): boolean {

@@ -9,9 +9,9 @@ import type { SiteContext } from "./site-context.ts";
 import type { SiteProgress, SiteVerdict } from "./site-progress.ts";
 
 /** A run skips the preparation if it is a return or an emergency. */
-export function preparesFirst(run: Pick<Run, "spec" | "catchUp" | "back">): boolean {
+export function preparesFirst(run: Pick<Run, "spec" | "catchUp" | "isReturn">): boolean {
   const { prepare, lane } = rulesOf(run);
-  return prepare !== undefined && !run.back && lane !== "emergency";
+  return prepare !== undefined && !run.isReturn && lane !== "emergency";
 }
 
 /** A site that did not answer gets this error code. */

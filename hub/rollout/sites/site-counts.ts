@@ -9,10 +9,10 @@ import type { ProgressMap } from "./progress-map.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
 /**
- * `out` means that the run brings the site the new version, `back` that the site rolls back, and
+ * `out` means that the run brings the site the new version, `rollback` that the site rolls back, and
  * `stays` that the site cannot roll back.
  */
-const ROLES = ["out", "back", "stays", "notReady"] as const;
+const ROLES = ["out", "rollback", "stays", "notReady"] as const;
 export type SiteRole = (typeof ROLES)[number];
 
 /** A kind is a number that encodes an outcome together with a role. */
@@ -228,8 +228,8 @@ function isOffline({ outcome, code }: SiteProgress, member: FleetMember | undefi
   return isUnreachable || member?.site.presence === "offline";
 }
 
-function roleOf({ returnTo, notReady }: SiteProgress): SiteRole {
-  if (returnTo !== undefined) return returnTo === null ? "stays" : "back";
+function roleOf({ rollbackTo, notReady }: SiteProgress): SiteRole {
+  if (rollbackTo !== undefined) return rollbackTo === null ? "stays" : "rollback";
   return notReady === true ? "notReady" : "out";
 }
 

@@ -22,7 +22,8 @@ export function nextSiteCheck(
   const moments: number[] = [];
   if (waits?.until !== undefined) moments.push(waits.until);
   if (catchUp?.waits?.until !== undefined) moments.push(catchUp.waits.until);
-  if (rollbackPlan?.kind === "back" && rollbackPlan.waits?.until !== undefined) moments.push(rollbackPlan.waits.until);
+  if (rollbackPlan?.kind === "rollback" && rollbackPlan.waits?.until !== undefined)
+    moments.push(rollbackPlan.waits.until);
   if (dueAt !== null) moments.push(dueAt);
   // A site that timed out before it acknowledged becomes offline when it has been silent for long
   // enough.

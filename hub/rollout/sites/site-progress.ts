@@ -25,7 +25,7 @@ export interface SiteProgress {
   /** Is set if the site is ineligible because it cannot run the version, or did not answer. */
   notReady?: true;
   /** This is the version to which the site rolls back, or null if it cannot roll back. */
-  returnTo?: Pick<Target, "version" | "digest" | "values"> | null;
+  rollbackTo?: Pick<Target, "version" | "digest" | "values"> | null;
 }
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);

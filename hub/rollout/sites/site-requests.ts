@@ -50,7 +50,7 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const isForbidden = (older ?? 0) < (ownValue(member.recordFloors, bundle) ?? 0);
   const found =
     older !== undefined && older !== item.record && !isForbidden
-      ? ({ kind: "back", target: from, record: older, isMigrated: false } as const)
+      ? ({ kind: "rollback", target: from, record: older, isMigrated: false } as const)
       : lastKnownGood({ id: run.id, target: from }, item, site, facts);
   if (found.kind === "stays") throw refuse(found.why);
   const { target, record } = found;

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import type { FreezeView, ReturnView, RunView } from "../../common/contract/fleet.ts";
+import type { FreezeView, RevertView, RunView } from "../../common/contract/fleet.ts";
 import { behindGroups } from "../../common/texts/behind-groups.ts";
 import { freezesEndedByResume, freezeText } from "../../common/texts/freeze-text.ts";
 import { formatCount, runVersion, SITE_VERB, VERB } from "../../common/texts/labels.ts";
@@ -36,7 +36,7 @@ type VerbRequest =
 
 const openedVerb = signal<VerbRequest | null>(null);
 /** This is null while the preview is loading. */
-const revertPreview = signal<Answer<ReturnView> | null>(null);
+const revertPreview = signal<Answer<RevertView> | null>(null);
 
 export function openRunVerb(run: RunView, verb: Verb): void {
   open({ run, verb });
@@ -81,7 +81,7 @@ function close(): void {
 }
 
 async function loadRevertPreview({ rollout, id }: RunView): Promise<void> {
-  const preview = await askHub<ReturnView>(`/api/v1/rollouts/${rollout}/runs/${id}/return`);
+  const preview = await askHub<RevertView>(`/api/v1/rollouts/${rollout}/runs/${id}/return`);
   const current = openedVerb.value;
   if (current !== null && "run" in current && current.run.id === id) revertPreview.value = preview;
 }

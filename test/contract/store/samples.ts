@@ -47,7 +47,7 @@ export function run(id: string, changes: Partial<StoredRun["run"]> = {}, sites: 
     startedAt: 1_000,
     stage: { kind: "rolling", wave: 0 },
     phase: { kind: "rolling", wave: 0, step: "opening", since: 1_000 },
-    back: false,
+    isReturn: false,
     ...changes,
   };
   return { run: stored, sites };

@@ -11,7 +11,7 @@ import { VERSION } from "../../../shared/version.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { thrownBy } from "../../support/thrown.ts";
 import { writerOf } from "../../support/writer.ts";
-import { everything, notice, progress, run, site } from "./samples.ts";
+import { archived, assignment, everything, notice, progress, run, site } from "./samples.ts";
 import { observe, retentionContract, storeContract } from "./suite.ts";
 
 storeContract("sqlite", (journal, machine) => sqliteStore({ file: temporaryFile("hub.db"), journal, machine }));
@@ -47,6 +47,26 @@ describe("on the disk", () => {
     await again.commit("second", { notices: [notice("again")] });
     expect((await again.events({ limit: 1 }))[0]?.event.number).toBe(2);
     await again.close();
+  });
+
+  it("writes returns and rollbacks with the names that released hubs wrote, and reads them", async () => {
+    const file = temporaryFile("hub.db");
+    const store = await writing(file);
+    const sent = { run: "r1", digest: "d1", values: "", record: 4, introduced: [1, 5], at: 1_000 } as const;
+    const state = {
+      runs: [run("r1", { isReturn: true }, [["s-1", { ...progress(0), rollbackTo: null }]])],
+      archive: [archived("r0")],
+      assignments: [assignment("s-1", { assigned: { pos: { ...sent, kind: "rollback" } } })],
+    };
+    await store.commit("first", state);
+    expect(await store.load()).toMatchObject(state);
+    await store.close();
+    expect(contentOf(file).tables).toMatchObject({
+      runs: [{ body: expect.stringContaining('"back":true') }],
+      archive: [{ body: expect.stringContaining('"back":false') }],
+      run_sites: [{ body: expect.stringContaining('"returnTo":null') }],
+      assignments: [{ assigned: expect.stringContaining('"kind":"return"') }],
+    });
   });
 
   it("opens the file of a hub 0.1.0, and adds columns and tables", async () => {

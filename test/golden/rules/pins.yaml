@@ -6,7 +6,7 @@
       when: b is pinned
       expect:
         b is assigned: v1 back
-        b is assigned by: north-2 return
+        b is assigned by: north-2 rollback
         a gets: nothing
         b is: ineligible
         b has code: rollback

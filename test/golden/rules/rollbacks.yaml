@@ -4,7 +4,7 @@
   rules:
     - rule: Each site rolls back to what it had committed before
       when: revert north
-      expect: { a is assigned: v1 back, a is assigned by: north-2 return, north allows: abort, a reports every: 60s }
+      expect: { a is assigned: v1 back, a is assigned by: north-2 rollback, north allows: abort, a reports every: 60s }
     - rule: The run is reverted when all sites have rolled back
       when: revert north, sites follow
       expect:
@@ -31,7 +31,7 @@
       expect: { north-2 previews: sites=2 }
     - rule: A site that has accepted the version is told to stay, and no other site is touched
       when: north names v3, a accepts, revert north
-      expect: { a is assigned by: north-3 return, b is assigned by: north-2 repeat }
+      expect: { a is assigned by: north-3 rollback, b is assigned by: north-2 repeat }
     - rule: A site that took the version unreported rolls back when a report shows it
       when: north names v3, b leaves, b commits, revert north, b returns
       expect: { b gets: v2 }

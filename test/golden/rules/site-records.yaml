@@ -55,7 +55,7 @@
       expect: { a gets: v2, b gets: nothing, b is assigned by: north-3, north stable: v2, north is stopped: 'no' }
     - rule: A site that has only accepted the record is told to keep the older one
       when: start north, a accepts, revert north
-      expect: { a is assigned by: north-3 return }
+      expect: { a is assigned by: north-3 rollback }
     - rule: A site that has not accepted the record needs no rollback
       when: start north, revert north
       expect: { north is: reverted }
@@ -79,7 +79,7 @@
       expect: { b gets: v1 }
     - rule: RevertWave takes back only the records of the wave that failed
       when: b has a new secret, north names v2 canary revertWave, a commits, b fails
-      expect: { a gets: nothing, b is assigned by: north-3 return }
+      expect: { a gets: nothing, b is assigned by: north-3 rollback }
     - rule: A pin after that run takes back only the record
       when: start north, sites follow, a is pinned, a commits
       expect: { a runs: v2, a gets: nothing }

@@ -165,7 +165,7 @@
       expect: { a gets: v2, a rolls back to in north-4: v2 }
     - rule: A return that waits for approvals admits no site, and only the revert moves sites
       when: north names v1 emergency
-      expect: { a is assigned by: north-2 return }
+      expect: { a is assigned by: north-2 rollback }
     - rule: A step back that is no return skips no soak
       when: c opens in the south, south completes v3, north completes v4, a installs v3 by USB, b is held,
         north names v3 soaking, a accepts

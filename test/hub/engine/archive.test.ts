@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { bundleDetails } from "../../../hub/common/contract/bundle.ts";
-import { returnView, rolloutList } from "../../../hub/common/contract/fleet.ts";
+import { revertView, rolloutList } from "../../../hub/common/contract/fleet.ts";
 import { rolloutDetails, runDetails } from "../../../hub/common/contract/rollout.ts";
 import { ArchiveReader } from "../../../hub/engine/archive-reader.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
@@ -101,7 +101,7 @@ test("the API reads an archived run from the store, but not for a command", asyn
   expect(await list("run=pos-1")).toMatchObject([{ waves: whole.waves }]);
   expect(await list("")).toMatchObject([{ waves: whole.waves }, { id: "pos-2" }, { id: "pos-3" }]);
   expect((await read(rolloutDetails, "/api/v1/rollouts/pos")).runs[2]?.counts).toEqual({ succeeded: 2 });
-  expect((await read(returnView, "/api/v1/rollouts/pos/runs/pos-1/return")).sites).toBe(0);
+  expect((await read(revertView, "/api/v1/rollouts/pos/runs/pos-1/return")).sites).toBe(0);
   const { history, delivery } = await read(bundleDetails, "/api/v1/bundles/pos");
   expect([history.versions[0]?.sites.at(-1), delivery.deployments]).toEqual([1, 2]);
   expect(reads).toHaveBeenCalledOnce();

@@ -108,7 +108,7 @@ export class FakeHub {
       commit,
       target,
       startedAt,
-      back: false,
+      isReturn: false,
       stage,
       phase,
       waves: countedWaves(run),

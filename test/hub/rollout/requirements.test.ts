@@ -14,7 +14,7 @@ const REMOVED_BASE: Target = { ...targetOf(6), bundle: "base", removes: true };
 const TILL: Target = { ...targetOf(7), bundle: "till", requires: [{ bundle: "pos", atLeast: "1.3.0" }] };
 const published = new Map([BASE, OLD_BASE, REMOVED_BASE, TILL].map((each) => [shortenDigest(each.digest), each]));
 const SENT: Assigned = { run: "till-1", digest: TILL.digest, values: "", record: 1, introduced: [1, 1], at: 0 };
-const ROLLBACK: Assigned = { ...SENT, run: "base-2", digest: OLD_BASE.digest, kind: "return" };
+const ROLLBACK: Assigned = { ...SENT, run: "base-2", digest: OLD_BASE.digest, kind: "rollback" };
 
 const NEEDS_BASE = "it needs base 1.5.0 or newer, and the site has";
 const BREAKS_TILL = "till 1.7.0 requires pos 1.3.0 or newer";

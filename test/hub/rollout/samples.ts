@@ -49,7 +49,11 @@ export const NO_FACTS: HubFacts = {
 };
 
 /** A run before its first step. */
-export function runOf(members: readonly FleetMember[], more: Partial<RunOrder & Pick<Run, "back">> = {}, now = 0): Run {
+export function runOf(
+  members: readonly FleetMember[],
+  more: Partial<RunOrder & Pick<Run, "isReturn">> = {},
+  now = 0,
+): Run {
   const common = {
     id: "pos-1",
     rollout: "pos",
@@ -60,7 +64,10 @@ export function runOf(members: readonly FleetMember[], more: Partial<RunOrder & 
     seed: "x",
   };
   const order = { ...common, ...more };
-  return { ...startRun(order, factsOfBundle(order.target.bundle, NO_FACTS, now), members), back: more.back ?? false };
+  return {
+    ...startRun(order, factsOfBundle(order.target.bundle, NO_FACTS, now), members),
+    isReturn: more.isReturn ?? false,
+  };
 }
 
 export function memberOf(id: string, labels: Labels = {}, more: Partial<FleetMember> = {}): FleetMember {

@@ -9,7 +9,7 @@ it.each<[rule: string, site: string, progress: Partial<SiteProgress>, rows: stri
   ["a site in its initial state has no row", "a", {}, []],
   ["a site with an outcome has a row", "a", { outcome: "skipped" }, ["a"]],
   ["a site that is pending again has a row", "a", { since: 5 }, ["a"]],
-  ["a site that a revert covers has a row", "a", { returnTo: null }, ["a"]],
+  ["a site that a revert covers has a row", "a", { rollbackTo: null }, ["a"]],
   ["a site that is retried has a row", "a", { retriedAt: 0 }, ["a"]],
   ["a site that joined later has a row", "c", {}, ["c"]],
 ])("%s", (_, site, progress, rows) => {

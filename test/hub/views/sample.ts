@@ -92,7 +92,7 @@ export function runOf(
     startedAt: NOW - 120_000,
     ...inPhase(more.phase ?? { kind: "rolling", wave: 0, step: "opening", since }),
     sites: ProgressMap.of(sites),
-    back: false,
+    isReturn: false,
     ...more,
   };
 }

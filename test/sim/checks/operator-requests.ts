@@ -84,7 +84,7 @@ export class OperatorRequests {
 const OUT: ReadonlySet<string> = new Set(["skipped", "ineligible"]);
 
 function isDone(
-  { phase, sites, back, pauses = [], approvals = [] }: ObservedRun,
+  { phase, sites, isReturn, pauses = [], approvals = [] }: ObservedRun,
   who: string,
   { verb, site, opens }: OperatorRequest,
 ): boolean {
@@ -97,7 +97,7 @@ function isDone(
       return phase.kind === "aborted";
     case "revert":
       // For a return, it only lets the sites go on.
-      return back;
+      return isReturn;
     case "skip":
       // The site may be ineligible by its record.
       return site !== undefined && OUT.has(sites.get(site)?.outcome ?? "");

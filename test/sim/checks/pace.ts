@@ -29,7 +29,7 @@ function isOnItsWay(checker: Facts, run: ObservedRun, given: ObservedAssignment,
   const { site, at, ackedAt, ended } = given;
   // Sites that cannot go back keep their old assignment.
   const isRollback = run.revert !== undefined;
-  if (isRollback && checker.assignments.get(site)?.assigned[given.bundle]?.kind !== "return") return false;
+  if (isRollback && checker.assignments.get(site)?.assigned[given.bundle]?.kind !== "rollback") return false;
   if (ended || checker.barred.has(site) || checker.asks.skipped.has(`${run.id} ${site}`)) return false;
   if (!isCurrent(checker, given)) return false;
   const report = checker.heard.get(site)?.report?.body;

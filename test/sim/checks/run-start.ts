@@ -51,8 +51,8 @@ function checkApart(checker: Facts, run: ObservedRun): void {
 }
 
 /** A return does not wait, and a person may promote the run. */
-function checkAfter(checker: Facts, { id, back, spec, target }: ObservedRun, now: number): void {
-  if (back || checker.asks.promoting.has(id)) return;
+function checkAfter(checker: Facts, { id, isReturn, spec, target }: ObservedRun, now: number): void {
+  if (isReturn || checker.asks.promoting.has(id)) return;
   for (const { rollout, soak = "0" } of spec.after ?? []) {
     const ends = checker.completions.filter((run) => run.rollout === rollout && run.digest === target.digest);
     if (ends.some(({ at }) => now - at >= durationMs(soak))) continue;
@@ -63,9 +63,9 @@ function checkAfter(checker: Facts, { id, back, spec, target }: ObservedRun, now
 }
 
 /** Only a return goes on without approvals, and only with a version that has been at some site. */
-function checkUnchanged(checker: Facts, { id, back, target, provenFrom, plan }: ObservedRun): void {
+function checkUnchanged(checker: Facts, { id, isReturn, target, provenFrom, plan }: ObservedRun): void {
   if (provenFrom === undefined) return;
-  if (!back) checker.fail("approved", `${id} is no return, and leaves out approvals`, [id]);
+  if (!isReturn) checker.fail("approved", `${id} is no return, and leaves out approvals`, [id]);
   if (checker.completions.some(({ digest }) => digest === target.digest)) return;
   for (const site of plan.waves.slice(provenFrom).flatMap(({ sites }) => sites)) {
     if (checker.committedBy.has(`${site} ${shortenDigest(target.digest)}`)) continue;

@@ -24,7 +24,7 @@ const OF_SITE: Readonly<Record<string, (site: TableSite, run: string) => string>
       "no",
     ),
   is: ({ hub, id }, run) => hub.run(run).sites.get(id)?.outcome ?? "absent",
-  "rolls back to": ({ hub, id }, run) => nameOf(hub.run(run).sites.get(id)?.returnTo ?? undefined),
+  "rolls back to": ({ hub, id }, run) => nameOf(hub.run(run).sites.get(id)?.rollbackTo ?? undefined),
   "has code": ({ hub, id }, run) => words([hub.run(run).sites.get(id)?.code]),
   "has reason": ({ hub, id }, run) => words([hub.run(run).sites.get(id)?.why]),
 };
@@ -32,7 +32,7 @@ const OF_SITE: Readonly<Record<string, (site: TableSite, run: string) => string>
 /** These questions follow the id of a run, or the name of a rollout for its newest run. */
 const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standing: Standing }) => string>> = {
   is: ({ run }) => run.phase.kind,
-  "is a return": ({ run }) => (run.back ? "yes" : "no"),
+  "is a return": ({ run }) => (run.isReturn ? "yes" : "no"),
   "is stopped": ({ standing }) => (standing.isStopped ? "yes" : "no"),
   "is blocked by": ({ blockers }) => words(blockers.map(({ kind }) => kind)),
   "has reached": ({ run }) => words(Object.keys(run.milestones ?? {})),
