@@ -1,16 +1,10 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import {
-  compareVersionOrder,
-  durationMs,
-  formatTimestamp,
-  shortenDigest,
-} from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { earliestStart } from "../../shared/verify/bundle.ts";
-import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
-import type { Assigned } from "../fleet/site.ts";
+import type { Asked, Assigned } from "../fleet/site.ts";
 import { isStop } from "./blockers.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
@@ -23,11 +17,8 @@ import { lastOpenedWave, plannedSites, type Run, rulesOf } from "./run.ts";
 import {
   assignmentOfRun,
   failureOf,
-  hasAcknowledged,
   hasBegun,
   holdOfBundle,
-  isDownloading,
-  isSent,
   originOf,
   requestFor,
   type SiteState,
@@ -35,27 +26,64 @@ import {
   waitsAfterUpgrade,
 } from "./sites/evidence.ts";
 import { isReady, preparesFirst } from "./sites/readiness.ts";
+import type { SiteProgress } from "./sites/site-progress.ts";
 import { takeoverWait } from "./takeover.ts";
 import type { Wait } from "./wait.ts";
+import { waitForPace } from "./wait-for-pace.ts";
+
+/** Holds what the checks of a run's admission know about one of its sites. */
+interface Applicant {
+  owner: RunFacts;
+  site: SiteState;
+  facts: BundleFacts;
+  progress: SiteProgress;
+  /** This is the assignment with which the run has already given the site its version. */
+  own: Assigned | undefined;
+  /** This is a person's `site retry` or `site redeploy`. */
+  request: Asked["again"];
+  /** Identifies the newest request to try the version again, whichever command made it. */
+  retry: number | undefined;
+  /** Is true if a person has asked for something that `own` does not contain yet. */
+  isAskedAgain: boolean;
+  /** This is `own` if the site has begun it, and nobody has asked again since. */
+  begun: Assigned | undefined;
+  /** Is true if the site runs nothing, and the run has the stable version. */
+  isFirstInstall: boolean;
+  /** Is true if a return takes the site down to a proven version, which needs no wave or window. */
+  skipsGates: boolean;
+}
 
 /** Returns the revision that the run gives the site, or the first reason why it gives none. */
 export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Revision | Wait {
-  const { run, windows, blockers } = owner;
-  const { target, stage } = run;
-  const { member, item } = site;
-  const progress = run.sites.get(member.id);
-  const excluded = exclusion(run, site, facts, progress);
+  const { run } = owner;
+  const progress = run.sites.get(site.member.id);
+  const excluded = exclusion(run, site, facts, progress) ?? checkNotAhead(run, site, facts);
   if (excluded !== null) return excluded;
-  if (item === undefined && wasAhead(run, site, facts)) return { reason: "ahead" };
   if (progress === undefined) return { reason: "late" };
-  // Even a stopped version, and even outside the window, is better than no application at all.
-  const isFirstInstall = runsNothing(site, facts) && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
-  const isBlocked = isFirstInstall ? !blockers.every(isStop) : blockers.length > 0;
-  if (waitsAfterUpgrade(site, run.id, target) && (isFirstInstall || !blockers.some(isStop)))
-    return { reason: "upgrade" };
-  if (isBlocked || stage.kind === "planned") return { reason: "blocked" };
+  const applicant = applicantOf(owner, progress, site, facts);
+  const wait =
+    checkHubUpgrade(applicant) ??
+    checkNotBlocked(applicant) ??
+    checkNotGivenUp(applicant) ??
+    checkCatchUpNotPaused(applicant) ??
+    // This comes before the wave, so that people can approve all takeovers ahead of the first window.
+    takeoverWait(run, progress, site, facts) ??
+    checkWaveOpen(applicant) ??
+    checkPrepared(applicant) ??
+    checkNotHeld(applicant) ??
+    checkWindowOpen(applicant) ??
+    checkSignedConditions(applicant);
+  if (wait !== null) return wait;
+  const revision = revisionFor(applicant);
+  // The pace is checked last, because the check uses up a slot.
+  const needsSlot = applicant.request === undefined && applicant.begun === undefined;
+  return (needsSlot ? waitForPace(run, undefined, revision, site, facts, takeSlot) : null) ?? revision;
+}
 
-  const request = requestFor(site, run.id, target);
+function applicantOf(owner: RunFacts, progress: SiteProgress, site: SiteState, facts: BundleFacts): Applicant {
+  const { run } = owner;
+  const { history } = facts;
+  const request = requestFor(site, run.id, run.target);
   const own = assignmentOfRun(run, site);
   const retry = lastOf(
     progress.retriedAt ?? progress.askedAgain,
@@ -63,42 +91,99 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
     own === undefined ? retryByStart(run, site) : own.retry,
   );
   const isAskedAgain = (retry ?? 0) > (own?.retry ?? 0) || (request?.record ?? 0) > (own?.record ?? 0);
-  if (progress.outcome === "reverted" && !isAskedAgain) return { reason: "gave-up" };
-  const hasBegunIt = own !== undefined && !isAskedAgain && hasBegun(item, own);
-  const isMoved = item !== undefined && !hasBegunIt && request === undefined;
-  if (run.catchUpPause !== undefined && isMoved) return { reason: "failures" };
-
-  // This comes before the wave, so that people can approve all takeovers ahead of the first window.
-  const takeover = takeoverWait(run, progress, site, facts);
-  if (takeover !== null) return takeover;
-
+  const begun = own !== undefined && !isAskedAgain && hasBegun(site.item, own) ? own : undefined;
+  const isFirstInstall = runsNothing(site, facts) && history.rollouts.get(run.rollout)?.stable?.id === run.id;
   // A site that is still below the version of a return has to upgrade, and so waits for its wave.
-  const skipsGates = run.isReturn && compareRunning(site, target, facts) >= 0 && hasProved(run, site, facts.history);
-  if (progress.wave > lastOpenedWave(run) && !skipsGates) return { reason: "wave" };
+  const skipsGates = run.isReturn && compareRunning(site, run.target, facts) >= 0 && hasProved(run, site, history);
+  return { owner, site, facts, progress, own, request, retry, isAskedAgain, begun, isFirstInstall, skipsGates };
+}
+
+function checkNotAhead(run: Run, site: SiteState, facts: BundleFacts): Wait | null {
+  return site.item === undefined && wasAhead(run, site, facts) ? { reason: "ahead" } : null;
+}
+
+/** A person must first allow a move that the previous hub would not have made. */
+function checkHubUpgrade({ owner: { run, blockers }, site, isFirstInstall }: Applicant): Wait | null {
+  if (!waitsAfterUpgrade(site, run.id, run.target)) return null;
+  return isFirstInstall || !blockers.some(isStop) ? { reason: "upgrade" } : null;
+}
+
+/** Even a stopped version is better than no application at all. */
+function checkNotBlocked({ owner: { run, blockers }, isFirstInstall }: Applicant): Wait | null {
+  const isBlocked = isFirstInstall ? !blockers.every(isStop) : blockers.length > 0;
+  return isBlocked || run.stage.kind === "planned" ? { reason: "blocked" } : null;
+}
+
+function checkNotGivenUp({ progress, isAskedAgain }: Applicant): Wait | null {
+  return progress.outcome === "reverted" && !isAskedAgain ? { reason: "gave-up" } : null;
+}
+
+/** The pause concerns only the sites that would leave a version without a person's request. */
+function checkCatchUpNotPaused({ owner: { run }, site, begun, request }: Applicant): Wait | null {
+  const wouldMove = site.item !== undefined && begun === undefined && request === undefined;
+  return run.catchUpPause !== undefined && wouldMove ? { reason: "failures" } : null;
+}
+
+function checkWaveOpen({ owner: { run }, progress, skipsGates }: Applicant): Wait | null {
+  return progress.wave > lastOpenedWave(run) && !skipsGates ? { reason: "wave" } : null;
+}
+
+function checkPrepared({ owner: { run, blockers }, site, progress }: Applicant): Wait | null {
   const needsDryRun = preparesFirst(run) && progress.assignedAt === null && progress.retriedAt === undefined;
   // A stopped run asks no site to prepare.
-  if (needsDryRun && blockers.length === 0 && !isReady(run, progress, site)) return { reason: "not-ready" };
-  if (holdOfBundle(member.site, target.bundle) !== null) return { reason: "held" };
+  return needsDryRun && blockers.length === 0 && !isReady(run, progress, site) ? { reason: "not-ready" } : null;
+}
 
-  const ignoresWindows = skipsGates || isFirstInstall || request !== undefined || rulesOf(run).lane === "emergency";
-  const closesAt = ignoresWindows ? Number.POSITIVE_INFINITY : windows.closesAt(member.labels);
-  if (closesAt === null) return { reason: "deferred" };
-  const deferred = item?.digest === shortenDigest(target.digest) ? null : signedWait(target, site, facts);
-  if (deferred !== null) return deferred;
+function checkNotHeld({ site: { member, bundle } }: Applicant): Wait | null {
+  return holdOfBundle(member.site, bundle) === null ? null : { reason: "held" };
+}
 
-  const taken = own === undefined && !isAskedAgain ? takenUnreported(owner, site) : null;
-  const isLate = stage.kind === "completed" && request === undefined && progress.retriedAt === undefined;
-  const revision: Revision = {
-    target,
-    record: hasBegunIt ? own.record : (taken ?? (isLate ? completedRecord(run, site, facts) : member.record)),
+function checkWindowOpen(applicant: Applicant): Wait | null {
+  return windowClosesAt(applicant) === null ? { reason: "deferred" } : null;
+}
+
+/** Returns null if the site's window is closed, and infinity if no window applies to the site. */
+function windowClosesAt({ owner, site, skipsGates, isFirstInstall, request }: Applicant): number | null {
+  const { lane } = rulesOf(owner.run);
+  const ignoresWindows = skipsGates || isFirstInstall || request !== undefined || lane === "emergency";
+  return ignoresWindows ? Number.POSITIVE_INFINITY : owner.windows.closesAt(site.member.labels);
+}
+
+/**
+ * The hub waits for signed delays and required bundles itself. Otherwise the site would wait for
+ * them, and then start outside its window and the run's pace.
+ */
+function checkSignedConditions({ owner, site: { member, item }, facts: { hub, now } }: Applicant): Wait | null {
+  const { target } = owner.run;
+  if (item?.digest === shortenDigest(target.digest)) return null;
+  const until = target.delays === undefined ? null : earliestStart(target.delays, member, now);
+  if (until !== null) {
+    return { reason: "deferred", code: "rushed", why: `its signed delay ends at ${formatTimestamp(until)}`, until };
+  }
+  const unmet = unmetRequirementAt(member, target, hub);
+  return unmet === null ? null : { reason: "deferred", code: "requires", why: unmet.why };
+}
+
+function revisionFor(applicant: Applicant): Revision {
+  const { owner, site, facts, retry, begun } = applicant;
+  const { run } = owner;
+  const closesAt = begun === undefined ? windowClosesAt(applicant) : null;
+  return {
+    target: run.target,
+    record: begun?.record ?? recordToStartWith(applicant),
     run: run.id,
     mayStart: true,
     mayGoDown: mayGoDown(run, site, facts.history),
     retry,
-    startBefore: hasBegunIt || closesAt === Number.POSITIVE_INFINITY ? undefined : closesAt,
+    startBefore: closesAt === null || closesAt === Number.POSITIVE_INFINITY ? undefined : closesAt,
   };
-  if (request !== undefined || hasBegunIt) return revision;
-  return waitForPace(run, undefined, revision, site, facts, takeSlot) ?? revision;
+}
+
+function recordToStartWith({ owner, site, facts, progress, own, request, isAskedAgain }: Applicant): number {
+  const { run } = owner;
+  const taken = own === undefined && !isAskedAgain ? takenUnreported(owner, site) : null;
+  const isLate = run.stage.kind === "completed" && request === undefined && progress.retriedAt === undefined;
+  return taken ?? (isLate ? completedRecord(run, site, facts) : site.member.record);
 }
 
 /** A replaced machine gets back the higher version that its site had from another rollout. */
@@ -180,53 +265,4 @@ function retryByStart({ reason, target, startedAt }: Run, { item, member }: Site
 
 function lastOf(a: number | undefined, b: number | undefined, c: number | undefined): number | undefined {
   return a === undefined && b === undefined ? c : Math.max(a ?? 0, b ?? 0, c ?? 0);
-}
-
-/**
- * The hub waits for signed delays and required bundles itself. Otherwise the site would wait for
- * them, and then start outside its window and the run's pace.
- */
-function signedWait(target: Target, { member }: SiteState, { hub, now }: BundleFacts): Wait | null {
-  const until = target.delays === undefined ? null : earliestStart(target.delays, member, now);
-  if (until !== null) {
-    return { reason: "deferred", code: "rushed", why: `its signed delay ends at ${formatTimestamp(until)}`, until };
-  }
-  const unmet = unmetRequirementAt(member, target, hub);
-  return unmet === null ? null : { reason: "deferred", code: "requires", why: unmet.why };
-}
-
-/**
- * Returns null if the site has a slot in the run's pace, or can take one. A site that falls silent
- * before it has accepted its assignment gives up its slot, and needs a new one when it reconnects.
- */
-export function waitForPace(
-  run: Run | undefined,
-  kind: Assigned["kind"],
-  revision: Revision,
-  site: SiteState,
-  { now }: BundleFacts,
-  takeSlot: TakeSlot,
-): Wait | null {
-  const { member, sent } = site;
-  const found = run?.sites.get(member.id);
-  const progress = (found?.rollbackTo != null) === (kind === "rollback") ? found : undefined;
-  const hasIt = isSent(revision, kind, site);
-  // A site that once had the stable version needs a new slot to catch up to it again.
-  const isAgain = run?.catchUp !== undefined && progress?.outcome === "succeeded" && !hasIt;
-  const assignedAt = isAgain ? null : (progress?.assignedAt ?? null);
-  if (run === undefined || rulesOf(run).pace === undefined)
-    return hasIt || takeSlot !== null ? null : { reason: "pace" };
-  const offlineAfter = durationMs(rulesOf(run).site.offlineAfter);
-  const { heardAt, presence } = member.site;
-  if (assignedAt === null) {
-    if (progress?.outcome === "offline" && heardAt <= progress.since) return { reason: "offline" };
-    // A disconnected site gets no slot, because it would start later than the slot allows for.
-    const until = Math.max(heardAt, progress?.outcome === "pending" ? progress.since : 0) + offlineAfter;
-    if (presence === "offline") return now < until ? { reason: "pace", until } : { reason: "offline" };
-    return takeSlot?.(run) === true ? null : { reason: "pace" };
-  }
-  const isActive = hasIt && sent && (hasAcknowledged(member.site, sent) || isDownloading(member.site, sent.digest));
-  const isSilent = now - Math.max(heardAt, assignedAt) >= offlineAfter;
-  if (isSilent && !isActive) return { reason: "offline" };
-  return hasIt || takeSlot !== null ? null : { reason: "pace" };
 }

@@ -1,5 +1,5 @@
 import { versionKey } from "../fleet/commits.ts";
-import { admission, waitForPace } from "./admission.ts";
+import { admission } from "./admission.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { missedRun, whyNoCatchUp } from "./catch-up.ts";
 import { ownerOf } from "./membership.ts";
@@ -10,6 +10,7 @@ import { type RollbackPlan, rollbackPlan } from "./rollback-plan.ts";
 import { assignmentOfRun, isUpdating, requestFor, type SiteState } from "./sites/evidence.ts";
 import { presentRevision } from "./staying.ts";
 import type { Wait } from "./wait.ts";
+import { waitForPace } from "./wait-for-pace.ts";
 
 /** Says which version and site record a site should run for one bundle, and why. */
 export interface Desired {

@@ -2,7 +2,7 @@ import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Desired } from "../desired-version.ts";
 import { freshUntil } from "./evidence.ts";
-import { needsFreshReport } from "./outcome.ts";
+import { needsFreshReport } from "./follow-assignment.ts";
 import type { SiteContext } from "./site-context.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
