@@ -10,7 +10,9 @@ export default defineConfig({
     reporters: ["verbose"],
     // Each file has a node, and mostly waits for it.
     maxWorkers: 5,
-    sequence: { sequencer: longestFirst(/\b(?:download|nodes|cause|rollback|agent|image-mirror|keep-images)\.node/) },
+    sequence: {
+      sequencer: longestFirst(/\b(?:chart|download|nodes|cause|rollback|agent|image-mirror|keep-images)\.node/),
+    },
     testTimeout: 1_200_000,
     hookTimeout: 1_200_000,
   },

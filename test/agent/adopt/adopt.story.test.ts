@@ -40,7 +40,7 @@ beforeEach(async () => {
 
 const adopt = (from = folder) => command([from, "--config", site.config]);
 
-/** `script` stands for kubectl. test/node/stick.node.test.ts uses the real one. */
+/** `script` stands for kubectl. test/node/long/stick.node.test.ts uses the real one. */
 function adoptInPod(script = `exec "${process.execPath}" "${MAIN}" adopt --stdin --config "${site.config}"`) {
   writeFileSync(join(folder, "kubectl"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   return command([folder, "--kubeconfig", "unused"], { PATH: `${folder}:${process.env["PATH"]}` });

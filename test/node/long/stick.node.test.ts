@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { EventView } from "../../hub/common/contract/fleet.ts";
-import { CHECKOUT, pushHub } from "./agent-image.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
-import { webApp } from "./web-app.ts";
+import type { EventView } from "../../../hub/common/contract/fleet.ts";
+import { CHECKOUT, pushHub } from "../agent-image.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 const shop = useShop();
 const { node, fleet, registry } = shop;

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import { noise } from "../support/oci-image.ts";
-import type { Machine } from "./machine.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
-import { webApp } from "./web-app.ts";
+import { objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { noise } from "../../support/oci-image.ts";
+import type { Machine } from "../machine.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 const shop = useShop({ nodes: 3, quickEviction: true, install: false });
 const { node, fleet, registry } = shop;

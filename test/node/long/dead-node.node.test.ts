@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { objectAt } from "../../shared/kubernetes/kube-object.ts";
-import { doctor, untilAgentRuns } from "./agent-pod.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
-import { webApp } from "./web-app.ts";
+import { objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import { doctor, untilAgentRuns } from "../agent-pod.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 // With the eviction times of Kubernetes.
 const shop = useShop({ nodes: 3 });

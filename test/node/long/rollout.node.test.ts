@@ -1,11 +1,11 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { type JsonObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import { CHECKOUT } from "./agent-image.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
-import { webApp } from "./web-app.ts";
+import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { CHECKOUT } from "../agent-image.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 /**
  * People pause, freeze and revert rollouts, and restore the hub, in different orders. The tests

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { noise } from "../support/oci-image.ts";
-import { pushAgent } from "./agent-image.ts";
-import type { AppImage } from "./registry.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
-import { webApp } from "./web-app.ts";
+import { noise } from "../../support/oci-image.ts";
+import { pushAgent } from "../agent-image.ts";
+import type { AppImage } from "../registry.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 const shop = useShop();
 const { node, fleet, registry } = shop;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
-import { webApp } from "./web-app.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 const shop = useShop();
 const { node, fleet, registry } = shop;

@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { cpSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { putFile } from "./registry.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
-import { webApp } from "./web-app.ts";
+import { putFile } from "../registry.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
+import { webApp } from "../web-app.ts";
 
 const shop = useShop({ roles: "admin" });
 const { node, fleet, registry } = shop;

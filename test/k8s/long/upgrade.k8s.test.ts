@@ -1,12 +1,12 @@
 import { afterEach, expect, it, type TestContext } from "vitest";
-import { deploymentNameOf } from "../../shared/kubernetes/agent-deployment.ts";
-import { VERSION } from "../../shared/version.ts";
-import { clustersOf } from "../lab/demo/clusters.ts";
-import { lastRun, siteOf, until } from "../lab/demo/stage.ts";
-import { Undo } from "../lab/demo/undo.ts";
-import { freePort } from "../support/free-port.ts";
-import { type AgentFleet, type ClusterSite, startAgentFleet } from "./agent-fleet.ts";
-import { sitesOfThisRun } from "./sites.ts";
+import { deploymentNameOf } from "../../../shared/kubernetes/agent-deployment.ts";
+import { VERSION } from "../../../shared/version.ts";
+import { clustersOf } from "../../lab/demo/clusters.ts";
+import { lastRun, siteOf, until } from "../../lab/demo/stage.ts";
+import { Undo } from "../../lab/demo/undo.ts";
+import { freePort } from "../../support/free-port.ts";
+import { type AgentFleet, type ClusterSite, startAgentFleet } from "../agent-fleet.ts";
+import { sitesOfThisRun } from "../sites.ts";
 
 const MINUTE = 60_000;
 const RELEASED = "0.4.0";

@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import type { JsonObject } from "../../shared/kubernetes/kube-object.ts";
-import { CHECKOUT } from "./agent-image.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
+import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
+import { CHECKOUT } from "../agent-image.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
 
 const shop = useShop();
 const { node, fleet, registry } = shop;

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { CHECKOUT, pushAgent } from "./agent-image.ts";
-import { useShop } from "./shop.ts";
-import { eventually } from "./wait.ts";
+import { CHECKOUT, pushAgent } from "../agent-image.ts";
+import { useShop } from "../shop.ts";
+import { eventually } from "../wait.ts";
 
 const shop = useShop({ install: false, sites: "site,hostname,bundles\ns-1,shop-17,agent app-*\n" });
 const { node, fleet, registry } = shop;
