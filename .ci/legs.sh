@@ -1,93 +1,95 @@
-# For `run` and `release`: runs legs, and installs what the tests need.
+# For `run` and `release`. A leg is a named list of commands. A failure in one leg stops no other.
 export SKERRY_MOSQUITTO=1 SKERRY_NGINX=1 SKERRY_HAPROXY=1 SKERRY_PROMETHEUS=1 SKERRY_POSTGRES=1
 export SKERRY_RABBITMQ=${SKERRY_CACHE:-$HOME/.cache/skerry}/rabbitmq-4.2.5
+PATH=$PWD/node_modules/.bin:$PATH
 
-durations=()
-minutes() { printf '%3d min %02d s' $(($1 / 60)) $(($1 % 60)); }
+declare -A commands
+names=() chosen=() lanes=()
+results=$(mktemp -d)
+trap 'kill -- "${lanes[@]/#/-}" 2>/dev/null || true; rm -rf "$results"' EXIT
 
-# leg COMMAND...: prints its name and its duration. A failure ends the script.
+minutes() { printf '%d min %02d s' $(($1 / 60)) $(($1 % 60)); }
+is_chosen() { [[ " ${chosen[*]} " = *" $1 "* ]]; }
+
+# leg NAME COMMAND...: defines a leg.
 leg() {
-  local start=$SECONDS
-  printf '\n== %s (%s)\n' "$*" "$(date +%T)"
-  "$@"
-  durations+=("$(minutes $((SECONDS - start)))  $*")
-  echo "== ${durations[-1]}"
+  names+=("$1")
+  commands[$1]=$(printf '%s\n' "${@:2}")
 }
 
-# start_leg COMMAND...: a leg in the background. `finish_legs` waits for all, and prints their output.
-sides=() side_logs=()
-start_leg() {
-  side_logs+=("$(mktemp)")
-  set -m
-  leg "$@" </dev/null &>"${side_logs[-1]}" &
-  sides+=($!)
-  set +m
-  trap 'kill -- "${sides[@]/#/-}" 2>/dev/null || true' EXIT
-}
-
-finish_legs() {
-  local code=0 index
-  for index in "${!sides[@]}"; do
-    wait "${sides[index]}" || code=$?
-    cat "${side_logs[index]}"
-    durations+=("$(tail -n 1 "${side_logs[index]}" | cut -c 4-) (in the background)")
+# choose LEG...: reads the arguments of the script. Without any, all legs are chosen.
+choose() {
+  local name
+  for name in "$@"; do
+    [[ " ${names[*]} " != *" $name "* ]] || continue
+    [[ $name = --help || $name = -h ]] || echo "There is no leg $name." >&2
+    echo "usage: $0 [LEG...]"
+    echo "legs: ${names[*]}"
+    [[ $name = --help || $name = -h ]] && exit 0 || exit 2
   done
-  trap - EXIT
-  rm "${side_logs[@]}"
-  sides=() side_logs=()
-  return $code
+  if [ $# = 0 ]; then chosen=("${names[@]}"); else chosen=("$@"); fi
 }
 
-summary() { printf '%s\n' "" "${durations[@]}" "$(minutes $SECONDS)  in all"; }
-
-install_packages() {
-  local missing=() sudo=
-  # need FILE PACKAGE...
-  need() { [ -e "/usr/$1" ] || missing+=("${@:2}"); }
-  need bin/chromium chromium fonts-dejavu-core
-  need sbin/mosquitto mosquitto
-  need sbin/nginx nginx-light
-  need bin/promtool prometheus
-  need lib/postgresql postgresql
-  need sbin/pgbouncer pgbouncer
-  need sbin/sshd openssh-server
-  need bin/gpg-agent gnupg
-  need bin/zsh zsh
-  need bin/fish fish
-  need sbin/haproxy haproxy
-  # They play the proxy and the slow line of a shop.
-  need lib/squid/security_file_certgen squid-openssl
-  need bin/vde_switch vde-switch
-  need bin/wirefilter vde-wirefilter
-  # They build the images, start those for arm64, and receive them.
-  need bin/buildah buildah
-  need sbin/debootstrap debootstrap
-  need bin/qemu-aarch64-static qemu-user-static
-  need bin/docker-registry docker-registry
-  # containerd 2 comes from Debian's sid, and Ubuntu lacks the keys that sign it.
-  need share/keyrings/debian-archive-keyring.gpg debian-archive-keyring
-  # The real node. A machine may have files of these names from elsewhere, so dpkg is asked.
-  has() { [ "$(dpkg-query -Wf '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
-  has containerd || has containerd.io || missing+=(containerd runc)
-  for package in busybox-static containernetworking-plugins curl dnsmasq-base e2fsprogs iproute2 \
-    iptables nftables openssl procps; do
-    has $package || missing+=("$package")
-  done
-  if [ ${#missing[@]} -gt 0 ]; then
-    [ "$(id -u)" = 0 ] || sudo=sudo
-    $sudo apt-get update -qq
-    $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
-    # Debian starts the servers that it has just installed. The tests start their own.
-    for service in mosquitto docker-registry nginx postgresql prometheus containerd squid haproxy pgbouncer; do
-      [[ " ${missing[*]}" != *" $service"* ]] || $sudo service $service stop >/dev/null 2>&1 || true
-    done
-    if [[ " ${missing[*]}" = *" openssh-server"* ]]; then
-      # On Ubuntu, systemd listens in place of sshd.
-      $sudo systemctl disable --now ssh.socket ssh.service >/dev/null 2>&1 || true
-      $sudo service ssh stop >/dev/null 2>&1 || true
-    fi
+# prepare LEG...: installs what the chosen legs need, and builds the programs. The legs that are
+# named here need only the npm packages.
+prepare() {
+  local name
+  if [[ ${#chosen[@]} = "${#names[@]}" || package-lock.json -nt node_modules/.package-lock.json ]]; then
+    npm ci --no-audit --no-fund
   fi
-  # Debian's RabbitMQ is too old.
-  [ -x "$SKERRY_RABBITMQ/bin/rabbitmq-server" ] ||
-    micromamba create -y -q -p "$SKERRY_RABBITMQ" -c conda-forge rabbitmq-server=4.2.5
+  for name in "${chosen[@]}"; do
+    [[ " $* " != *" $name "* ]] || continue
+    .ci/install.sh
+    node build.ts
+    break
+  done
+  echo "== prepared: $(minutes $SECONDS)"
+}
+
+# Runs all commands of a leg, and prints their output as it comes, after the name of the leg.
+run_leg() {
+  local name=$1 log=$results/$1.log start=$SECONDS verdict=passed command id
+  echo "== started $name at $(date +%T)"
+  while read -r command; do
+    echo "[$name] \$ $command"
+    # A server that a failed test has left behind would keep a pipe open, so the output is a file.
+    : >"$log"
+    bash -c "$command" </dev/null &>>"$log" &
+    id=$!
+    tail -n +1 -f -s 0.2 --pid=$id "$log" | sed -u "s/^/[$name] /"
+    wait $id && continue
+    verdict=FAILED
+    echo "== FAILED in $name: $command"
+    tail -n 60 "$log" >>"$results/$name.failures"
+  done <<<"${commands[$name]}"
+  echo "== $verdict $name: $(minutes $((SECONDS - start)))" | tee "$results/$name"
+}
+
+# side_by_side "LEG..."...: each argument is a list of legs that run one after the other.
+side_by_side() {
+  local lane name
+  for lane in "$@"; do
+    # In a process group of its own, so that Ctrl-C can end all of its processes.
+    set -m
+    (for name in $lane; do ! is_chosen "$name" || run_leg "$name"; done) &
+    lanes+=($!)
+    set +m
+  done
+  wait "${lanes[@]}" || true
+  lanes=()
+}
+
+# Repeats the end of each failed command, lists all legs, and fails unless all have passed.
+summary() {
+  local name code=0
+  for name in "${chosen[@]}"; do
+    [ ! -f "$results/$name.failures" ] || { echo; sed "s/^/[$name] /" "$results/$name.failures"; }
+  done
+  echo
+  for name in "${chosen[@]}"; do
+    cat "$results/$name" 2>/dev/null || echo "== FAILED $name: it did not run to its end"
+    grep -qs '^== passed' "$results/$name" || code=1
+  done
+  echo "== in all: $(minutes $SECONDS)"
+  return $code
 }

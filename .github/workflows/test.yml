@@ -14,13 +14,9 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  all:
+  run:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        script: ${{ fromJSON(inputs.release && '["run", "release"]' || '["run"]') }}
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false }
@@ -31,7 +27,29 @@ jobs:
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
           sudo install "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin
       # As root, because the tests start a kubelet, and build and run images.
-      - run: sudo env "PATH=$PATH" CI=true SKERRY_BASE_IMAGES=pull .ci/${{ matrix.script }}
+      - run: sudo env "PATH=$PATH" CI=true .ci/run
+
+  # Together, the long legs take hours. So each of them gets a machine of its own.
+  release:
+    if: inputs.release
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        leg: [mutants, sim, promises, deep-first, deep-second, stories, production, field, fleet, network, node, k8s,
+              k8s-versions, install]
+    steps:
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with: { node-version: 24 }
+      - name: Install micromamba, for Kubernetes and RabbitMQ of conda-forge
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
+          sudo install "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin
+      # As root, because the tests start a kubelet, and build and run images.
+      - run: sudo env "PATH=$PATH" CI=true SKERRY_BASE_IMAGES=pull .ci/release ${{ matrix.leg }}
 
   oldest-node:
     runs-on: ubuntu-24.04

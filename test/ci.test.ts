@@ -1,0 +1,59 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { parse } from "yaml";
+
+const ROOT = join(import.meta.dirname, "..");
+const textOf = (file: string): string => readFileSync(join(ROOT, file), "utf8");
+
+function legsOf(script: string): string[] {
+  const help = execFileSync(join(ROOT, ".ci", script), ["--help"], { encoding: "utf8" });
+  return /^legs: (.*)$/m.exec(help)?.[1]?.split(" ") ?? [];
+}
+
+/** `slow` ends only after the output has named the failure of `broken`, which runs next to it. */
+const SCRIPT = `
+  set -euo pipefail
+  exec &> >(tee output)
+  source "$0"
+  leg broken "echo the reason; false" "echo the next command"
+  leg later "true"
+  leg slow "until grep -q 'FAILED broke[n]' output; do sleep 0.1; done"
+  choose "$@"
+  side_by_side "broken later" slow
+  summary`;
+
+function runLegs(...legs: string[]): { status: number | null; stdout: string } {
+  const cwd = mkdtempSync(join(tmpdir(), "skerry-legs-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  return spawnSync("bash", ["-c", SCRIPT, join(ROOT, ".ci/legs.sh"), ...legs], { cwd, encoding: "utf8" });
+}
+
+test("a failed leg is reported while others still run, and stops neither them nor its own next command", () => {
+  const { status, stdout } = runLegs();
+  expect(stdout).toContain("[broken] the next command\n");
+  expect(stdout).toMatch(/\[broken\] the reason\n\n== FAILED broken: .*\n== passed later: .*\n== passed slow: /);
+  expect(status).toBe(1);
+});
+
+test("only the named legs run", () => {
+  const { status, stdout } = runLegs("later");
+  expect([status, stdout.match(/(?<=== started )\w+/g)]).toEqual([0, ["later"]]);
+});
+
+test("a name that is no leg runs nothing, and lists the legs", () => {
+  const { status, stdout } = runLegs("later", "slw");
+  expect(stdout).toMatch(/^There is no leg slw\.\nusage: .*\nlegs: broken later slow\n$/);
+  expect(status).toBe(2);
+});
+
+test("the table in CONTRIBUTING.md has each leg of `.ci/run`", () => {
+  const cells = textOf("CONTRIBUTING.md").match(/(?<=^\|.*\| )`.*`(?= \| \d)/gm) ?? [];
+  expect(cells.flatMap((cell) => cell.match(/[\w-]+/g) ?? []).toSorted()).toEqual(legsOf("run").toSorted());
+});
+
+test("the workflow has a job for each leg of `.ci/release`", () => {
+  expect(parse(textOf(".github/workflows/test.yml")).jobs.release.strategy.matrix.leg).toEqual(legsOf("release"));
+});
