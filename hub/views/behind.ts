@@ -1,6 +1,7 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BehindView } from "../common/contract/standing.ts";
+import { NOT_MISSING } from "../common/texts/site-reason.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
@@ -41,9 +42,6 @@ export function behindViews(member: FleetMember, rollouts: readonly LaggingRollo
   }
   return views;
 }
-
-/** With these reasons, a person has chosen that the site has no version, or it is owed none yet. */
-const NOT_MISSING: ReadonlySet<BehindReason> = new Set(["skipped", "held", "no-stable"]);
 
 /** Explains that the site neither runs nor has been assigned a bundle that has a stable version. */
 export function missingBundle(member: FleetMember, rollout: LaggingRollout): BehindView | null {

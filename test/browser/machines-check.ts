@@ -48,10 +48,7 @@ export const MACHINES_CHECK: Check = {
     stage.hub.show(machines(Date.now()));
     const page = await stage.open();
     const attention = await page.getByRole("region", { name: "Needs attention" }).innerText();
-    assert.match(
-      attention,
-      /s-0006: node box-2 is not ready since[\s\S]*s-0006: the disk of node box-1 is nearly full/,
-    );
+    assert.match(attention, /s-0006: node box-2 is not ready since.*; also: the disk of node box-1 is nearly full/);
     await stage.shot(page, "machines-fleet");
     for (const [text, sites] of [
       ["kernel=5.15", 5],

@@ -6,22 +6,18 @@ import {
   type HealthCounts,
   type RolloutView,
   type RunView,
+  type SiteView,
 } from "../../../hub/common/contract/fleet.ts";
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import type { BehindView } from "../../../hub/common/contract/standing.ts";
+import { attentionItems, hasSeveralRollouts } from "../../../hub/common/texts/attention.ts";
 import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
 import { usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
+import { describeConditions, fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
 import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
-import {
-  CONDITION,
-  failedFirst,
-  formatCount,
-  phaseLabel,
-  runVersion,
-  type ShownCondition,
-} from "../../../hub/common/texts/labels.ts";
-import { describeHealth, fleetHealth, isOrAre } from "../../../hub/common/texts/site-health.ts";
-import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
+import { CONDITION, failedFirst, formatCount, phaseLabel, runVersion } from "../../../hub/common/texts/labels.ts";
+import { describeHealth, isOrAre } from "../../../hub/common/texts/site-health.ts";
+import { delaysOf } from "../../../hub/common/texts/site-problems.ts";
 import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
@@ -44,9 +40,10 @@ export function fleetStatusCommand(context: CliContext): Command {
     const [joins, metrics] = await Promise.all([hub.joins().catch(withoutJoins), hub.metrics()]);
     const machines = waitingMachines(joins);
     const status = fleetStatus(fleet);
-    const attention = attentionItems(fleet, machines).map(({ key, title, reason, next = listCommand(key) }) => ({
+    const items = attentionItems(fleet, machines);
+    const attention = items.map(({ key, title, reason, more = [], next = listCommand(key) }) => ({
       title,
-      reason,
+      reason: [reason, ...more].join("\n"),
       ...(next && { next }),
     }));
     const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
@@ -55,14 +52,18 @@ export function fleetStatusCommand(context: CliContext): Command {
       return context.printData({ ...status, attention, ending, ...(dependencies && { dependencies }) });
     context.print(describeHealth(status.health), "", attention.length === 0 ? "nothing needs you" : "needs you:");
     // The items are not printed as a table, because a table would cut off the advice.
-    context.print(
-      attention.flatMap(({ title, reason, next }) => [`  ${title}`, `    ${reason}`, ...(next ? [`    ${next}`] : [])]),
-    );
-    context.print(behindLines(status.behind), "");
+    for (const { title, reason, next } of attention)
+      context.print(
+        `  ${title}`,
+        [...reason.split("\n"), ...(next ? [next] : [])].map((line) => `    ${line}`),
+      );
+    const named = new Set(items.flatMap(({ sites = [] }) => sites));
+    const delayed = fleet.sites.filter((site) => !named.has(site.id) && delaysOf(site).length > 0);
+    context.print(behindLines(delayed, fleet), "");
     context.printDetails(headRows(status, fleet));
     if (status.rollouts.length > 0) {
       context.print("");
-      context.printTable(rolloutRows(status, fleet));
+      context.printTable(rolloutRows(status, fleet, new Set([...named, ...delayed.map(({ id }) => id)])));
     }
     context.print("", ending.length === 0 ? "nothing ends soon" : "ends soon:");
     context.printDetails(
@@ -74,14 +75,27 @@ export function fleetStatusCommand(context: CliContext): Command {
 /** Each failed site can have a message of its own, so the list has a limit. */
 const MAX_BEHIND_LINES = 20;
 
-function behindLines(groups: readonly BehindGroup[]): string[] {
-  if (groups.length === 0) return [];
-  const { size } = new Set(groups.flatMap(({ sites }) => sites));
+/** Lists the sites that are behind and need no person. Sites with the same reasons share a line. */
+function behindLines(delayed: readonly SiteView[], { sites, runs }: FleetView): string[] {
+  if (delayed.length === 0) return [];
+  const describe = ({ rollout, bundle, message }: BehindView): string =>
+    hasSeveralRollouts(bundle, runs) ? `${message} (rollout ${rollout})` : message;
+  const groups = [...Map.groupBy(delayed, (site) => delaysOf(site).map(describe).join("; also: "))];
+  const lines = groups
+    .toSorted(([, a], [, b]) => b.length - a.length)
+    .map(
+      ([reasons, group]) =>
+        `  ${listFirst(
+          group.map(({ id }) => id),
+          5,
+        )}: ${reasons}`,
+    );
+  const isAll = sites.filter(({ behind }) => behind?.length).length === delayed.length;
   return [
     "",
-    `${formatCount(size, "site")} ${isOrAre(size)} behind:`,
-    ...groups.slice(0, MAX_BEHIND_LINES).map(({ sites, message }) => `  ${listFirst(sites, 5)}: ${message}`),
-    ...(groups.length > MAX_BEHIND_LINES ? ["  To see the other sites, run `skerry site ls`."] : []),
+    `${formatCount(delayed.length, isAll ? "site" : "more site")} ${isOrAre(delayed.length)} behind:`,
+    ...lines.slice(0, MAX_BEHIND_LINES),
+    ...(lines.length > MAX_BEHIND_LINES ? ["  To see the other sites, run `skerry site ls`."] : []),
   ];
 }
 
@@ -170,18 +184,13 @@ function versionCounts(running: readonly BundleView[]): FleetStatus["versions"] 
 
 function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetStatus, view: FleetView): Cell[][] {
   const byBundle = Map.groupBy(versions, ({ bundle }) => bundle);
-  const byCondition = Object.groupBy(view.sites, shownCondition);
-  const counts = Object.entries(CONDITION).flatMap(([name, { text }]) => {
-    const count = byCondition[name as ShownCondition]?.length;
-    return count === undefined ? [] : [`${count} ${text}`];
-  });
   const states = usedDependencies(view).map(({ name, state }) => `${name} ${state}`);
   return [
     ["fleet", `${fleet}, root ${root}, ${now}`],
     ...(states.length === 0 ? [] : [["hub", states.join(", ")]]),
     ...(paused === null ? [] : [["paused", { text: `all rollouts, ${paused}`, tone: "warn" as const }]]),
     ...freezes.filter(({ hasBegun }) => !hasBegun).map((freeze) => ["freeze", freezeText(freeze)]),
-    ["sites", sites === 0 ? "none" : `${sites}: ${counts.join(", ")}`],
+    ["sites", sites === 0 ? "none" : `${sites}: ${describeConditions(view.sites)}`],
     ...[...byBundle].map(([bundle, of]): Cell[] => [
       bundle,
       of.map(({ version, sites: count }) => `${version ?? "unknown version"} on ${count}`).join(", ") +
@@ -194,12 +203,11 @@ function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetS
 function stuckNote(name: string, { sites }: FleetView): string {
   const stuck = sites
     .filter(({ condition }) => condition !== "retired")
-    .filter(({ bundles }) => bundles.some(({ bundle, state }) => bundle === name && state === "stuck"))
-    .map(({ id }) => id);
-  return stuck.length === 0 ? "" : `; stuck at ${listFirst(stuck, 5)}`;
+    .filter(({ bundles }) => bundles.some(({ bundle, state }) => bundle === name && state === "stuck"));
+  return stuck.length === 0 ? "" : `; stuck at ${formatCount(stuck.length, "site")}`;
 }
 
-function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView): Cell[][] {
+function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView, named: ReadonlySet<string>): Cell[][] {
   const runOf = ({ run }: FleetStatus["rollouts"][number]) => runs.find(({ id }) => id === run);
   const rows = failedFirst(rollouts, runOf).map((rollout): Cell[] => {
     const { name, version, done, of, status } = rollout;
@@ -211,8 +219,18 @@ function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView): Cell[][] {
       phase,
       `${done} of ${of}`,
       ...standingCells(rollout),
-      status,
+      withoutSites(status, named),
     ];
   });
   return [["ROLLOUT", "VERSION", "PHASE", "SITES", ...STANDING_TITLES, "STATUS"], ...rows];
+}
+
+/**
+ * The first sentence of a status says what has happened. The later sentences list sites, and are
+ * left out if these sites are named above the table.
+ */
+function withoutSites(status: string, named: ReadonlySet<string>): string {
+  const [first = "", ...later] = status.split(/(?<=\.) /);
+  const isNew = (sentence: string): boolean => !sentence.split(/[^\w-]+/).some((word) => named.has(word));
+  return [first, ...later.filter(isNew)].join(" ");
 }

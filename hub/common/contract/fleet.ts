@@ -271,6 +271,11 @@ const healthCounts = z.object({
   updating: count,
   /** Counts those of the `silent` sites that are not offline, if there are any. */
   unknown: z.exactOptional(count),
+  /**
+   * Counts the sites that have failed but are not known to be unhealthy, such as those that cannot
+   * roll back. It is left out if there are none, and for a run.
+   */
+  failed: z.exactOptional(count),
 });
 
 const verdict = z.object({

@@ -1,27 +1,13 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { DependencyView } from "../contract/dependencies.ts";
-import type { FleetView, RunView, SiteCause, SiteView } from "../contract/fleet.ts";
-import type { BehindView, RolloutWarningCode } from "../contract/standing.ts";
-import { behindGroups } from "./behind-groups.ts";
+import type { FleetView, RunView, SiteView } from "../contract/fleet.ts";
+import type { RolloutWarningCode } from "../contract/standing.ts";
 import { dependencyText, needsPerson, usedDependencies } from "./dependency-text.ts";
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "./freeze-text.ts";
-import {
-  failedFirst,
-  formatCount,
-  hasFailed,
-  type IconName,
-  type Label,
-  PHASE,
-  phaseLabel,
-  SITE_STATE,
-  type SiteState,
-} from "./labels.ts";
-import { rolloutHref, runHref, siteHref, sitesHref } from "./links.ts";
-import { RECONNECT_ADVICE } from "./network-text.ts";
-import { causesOf, isBroken } from "./site-health.ts";
-import { reasonsOf } from "./site-reason.ts";
-import { shownCondition, sitesByState } from "./site-warnings.ts";
+import { failedFirst, formatCount, hasFailed, type IconName, type Label, PHASE, phaseLabel } from "./labels.ts";
+import { rolloutHref, runHref } from "./links.ts";
+import { siteItems } from "./site-items.ts";
 import { blockersOf, judgeRun, verdictOf } from "./verdict.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
 
@@ -30,40 +16,22 @@ export interface AttentionItem {
   sign: Pick<Label, "tone" | "icon">;
   title: string;
   reason: string;
+  /** Has a further line for each group of sites that has other problems than those in `reason`. */
+  more?: readonly string[];
+  /** Lists the sites that the item is about. */
+  sites?: readonly string[];
   /** Says what a person can do about the item, if the hub knows. */
   next?: string | undefined;
   since: string | null;
   href: string;
 }
 
-/** Each text follows a number of sites, as in "3 sites with a wrong clock". */
-const SITE_STATES = [
-  ["failed", "failed"],
-  ["unhealthy", "unhealthy"],
-  ["rolledBack", "rolled back after a failed update"],
-  ["refused", "refused an update"],
-  ["node", "with a node that is not ready or under pressure"],
-  ["disk", "with a nearly full disk"],
-  ["kubeCertificate", "with a certificate of Kubernetes that ends soon"],
-  ["clock", "with a wrong clock"],
-  ["reconnecting", "reconnecting all the time"],
-  ["unknown", "without a recent report"],
-  ["barred", "blocked, because the root does not accept the site record"],
-  ["withheld", "may not see the newest versions"],
-  ["held", "held from the hub"],
-  ["suspended", "suspended"],
-  ["flagged", "running a version that the root no longer accepts"],
-  ["ahead", "with a newer version than the rollout"],
-] as const satisfies readonly (readonly [SiteState, string])[];
-/** Sites with one of these causes get an item for the cause instead of one for their condition. */
-const SITE_CAUSES: ReadonlyMap<string, string> = new Map<SiteCause, string>([
-  ["cloned", "with a copied disk"],
-  ["storage", "with a disk that cannot be written"],
-  ["cycle", "with an agent that cannot reconcile"],
-  ["not-reverted", "with a reverted version, and no way back"],
-  ["missing", "without a bundle that the fleet has"],
-]);
 const CATCH_UP_PAUSED: RolloutWarningCode = "catch-up-paused";
+/** The warning with this code names the sites that are behind for these reasons. */
+const BEHIND_IN_WARNING: ReadonlyMap<string, readonly string[]> = new Map<RolloutWarningCode, string[]>([
+  [CATCH_UP_PAUSED, ["failed", "failures"]],
+  ["stable-stopped", ["stopped"]],
+]);
 const FAILED_OUTCOMES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 const MAX_ALARMS = 5;
 const BAD = { tone: "bad", icon: "cross" } as const satisfies { tone: string; icon: IconName };
@@ -75,10 +43,7 @@ const WAITING = { tone: "moving", icon: "clock" } as const satisfies { tone: str
  * being offline is normal.
  */
 export function attentionItems(fleet: FleetView, machines: readonly WaitingMachine[]): AttentionItem[] {
-  const byState = sitesByState(fleet.sites);
   const alarms = new Set(machines.flatMap(({ alarm }) => alarm ?? []));
-  const byCause = Map.groupBy(fleet.sites, (site) => causesOf(site).find(({ code }) => SITE_CAUSES.has(code))?.code);
-  const told = toldFailures(fleet, byState.get("behind") ?? []);
   return [
     ...usedDependencies(fleet).filter(needsPerson).map(dependencyItem),
     ...restoredHub(fleet),
@@ -88,24 +53,11 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
     }),
     ...failedFirst(fleet.runs, (run) => run)
       .filter((run) => verdictOf(run).needsPerson && !waitsOnlyForFleet(run, fleet))
-      .map(runItem),
+      .map((run) => runItem(run, fleet)),
     ...rolloutWarnings(fleet),
     ...pausedFleet(fleet),
     ...refusedRollouts(fleet),
-    ...[...SITE_CAUSES].flatMap(([code, text]) => {
-      const sites = byCause.get(code) ?? [];
-      const [first] = sites;
-      if (first === undefined) return [];
-      const next = first.behind?.find((entry) => isCause(first, entry))?.next ?? undefined;
-      return { ...sitesItem(shownCondition(first), text, sites), key: `cause ${code}`, next };
-    }),
-    ...SITE_STATES.flatMap(([state, text]) => {
-      const sites = (byState.get(state) ?? []).filter(
-        (site) => !isSaidByCause(site, state) && !isSaidByRun(site, state, told),
-      );
-      return sites.length === 0 ? [] : [sitesItem(state, text, sites)];
-    }),
-    ...behindItems(byState.get("behind") ?? [], told),
+    ...siteItems(fleet.sites, toldFailures(fleet)),
     ...joinItem(machines),
   ];
 }
@@ -160,90 +112,42 @@ export function pausedFleet({ paused, freezes = [] }: FleetView): AttentionItem[
   ];
 }
 
-export function rolloutWarnings({ rollouts }: FleetView): AttentionItem[] {
+export function rolloutWarnings({ rollouts, sites: all }: FleetView): AttentionItem[] {
   return rollouts.flatMap(({ name, warnings = [] }) =>
     warnings.map(({ code, title, message, next }) => {
       const sign = code === CATCH_UP_PAUSED ? BAD : WARN;
-      return { key: `${code} ${name}`, sign, title, reason: message, next, since: null, href: rolloutHref(name) };
+      const sites = sitesBehind(all, name, BEHIND_IN_WARNING.get(code) ?? []);
+      return {
+        key: `${code} ${name}`,
+        sign,
+        title,
+        reason: message,
+        next,
+        sites,
+        since: null,
+        href: rolloutHref(name),
+      };
     }),
   );
 }
 
 /** Returns the sites whose failure is told by the item of a run or of a rollout. */
-function toldFailures({ runs, rollouts }: FleetView, behind: readonly SiteView[]): ReadonlySet<string> {
-  const inRuns = runs
-    .filter((run) => blockersOf(run).some(({ kind }) => kind === "gate") && hasFailed(run))
-    .flatMap(({ waves }) => waves.flatMap(({ sites }) => sites.filter(({ outcome }) => FAILED_OUTCOMES.has(outcome))));
-  const paused = new Set(
-    rollouts.flatMap(({ name, warnings }) => (warnings?.some(({ code }) => code === CATCH_UP_PAUSED) ? name : [])),
+function toldFailures({ runs, rollouts, sites }: FleetView): ReadonlySet<string> {
+  const paused = rollouts.filter(({ warnings }) => warnings?.some(({ code }) => code === CATCH_UP_PAUSED));
+  return new Set([...runs.flatMap(failedSites), ...paused.flatMap(({ name }) => sitesBehind(sites, name, ["failed"]))]);
+}
+
+/** Returns the sites whose failures have paused the run. */
+function failedSites(run: RunView): string[] {
+  if (!blockersOf(run).some(({ kind }) => kind === "gate") || !hasFailed(run)) return [];
+  return run.waves.flatMap(({ sites }) =>
+    sites.flatMap(({ site, outcome }) => (FAILED_OUTCOMES.has(outcome) ? site : [])),
   );
-  const late = behind.filter((site) =>
-    site.behind?.some(({ rollout, reason }) => reason === "failed" && paused.has(rollout)),
-  );
-  return new Set([...inRuns.map(({ site }) => site), ...late.map(({ id }) => id)]);
 }
 
-/** A site that has a second problem, or is stuck, needs more than a decision about the run. */
-function isSaidByRun(site: SiteView, state: SiteState, told: ReadonlySet<string>): boolean {
-  if (!told.has(site.id) || state !== shownCondition(site)) return false;
-  const causes = causesOf(site).filter(({ code }) => code !== "offline");
-  return causes.length <= 1 && site.bundles.every((bundle) => bundle.state !== "stuck");
-}
-
-/** Returns an item for each rollout and reason for which sites stay behind until a person acts. */
-function behindItems(sites: readonly SiteView[], told: ReadonlySet<string>): AttentionItem[] {
-  const untold = sites.map((site) => ({
-    id: site.id,
-    behind: site.behind?.filter((entry) => entry.needsPerson && !hasOtherItem(site, entry, told)),
-  }));
-  const byKey = Map.groupBy(behindGroups(untold), ({ rollout, reason }) => `behind ${rollout} ${reason}`);
-  return [...byKey].flatMap(([key, groups]) => {
-    const [largest] = groups;
-    if (largest === undefined) return [];
-    const ids = groups.flatMap((group) => group.sites);
-    return {
-      key,
-      sign: SITE_STATE.behind,
-      title: `${formatCount(ids.length, "site")} behind in rollout ${largest.rollout}`,
-      reason: `${listNames(ids)}: ${largest.message}${groups.length > 1 ? ` (${largest.sites.length} of them)` : ""}`,
-      next: largest.next ?? undefined,
-      since: null,
-      href: ids.length === 1 ? siteHref(ids.join()) : sitesHref({ is: "behind" }),
-    };
-  });
-}
-
-function isCause(site: SiteView, { message }: BehindView): boolean {
-  return causesOf(site).some((cause) => cause.message === message);
-}
-
-function hasOtherItem(site: SiteView, entry: BehindView, told: ReadonlySet<string>): boolean {
-  if (isCause(site, entry)) return true;
-  switch (entry.reason) {
-    // The rollout has a warning for each of these two reasons.
-    case "failures":
-    case "stopped":
-      return true;
-    case "failed":
-    case "no-rollback":
-      return site.condition === "failed" || told.has(site.id);
-    case "held":
-      return site.heldSince != null || site.suspended !== undefined;
-    case "ahead":
-      return site.bundles.some(({ ahead }) => ahead !== null);
-    default:
-      return site.barred !== null;
-  }
-}
-
-function hasOwnItem(site: SiteView): boolean {
-  if (SITE_CAUSES.has(site.cause?.code ?? "")) return true;
-  return !site.bundles.some(isBroken) && causesOf(site).some(({ code }) => code === "node" || SITE_CAUSES.has(code));
-}
-
-function isSaidByCause(site: SiteView, state: SiteState): boolean {
-  return (
-    hasOwnItem(site) && (state === shownCondition(site) || (state === "held" && site.held === site.cause?.message))
+function sitesBehind(sites: readonly SiteView[], name: string, reasons: readonly string[]): string[] {
+  return sites.flatMap(({ id, behind = [] }) =>
+    behind.some(({ rollout, reason }) => rollout === name && reasons.includes(reason)) ? id : [],
   );
 }
 
@@ -257,55 +161,26 @@ export function refusedRollouts({ rollouts }: FleetView): AttentionItem[] {
 }
 
 /** The item of a failed run quotes the most common cause that its sites have reported. */
-function runItem(run: RunView): AttentionItem {
-  const { id, bundle, version, recordsOnly, because, words, next, since } = run;
+function runItem(run: RunView, { runs }: FleetView): AttentionItem {
+  const { id, rollout, bundle, version, recordsOnly, because, words, next, since } = run;
   const subject = recordsOnly ? `The run with new site records for ${bundle}` : `${bundle} ${version}`;
-  const item = { key: id, reason: words, next, since, href: runHref(run) };
-  if (because.kind === "approval") return { ...item, sign: WAITING, title: `${subject} needs an approval` };
-  const title = `${subject} is paused`;
+  const where = hasSeveralRollouts(bundle, runs) ? ` in rollout ${rollout}` : "";
+  const item = { key: id, reason: words, next, sites: failedSites(run), since, href: runHref(run) };
+  if (because.kind === "approval") return { ...item, sign: WAITING, title: `${subject} needs an approval${where}` };
+  const title = `${subject} is paused${where}`;
   if (!hasFailed(run)) return { ...item, sign: phaseLabel(run), title };
   const [cause] = run.reasons;
   return { ...item, sign: BAD, title, reason: cause ? `${words} ${cause.first[0]} reports: ${cause.words}` : words };
 }
 
-/**
- * The item gives the most common reason. It links to the site's page if there is only one site, and
- * otherwise to the list of the sites.
- */
-function sitesItem(state: SiteState, text: string, sites: readonly SiteView[]): AttentionItem {
-  const [first, second] = sites;
-  const title = `${formatCount(sites.length, "site")} ${text}`;
-  const [common, count] = mostCommonReason(sites, state);
-  const names = listNames(sites.map(({ id }) => id));
-  return {
-    key: state,
-    sign: SITE_STATE[state],
-    title,
-    reason: common === "" ? names : `${names}: ${common}${count < sites.length ? ` (${count} of them)` : ""}`,
-    ...(state === "reconnecting" && { next: RECONNECT_ADVICE }),
-    since: null,
-    href: first !== undefined && second === undefined ? `/sites/${first.id}` : sitesHref({ is: state }),
-  };
-}
-
-function mostCommonReason(sites: readonly SiteView[], state: SiteState): [text: string, count: number] {
-  const counts = new Map<string, number>();
-  for (const site of sites) {
-    const reasons = reasonsOf(site);
-    const { text } = reasons.find(({ warning }) => warning === state) ?? reasons[0] ?? { text: "" };
-    counts.set(text, (counts.get(text) ?? 0) + 1);
-  }
-  return [...counts].reduce((most, entry) => (entry[1] > most[1] ? entry : most), ["", 0]);
+export function hasSeveralRollouts(bundle: string, runs: readonly RunView[]): boolean {
+  return new Set(runs.flatMap((run) => (run.bundle === bundle ? run.rollout : []))).size > 1;
 }
 
 function joinItem(machines: readonly WaitingMachine[]): AttentionItem[] {
   if (machines.length === 0) return [];
   const title = `${formatCount(machines.length, "machine")} waiting to join`;
   const batches = [...new Set(machines.flatMap(({ batch }) => batch ?? []))];
-  const reason = batches.length === 0 ? "without a join file" : `batch ${listNames(batches)}`;
+  const reason = batches.length === 0 ? "without a join file" : `batch ${listFirst(batches, 5)}`;
   return [{ key: "waiting", sign: WAITING, title, reason, since: null, href: "#waiting" }];
-}
-
-function listNames(ids: readonly string[]): string {
-  return listFirst(ids, 5);
 }

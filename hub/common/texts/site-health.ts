@@ -64,20 +64,25 @@ export function countHealth(all: Iterable<Health | null>): HealthCounts {
   return { sites, unhealthy, silent: offline + unknown, updating, ...(unknown > 0 && { unknown }) };
 }
 
-export function fleetHealth(sites: readonly SiteView[]): HealthCounts {
-  return countHealth(sites.map((site) => healthOf(site, site.bundles)));
-}
-
 export const NONE_UNHEALTHY = "No site is unhealthy";
 
-/** For example: `2 of 40 sites are unhealthy, and 1 is offline.` */
-export function describeHealth({ sites, unhealthy, silent, updating, unknown = 0 }: HealthCounts): string {
+/**
+ * For example: `2 of 40 sites are unhealthy, and 1 is offline.` If sites have failed, the sentence
+ * does not say that none is unhealthy, because people would take that to mean that all is well.
+ */
+export function describeHealth({ sites, unhealthy, silent, updating, unknown = 0, failed = 0 }: HealthCounts): string {
   const are = (count: number) => (count === 0 ? "none is" : `${count.toLocaleString("en")} ${isOrAre(count)}`);
-  const first = unhealthy === 0 ? NONE_UNHEALTHY : `${sitesOf(unhealthy, sites)} ${isOrAre(unhealthy)} unhealthy`;
+  const problems = [
+    { count: unhealthy, words: `${isOrAre(unhealthy)} unhealthy` },
+    { count: failed, words: `${failed === 1 ? "has" : "have"} failed` },
+  ]
+    .filter(({ count }) => count > 0)
+    .map(({ count, words }, index) => `${index === 0 ? sitesOf(count, sites) : count.toLocaleString("en")} ${words}`);
+  const isWell = problems.length === 0;
   const offline = silent - unknown;
   const clauses = [
-    first,
-    `${unhealthy === 0 && offline > 0 ? `${sitesOf(offline, sites)} ${isOrAre(offline)}` : are(offline)} offline`,
+    ...(isWell ? [NONE_UNHEALTHY] : problems),
+    `${isWell && offline > 0 ? `${sitesOf(offline, sites)} ${isOrAre(offline)}` : are(offline)} offline`,
     ...(updating === 0 ? [] : [`${are(updating)} updating`]),
     ...(unknown === 0 ? [] : [`the state of ${unknown.toLocaleString("en")} is unknown`]),
   ];

@@ -3,6 +3,7 @@ import { describeBlocked, runningProblem } from "../../../shared/messages/blocke
 import { describeImages, isHealthy } from "../../../shared/messages/report.ts";
 import { describeSuspension, describeSuspensions, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import type { BundleView, SiteCause, SiteView } from "../contract/fleet.ts";
+import type { BehindView } from "../contract/standing.ts";
 import { CODE_TEXT } from "./code-text.ts";
 import { flagText, hasWantedFailed, headText, isStillFailed, type SiteWarning } from "./labels.ts";
 import { reconnectText } from "./network-text.ts";
@@ -30,6 +31,8 @@ export interface Reason {
    * Names the warning that this reason explains, or is null if it explains the site's condition.
    */
   warning: SiteWarning | null;
+  /** Is set if the text is the message of a cause that nothing else in the site's view shows. */
+  isCause?: true;
 }
 
 /** The site's bundles, connection or machine facts already explain these causes. */
@@ -48,19 +51,27 @@ export function isOwnCause({ code }: { code: string }): boolean {
   return !SHOWN_ELSEWHERE.has(code);
 }
 
+/** With these reasons, a person has chosen that the site has no version, or it is owed none yet. */
+export const NOT_MISSING: ReadonlySet<string> = new Set(["skipped", "held", "no-stable"]);
+
+/** Returns true if the site's cause `missing` is about the same bundle as this entry. */
+export function isMissingBundle(site: SiteView, { bundle, reason, needsPerson }: BehindView): boolean {
+  if (!needsPerson || NOT_MISSING.has(reason) || !causesOf(site).some(({ code }) => code === "missing")) return false;
+  return !site.bundles.some((each) => each.bundle === bundle && (each.digest ?? each.wanted) !== null);
+}
+
 /** Returns the most important reason first. The list is empty if nothing is wrong with the site. */
 export function reasonsOf(site: SiteView): Reason[] {
   const found: Reason[] = [];
-  const add = (text: string | null | undefined, { since = null, warning = null }: Partial<Reason> = {}) => {
-    if (typeof text === "string") found.push({ text, since, warning });
+  const add = (text: string | null | undefined, details: Partial<Reason> = {}) => {
+    if (typeof text === "string") found.push({ text, since: null, warning: null, ...details });
   };
-  const isOfMachine = (text: string) => site.facts?.warnings.some(({ message }) => message === text) === true;
   if (site.condition === "retired") {
     add("its site record retires it");
     return found;
   }
   const causes = causesOf(site);
-  for (const { message } of causes.filter(isOwnCause)) add(message);
+  for (const { message } of causes.filter(isOwnCause)) add(message, { isCause: true });
   // Lists show only the first reason, so what is broken comes before a harmless rollback.
   for (const bundle of site.bundles.toSorted((a, b) => Number(isBroken(b)) - Number(isBroken(a)))) {
     const { bundle: name, objects, since, waitingOn, failed: last } = bundle;
@@ -71,11 +82,13 @@ export function reasonsOf(site: SiteView): Reason[] {
     if (objects !== null && objects.healthy < objects.total && waitingOn === null)
       add(`${name}: ${notHealthy(bundle)}`, { since });
   }
-  for (const { code, message } of site.facts?.warnings ?? [])
+  const ofMachine = site.facts?.warnings ?? [];
+  for (const { code, message } of ofMachine)
     add(message, { warning: SITE_WARNINGS.find((warning) => warning === code) ?? null });
   if (site.barred !== null) add(`gets no new versions: ${site.barred}`, { warning: "barred" });
   if (site.withheld !== null) add(headText(site), { warning: "withheld" });
-  if (site.held !== null && site.held !== site.cause?.message) {
+  // The hub holds a copied machine by itself, and the cause `cloned` says so.
+  if (site.held !== null && (site.heldSince != null || site.cause?.code !== "cloned")) {
     const since = site.heldSince ?? null;
     add(`updates are held: ${site.held}`, { since, warning: since === null ? null : "held" });
   }
@@ -84,11 +97,9 @@ export function reasonsOf(site: SiteView): Reason[] {
     add(`${SILENCE.offline}; it keeps running what it has`, { since: site.offlineSince ?? site.lastHeard });
   if (site.connection === "never") add(SILENCE.never);
   if (site.stale && site.connection === "online") add(SILENCE.stale, { since: site.lastHeard });
-  const isExplained = found.some(({ text }) => text === site.cause?.message || !isOfMachine(text));
+  const isExplained = found.length > ofMachine.length || ofMachine.some(({ code }) => code === site.cause?.code);
   if (!isExplained && site.condition !== "moving") add(site.cause?.message);
-  for (const { message } of site.behind ?? []) {
-    if (!found.some(({ text }) => text === message)) add(message, { warning: "behind" });
-  }
+  for (const entry of site.behind ?? []) if (!isMissingBundle(site, entry)) add(entry.message, { warning: "behind" });
   for (const { bundle, flags, epoch, ahead } of site.bundles) {
     for (const flag of flags) add(`${bundle}: ${flagText(flag, epoch)}`, { warning: "flagged" });
     if (ahead !== null)

@@ -1,8 +1,8 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
 import { type AttentionItem, attentionItems } from "../../common/texts/attention.ts";
+import { fleetHealth } from "../../common/texts/fleet-health.ts";
 import { formatCount, hasFailed } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
-import { fleetHealth } from "../../common/texts/site-health.ts";
 import { AttentionRows } from "../parts/attention-row.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";

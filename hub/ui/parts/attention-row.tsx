@@ -23,7 +23,7 @@ export function AttentionRows({ items, fleet }: { items: readonly AttentionItem[
 }
 
 /** Shows what is wrong, since when, and why. The link leads to the page where a person can act. */
-function AttentionRow({ sign, title, reason, next, since, href }: Omit<AttentionItem, "key">) {
+function AttentionRow({ sign, title, reason, more = [], next, since, href }: Omit<AttentionItem, "key">) {
   return (
     <li class={`need tone-${sign.tone}`}>
       <Icon name={sign.icon} />
@@ -31,11 +31,11 @@ function AttentionRow({ sign, title, reason, next, since, href }: Omit<Attention
       <span class="need-since">{since !== null && <TimeAgo at={since} />}</span>
       <span class="why">
         <WithCode text={reason} />
-        {next !== undefined && (
-          <span class="need-next">
-            <WithCode text={next} />
+        {[...more, ...(next === undefined ? [] : [next])].map((line) => (
+          <span key={line} class="need-next">
+            <WithCode text={line} />
           </span>
-        )}
+        ))}
       </span>
     </li>
   );

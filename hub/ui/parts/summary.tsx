@@ -9,7 +9,7 @@ import { Icon } from "./icon.tsx";
  */
 export function HealthLine({ health }: { health: HealthCounts }) {
   const [tone, icon] =
-    health.unhealthy > 0
+    health.unhealthy > 0 || health.failed !== undefined
       ? (["bad", "bang"] as const)
       : health.silent > 0
         ? (["away", "away"] as const)

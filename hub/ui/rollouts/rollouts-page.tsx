@@ -1,6 +1,6 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
 import { pausedFleet, refusedRollouts, rolloutWarnings } from "../../common/texts/attention.ts";
-import { fleetHealth } from "../../common/texts/site-health.ts";
+import { fleetHealth } from "../../common/texts/fleet-health.ts";
 import { AttentionRows } from "../parts/attention-row.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-health.ts";
+import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import { describeConditions, fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
+import { describeHealth } from "../../../hub/common/texts/site-health.ts";
 import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import { sitesByState } from "../../../hub/common/texts/site-warnings.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
@@ -124,12 +126,21 @@ test.each(ALL)("$name alone is one cause", (trouble) => {
 });
 
 test.each([
-  ["offline", { presence: "offline" }, "No site is unhealthy, and 1 of 1 sites is offline."],
-  ["unknown", { boot: "f".repeat(16) }, "No site is unhealthy, none is offline, and the state of 1 is unknown."],
+  ["offline", { presence: "offline" }, "1 of 1 sites has failed, and 1 is offline."],
+  ["unknown", { boot: "f".repeat(16) }, "1 of 1 sites has failed, none is offline, and the state of 1 is unknown."],
 ] as const)("a rollback does not hide that a site is %s", (condition, site, line) => {
   const snapshot = fleetWith({ ...ROLLBACK, site });
   expect(describeHealth(fleetHealth(fleetView(snapshot).sites))).toBe(line);
+  expect(describeConditions(fleetView(snapshot).sites)).toBe(`1 failed (1 of them ${condition})`);
   expect(listed(snapshot, condition)).toBe(1);
+});
+
+test.each(PAIRS)("a site with the causes %s and %s is named once, and each cause is told once", (_a, _b, pair) => {
+  const lines = attentionItems(fleetView(fleetWith(...pair)), []).flatMap(({ reason, more = [] }) => [reason, ...more]);
+  const needsPerson = pair.some(({ code }) => code !== "updating");
+  expect(lines.map((line) => line.split(":")[0])).toEqual(needsPerson ? ["s-1"] : []);
+  const reasons = lines.flatMap((line) => line.slice("s-1: ".length).split("; also: "));
+  expect(reasons).toEqual([...new Set(reasons)]);
 });
 
 test.each([

@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { auditChanges } from "../../../hub/common/texts/audit-text.ts";
+import { fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
 import { CONDITION, phaseLabel } from "../../../hub/common/texts/labels.ts";
-import { describeHealth, fleetHealth } from "../../../hub/common/texts/site-health.ts";
+import { describeHealth } from "../../../hub/common/texts/site-health.ts";
 import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { revertEffect } from "../../../hub/common/texts/verb-effect.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";

@@ -1,0 +1,53 @@
+import { expect, test } from "vitest";
+import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
+import { show } from "../promises/terminal.ts";
+
+async function status(lab: ShopLab): Promise<string> {
+  return (await show(lab.hub)).fleet;
+}
+
+function linesWith(site: string, text: string): string[] {
+  return text.split("\n").filter((line) => line.includes(site));
+}
+
+test("the headline does not call a fleet well whose sites cannot roll back", async () => {
+  const lab = await ShopLab.running();
+  await lab.ask("revert", "pos-1");
+  const text = await status(lab);
+  expect(text).toMatch(/^4 of 4 sites have failed, and none is offline\.\n/);
+  expect(text).toMatch(/^sites +4: 4 failed$/m);
+  expect(linesWith("s-2", text)).toHaveLength(1);
+});
+
+test("a site is named once, with all that is wrong there", async () => {
+  const lab = await ShopLab.running();
+  for (const site of ["s-2", "s-3"]) await lab.hub.actOnSite({ site, verb: "hold", ...BY_ADA });
+  await lab.disconnect("s-4");
+  await lab.release("1.1.0", { quorum: "10%" });
+  const text = await status(lab);
+  expect(linesWith("s-2", text)).toEqual([expect.stringMatching(/s-2, s-3: updates are held: wrong prices/)]);
+  expect(linesWith("s-4", text)).toEqual(["  s-4: runs pos 1.0.0 instead of 1.1.0, because it is offline"]);
+  expect(text).toContain("1 more site is behind:");
+});
+
+test("a site whose failure has paused the run is named only in the item of the run", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.release("1.1.0", SOAKING);
+  expect(linesWith("s-1", await status(lab))).toHaveLength(1);
+});
+
+test("two rollouts of one bundle can be told apart", async () => {
+  const lab = await ShopLab.open();
+  const files = (version: string) => ({
+    lab: { version, sites: { ring: "lab" } },
+    shops: { version, sites: { ring: "shop" } },
+  });
+  await lab.push(files("1.0.0"));
+  for (const site of ["s-1", "s-2"]) lab.site(site).sick.add("1.1.0");
+  await lab.push(files("1.1.0"));
+  expect(linesWith("is paused", await status(lab))).toEqual([
+    "  pos 1.1.0 is paused in rollout lab",
+    "  pos 1.1.0 is paused in rollout shops",
+  ]);
+});
