@@ -2,7 +2,7 @@ import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/co
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
 import { formatCount, standingText } from "../../../hub/common/texts/labels.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
-import { migrationWarning, revertEffect } from "../../../hub/common/texts/verb-effect.ts";
+import { revertEffect, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { describeSuspension } from "../../../shared/messages/suspension.ts";
 import { formatTable } from "../../output/table.ts";
@@ -94,10 +94,10 @@ function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): strin
 }
 
 function revertLines(revert: RevertView): string[] {
-  const { migrated, left, jobs } = revert;
+  const { left, jobs } = revert;
   return [
     `if you revert: ${revertEffect(revert)}`,
-    ...(migrated === undefined ? [] : [`warning: ${migrationWarning(migrated)}`]),
+    ...revertWarnings(revert).map((warning) => `warning: ${warning}`),
     ...[...Map.groupBy(left, ({ why }) => why)].map(
       ([why, same]) => `revert leaves out ${listSites(same)}, ${same.length > 1 ? "each " : ""}because ${why}`,
     ),

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { migrationWarning, REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
+import { REPEATED_REQUEST, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
@@ -57,8 +57,8 @@ export function rolloutVerbCommands(context: CliContext): Command {
         context.printError("nothing was changed: the version stays stopped");
         return context.setExitCode(1);
       }
-      const { migrated } = verb === "revert" && run.verbs.includes(verb) ? await client.revertPreview(run) : {};
-      if (migrated !== undefined) context.printNotes("warning", [migrationWarning(migrated)]);
+      if (verb === "revert" && run.verbs.includes(verb))
+        context.printNotes("warning", revertWarnings(await client.revertPreview(run)));
       const body = { reason, recordsOnly, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
       const changed = await client.runVerb(run, verb, body).catch(explainOldHub);
       if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);

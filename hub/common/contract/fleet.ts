@@ -380,6 +380,11 @@ export const revertView = z.object({
    * if there are none.
    */
   migrated: z.optional(count),
+  /**
+   * Says how many of the `sites` would get older values of their site records back, such as a
+   * password that was rotated. It is left out if there are none, and by hubs before 0.7.0.
+   */
+  olderValues: z.optional(count),
   /** Lists the sites that have the version and cannot roll back. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
   /** Lists the Jobs that ran at these sites, because a rollback does not undo them. */

@@ -44,8 +44,14 @@ export function revertEffect({
   return alreadyBack === 0 ? moving : `${back} ${moving}`;
 }
 
-export function migrationWarning(sites: number): string {
-  return `${formatCount(sites, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`;
+/** Names the effects of a revert that people may not expect. */
+export function revertWarnings({ migrated, olderValues }: Pick<RevertView, "migrated" | "olderValues">): string[] {
+  return [
+    migrated !== undefined &&
+      `${formatCount(migrated, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`,
+    olderValues !== undefined &&
+      `A revert also gives ${formatCount(olderValues, "site")} the older values of an earlier site record. If you have rotated a password since, the old password comes back. To bring the new values again, run \`skerry rollout start NAME --records-only\` afterwards`,
+  ].filter((warning) => warning !== false);
 }
 
 /** If the run has no pause that `resume` could end, `resume` is for the sites that are behind. */

@@ -10,7 +10,7 @@ import { type Desired, desiredVersion } from "../desired-version.ts";
 import { ownerOf } from "../membership.ts";
 import { describePause } from "../pause-text.ts";
 import { activePin } from "../pin.ts";
-import { lastKnownGood } from "../rollback-plan.ts";
+import { lastKnownGood, takesValuesBack } from "../rollback-plan.ts";
 import { rolloutOf } from "../run-id.ts";
 import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "./evidence.ts";
 
@@ -55,9 +55,12 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   if (found.kind === "stays") throw refuse(found.why);
   const { target, record } = found;
   const warning = found.isMigrated ? "; warning: old programs now run on data that noReturn has migrated" : "";
+  const values = takesValuesBack(record, site)
+    ? "; warning: that record has older values, and may have an old password"
+    : "";
   return {
     asked: { pin: { run: run.id, from: versionKey(from), target, record, at: facts.now, term: facts.hub.term } },
-    message: `${bundle} rolls back from ${from.version} to ${target.version} with site record ${record}${warning}`,
+    message: `${bundle} rolls back from ${from.version} to ${target.version} with site record ${record}${warning}${values}`,
   };
 }
 

@@ -7,9 +7,9 @@ import { freezesEndedByResume, freezeText } from "../../common/texts/freeze-text
 import { formatCount, runVersion, SITE_VERB, VERB } from "../../common/texts/labels.ts";
 import {
   fleetVerbEffect,
-  migrationWarning,
   resumesLateSites,
   revertEffect,
+  revertWarnings,
   takeoversToApprove,
   verbEffect,
 } from "../../common/texts/verb-effect.ts";
@@ -18,6 +18,7 @@ import { fleetView } from "../state/hub-stream.ts";
 import { path } from "../state/router.ts";
 import { ActionForm, type ActionRequest } from "./action-form.tsx";
 import { BehindList } from "./behind.tsx";
+import { WithCode } from "./summary.tsx";
 import { clearResult, VerbForm } from "./verb-form.tsx";
 
 type RepairRequest =
@@ -90,13 +91,17 @@ function RevertPreview() {
   const preview = revertPreview.value;
   if (preview === null) return <p class="quiet">Counting the sites…</p>;
   if (preview.data === null) return <p class="problem">The hub cannot show the effect: {preview.refusal?.detail}</p>;
-  const { migrated, left, jobs } = preview.data;
+  const { left, jobs } = preview.data;
   return (
     <div class="way-back">
       <p>
         <b>{revertEffect(preview.data)}</b>
       </p>
-      {migrated !== undefined && <p class="problem">{migrationWarning(migrated)}.</p>}
+      {revertWarnings(preview.data).map((warning) => (
+        <p key={warning} class="problem">
+          <WithCode text={`${warning}.`} />
+        </p>
+      ))}
       {jobs.length > 0 && (
         <>
           <p>These Jobs have run, and are not undone:</p>
