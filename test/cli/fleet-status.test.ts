@@ -34,7 +34,10 @@ test("a site whose failure has paused the run is named only in the item of the r
   const lab = await ShopLab.running();
   lab.site("s-1").sick.add("1.1.0");
   await lab.release("1.1.0", SOAKING);
-  expect(linesWith("s-1", await status(lab))).toHaveLength(1);
+  expect(linesWith("s-1", await status(lab))).toEqual([
+    expect.stringMatching(/^ {4}Paused/),
+    expect.stringContaining("To see the logs"),
+  ]);
 });
 
 test("two rollouts of one bundle can be told apart", async () => {

@@ -366,7 +366,7 @@ test("the commands name the stable version, the candidate, and a site that is be
   hub.show(lab.hub.read());
   const printed = async (command: string): Promise<string> => (await skerryOf(...command.split(" "))).out.join("\n");
   const message = "runs pos 1.0.0 instead of 1.1.0, because it waits for the candidate 1.2.0, which is stopped";
-  expect(await printed("fleet status")).toContain(`1 site is behind:\n  s-4: ${message}`);
+  expect(await printed("fleet status")).toContain(`1 site behind in rollout pos\n    s-4: ${message}`);
   expect(JSON.parse(await printed("fleet status -o json"))).toMatchObject({
     behind: [{ reason: "aborted", sites: ["s-4"] }],
     rollouts: [{ stable: { version: "1.1.0" }, candidate: { version: "1.2.0" }, behind: 1 }],

@@ -62,8 +62,9 @@ export function fleetStatusCommand(context: CliContext): Command {
     context.print(behindLines(delayed, fleet), "");
     context.printDetails(headRows(status, fleet));
     if (status.rollouts.length > 0) {
+      const [keys, sites] = [new Set(items.map(({ key }) => key)), new Set([...named, ...delayed.map(({ id }) => id)])];
       context.print("");
-      context.printTable(rolloutRows(status, fleet, new Set([...named, ...delayed.map(({ id }) => id)])));
+      context.printTable(rolloutRows(status, fleet, { keys, sites }));
     }
     context.print("", ending.length === 0 ? "nothing ends soon" : "ends soon:");
     context.printDetails(
@@ -207,7 +208,13 @@ function stuckNote(name: string, { sites }: FleetView): string {
   return stuck.length === 0 ? "" : `; stuck at ${formatCount(stuck.length, "site")}`;
 }
 
-function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView, named: ReadonlySet<string>): Cell[][] {
+/** Holds the keys of the items, and the ids of the sites, that stand above the table of rollouts. */
+interface Above {
+  keys: ReadonlySet<string>;
+  sites: ReadonlySet<string>;
+}
+
+function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView, above: Above): Cell[][] {
   const runOf = ({ run }: FleetStatus["rollouts"][number]) => runs.find(({ id }) => id === run);
   const rows = failedFirst(rollouts, runOf).map((rollout): Cell[] => {
     const { name, version, done, of, status } = rollout;
@@ -219,7 +226,7 @@ function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView, named: Read
       phase,
       `${done} of ${of}`,
       ...standingCells(rollout),
-      withoutSites(status, named),
+      above.keys.has(run?.id ?? "") && status === run?.words ? "See above." : withoutSites(status, above.sites),
     ];
   });
   return [["ROLLOUT", "VERSION", "PHASE", "SITES", ...STANDING_TITLES, "STATUS"], ...rows];

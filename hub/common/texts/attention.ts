@@ -3,28 +3,14 @@ import { listFirst } from "../../../shared/list-first.ts";
 import type { DependencyView } from "../contract/dependencies.ts";
 import type { FleetView, RunView, SiteView } from "../contract/fleet.ts";
 import type { RolloutWarningCode } from "../contract/standing.ts";
+import type { AttentionItem } from "./attention-item.ts";
 import { dependencyText, needsPerson, usedDependencies } from "./dependency-text.ts";
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "./freeze-text.ts";
-import { failedFirst, formatCount, hasFailed, type IconName, type Label, PHASE, phaseLabel } from "./labels.ts";
+import { failedFirst, formatCount, hasFailed, type IconName, PHASE, phaseLabel } from "./labels.ts";
 import { rolloutHref, runHref } from "./links.ts";
 import { siteItems } from "./site-items.ts";
 import { blockersOf, judgeRun, verdictOf } from "./verdict.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
-
-export interface AttentionItem {
-  key: string;
-  sign: Pick<Label, "tone" | "icon">;
-  title: string;
-  reason: string;
-  /** Has a further line for each group of sites that has other problems than those in `reason`. */
-  more?: readonly string[];
-  /** Lists the sites that the item is about. */
-  sites?: readonly string[];
-  /** Says what a person can do about the item, if the hub knows. */
-  next?: string | undefined;
-  since: string | null;
-  href: string;
-}
 
 const CATCH_UP_PAUSED: RolloutWarningCode = "catch-up-paused";
 /** The warning with this code names the sites that are behind for these reasons. */

@@ -1,7 +1,7 @@
 /** This file turns the problems of all sites into items, so that each site is named only once. */
 import { listFirst } from "../../../shared/list-first.ts";
 import type { SiteView } from "../contract/fleet.ts";
-import type { AttentionItem } from "./attention.ts";
+import type { AttentionItem } from "./attention-item.ts";
 import { formatCount, SITE_STATE } from "./labels.ts";
 import { siteHref, sitesHref } from "./links.ts";
 import { delaysOf, type SiteProblem, siteProblems } from "./site-problems.ts";

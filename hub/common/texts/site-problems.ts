@@ -105,8 +105,9 @@ function behindProblem({ rollout, reason, message, next }: BehindView): SiteProb
   };
 }
 
-/** Returns true if the site's condition only follows from a cause that has an entry of its own. */
+/** Returns true if the site's state only follows from a cause that has an entry of its own. */
 function isSaidByCause(site: SiteView, state: SiteState): boolean {
+  if (state === "held") return site.cause?.code === "cloned";
   if (state !== shownCondition(site)) return false;
   if (CAUSE_TITLES.has(site.cause?.code ?? "")) return true;
   return !site.bundles.some(isBroken) && causesOf(site).some(({ code }) => code === "node" || CAUSE_TITLES.has(code));

@@ -88,7 +88,7 @@ export function reasonsOf(site: SiteView): Reason[] {
   if (site.barred !== null) add(`gets no new versions: ${site.barred}`, { warning: "barred" });
   if (site.withheld !== null) add(headText(site), { warning: "withheld" });
   // The hub holds a copied machine by itself, and the cause `cloned` says so.
-  if (site.held !== null && (site.heldSince != null || site.cause?.code !== "cloned")) {
+  if (site.held !== null && site.cause?.code !== "cloned") {
     const since = site.heldSince ?? null;
     add(`updates are held: ${site.held}`, { since, warning: since === null ? null : "held" });
   }

@@ -1,5 +1,6 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { type AttentionItem, attentionItems } from "../../common/texts/attention.ts";
+import { attentionItems } from "../../common/texts/attention.ts";
+import type { AttentionItem } from "../../common/texts/attention-item.ts";
 import { fleetHealth } from "../../common/texts/fleet-health.ts";
 import { formatCount, hasFailed } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";

@@ -1,5 +1,5 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import type { AttentionItem } from "../../common/texts/attention.ts";
+import type { AttentionItem } from "../../common/texts/attention-item.ts";
 import { TimeAgo } from "./clock.tsx";
 import { resumeButtonName } from "./fleet-pause.tsx";
 import { Icon } from "./icon.tsx";

@@ -75,7 +75,7 @@ test("a site that is silent after its rollback is not called healthy", async () 
   await lab.pass(2);
   expect(lastRun().health).toBe("No site is unhealthy, and 1 of 4 sites is offline.");
   expect(lastRun().words).toMatch(/ s-1 has rolled back to 1\.0\.0 and is healthy\.$/);
-  expect(describeHealth(fleetHealth(fleet().sites))).toBe(lastRun().health);
+  expect(describeHealth(fleetHealth(fleet().sites))).toBe("1 of 4 sites has failed, and 1 is offline.");
 });
 
 test("a revert does not announce a rollback of sites that are back already", async () => {
