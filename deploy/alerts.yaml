@@ -15,6 +15,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Rollout {{ $labels.rollout }} has failed, and needs a person"
+      - alert: SkerryVersionCrashes
+        expr: skerry_hub_version_crashing_sites{verdict!="watched"}
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $labels.bundle }} {{ $labels.version }} crashes more than before, at {{ $value }} sites.
+            `skerry fleet status` says why, and what to do
       - alert: SkerryDecisionsLost
         expr: skerry_hub_restored == 1
         labels: { severity: critical }
@@ -41,6 +48,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the sites are offline"
+      - alert: SkerrySitesUnhealthy
+        expr: skerry_hub_sites_unhealthy > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} sites are unhealthy. `skerry site ls --state unhealthy` lists them"
       - alert: SkerrySitesFailed
         expr: skerry_hub_sites{state="failed"} > 0
         for: 1h

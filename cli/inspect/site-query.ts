@@ -1,4 +1,4 @@
-import type { Condition, SiteView } from "../../hub/common/contract/fleet.ts";
+import type { ListedState, SiteView } from "../../hub/common/contract/fleet.ts";
 import { type SiteRow, siteList } from "../../hub/common/contract/site.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
@@ -9,7 +9,7 @@ import type { HubClient } from "../hub-client.ts";
 export interface SiteQuery {
   /** The syntax is that of `kubectl get -l`. */
   selector?: string | undefined;
-  conditions?: readonly Condition[] | undefined;
+  conditions?: readonly ListedState[] | undefined;
   /** Selects the sites that run this bundle or should run it. */
   bundle?: string | undefined;
   /** Selects the sites that run this version. */
@@ -42,6 +42,8 @@ export async function querySites(hub: HubClient, query: SiteQuery): Promise<Site
     const isImageUnknown = error.code === "unsupported" || /^use selector,(?!.*image)/.test(error.fix ?? "");
     if (image !== undefined && isImageUnknown)
       throw new AppError("unsupported", "this hub is too old for --image", { fix: "upgrade the hub" });
+    if (conditions?.includes("crashing") && (error.code === "unsupported" || /\bstate\b/.test(error.message)))
+      throw new AppError("unsupported", "this hub is too old for --state crashing", { fix: "upgrade the hub" });
     if (error.code !== "unsupported") throw error;
     return filterSites((await hub.sites()).sites, query);
   }

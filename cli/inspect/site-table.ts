@@ -1,10 +1,11 @@
 import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
+import { siteCrashText } from "../../hub/common/texts/crash-text.ts";
 import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
 import { reconnectText } from "../../hub/common/texts/network-text.ts";
 import { causesOf } from "../../hub/common/texts/site-health.ts";
 import { isOwnCause } from "../../hub/common/texts/site-reason.ts";
-import { shownCondition } from "../../hub/common/texts/site-warnings.ts";
+import { hasCrashes, shownCondition } from "../../hub/common/texts/site-warnings.ts";
 import { describeSuspension } from "../../shared/messages/suspension.ts";
 import { formatCsv, type OutputFormat } from "../../shared/output/formats.ts";
 import { ownValue } from "../../shared/own-value.ts";
@@ -44,6 +45,7 @@ export function conditionOf(site: SiteView): string {
     shownCondition(site) === "refused" && "refused",
     site.held !== null && site.cause?.code !== "cloned" && "held",
     site.suspended !== undefined && "suspended",
+    hasCrashes(site) && "crashing",
   ];
   return [site.condition, ...remarks].filter(Boolean).join(",");
 }
@@ -130,7 +132,8 @@ function problemsOf(site: SiteRow): string {
   const reasons = reasonsOf(site);
   const warnings = (site.facts?.warnings ?? []).map(({ message }) => message).filter((text) => !reasons.includes(text));
   const reconnects = site.reconnectSeconds !== undefined && reconnectText(site.reconnectSeconds);
-  return [...warnings, reconnects, reasons].filter(Boolean).join("; ") || "-";
+  const crashes = hasCrashes(site) ? site.bundles.map(siteCrashText) : [];
+  return [...warnings, reconnects, reasons, ...crashes].filter(Boolean).join("; ") || "-";
 }
 
 /** Each reason starts with its bundle's name if the site has several bundles. */

@@ -38,6 +38,10 @@ const MAX_LINE = 500;
 
 const TITLES: Readonly<Record<AlertKind, (first: string, total: number) => [open: string, ended: string]>> = {
   paused: (first, total) => about(first, total, "rollouts", "paused"),
+  crashes: (first, total) => {
+    const [what, verb] = total === 1 ? [first, "crashes"] : [`${total} versions`, "crash"];
+    return [`${what} ${verb} more than before`, `The alert about the crashes of ${what} has ended`];
+  },
   restored: () => [RESTORED_TITLE, "A person has resumed after the possible loss of decisions"],
   approval: (first, total) => {
     const [what, is] = total === 1 ? [first, "waits"] : [`${total} rollouts`, "wait"];
@@ -72,9 +76,10 @@ function about(first: string, total: number, many: string, state: string): [stri
   return [`${what} ${is} ${state}`, `${what} ${is} no longer ${state}`];
 }
 
-/** Says what to do about each kind of alert. An alert about a run has this advice in its text. */
+/** Says what to do about each kind of alert. For runs and versions, the alert's text does. */
 const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
   paused: null,
+  crashes: null,
   restored: RESTORED_ADVICE,
   approval: null,
   refused: "To see what was refused, run `skerry fleet events`.",

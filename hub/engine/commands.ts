@@ -1,5 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
+import { acceptEntry, entriesToAccept } from "../crashes/accept-crashes.ts";
+import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
 import type { RunCommand } from "../people/commands.ts";
@@ -72,8 +74,8 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
   const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
   if (refusal !== null) {
-    // If the run itself has no pause to end, `resume` is for the sites that are behind.
-    const resumed = verb === "resume" ? resumeLateSites(run, command, request, facts) : null;
+    // If the run itself has no pause to end, `resume` is for late sites and for crashes.
+    const resumed = verb === "resume" ? resumeLateSites(run, command, request, facts, state) : null;
     if (resumed === null) throw new AppError("usage", refusal, { where: run.id });
     return { ...resumed, result };
   }
@@ -82,8 +84,10 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   const notices = applied.news === null ? [] : [notice(now, "run", `${applied.news} by ${who}: ${reason}`, { who })];
   const runs = [{ ...applied.run, requests: withRequest(run.requests, request) }];
   const endsRestore = hasPause(run, "restore") && !hasPause(applied.run, "restore");
+  const endsCrashPause = verb === "resume" && hasPause(run, "crashes") && !hasPause(applied.run, "crashes");
+  const crashes = endsCrashPause ? acceptedCrashes(run, command, facts, state) : null;
   return {
-    input: { runs, notices, command: auditedCommand({ ...command, run: run.id }) },
+    input: { runs, notices, ...(crashes && { crashes }), command: auditedCommand({ ...command, run: run.id }) },
     more: {
       ...(endsRestore && endRestore(state)),
       ...(site !== undefined && { sites: afterCommandBy(who, state.site(site)) }),
@@ -93,20 +97,23 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
 }
 
 /**
- * Ends the pause of the catching up and the waits after an upgrade. Returns null if the rollout has
- * neither.
+ * Ends the pause of the catching up and the waits after an upgrade, and accepts crashes. Returns
+ * null if the rollout has none of these.
  */
 function resumeLateSites(
   run: Run,
   command: RunCommand,
   request: PastRequest,
   facts: BundleFacts,
+  state: EngineState,
 ): Pick<PlannedCommand, "input" | "more"> | null {
   const { hub, now } = facts;
   const { who, reason } = command;
   const stable = resumeCatchUp(run.rollout, facts);
   const waits = upgradeWaits(hub, now).filter(({ rollout }) => rollout === run.rollout);
+  const crashes = acceptedCrashes(run, command, facts, state);
   const news = [
+    ...(crashes === null ? [] : [`${run.id}: the crashes so far were accepted`]),
     ...(stable === null ? [] : [`${stable.id}: the catching up was resumed`]),
     ...(waits.length === 0 ? [] : [`${run.id}: the wait after the upgrade was ended`]),
   ];
@@ -114,9 +121,30 @@ function resumeLateSites(
   const asked = { ...(stable?.id === run.id ? stable : run), requests: withRequest(run.requests, request) };
   const notices = news.map((each) => notice(now, "run", `${each} by ${who}: ${reason}`, { who }));
   return {
-    input: { runs: stable === null ? [asked] : [stable, asked], notices, command: auditedCommand(command) },
+    input: {
+      runs: stable === null ? [asked] : [stable, asked],
+      notices,
+      ...(crashes && { crashes }),
+      command: auditedCommand(command),
+    },
     more: { sites: withoutUpgradeWaits(waits, hub) },
   };
+}
+
+/** Returns the bundle's entries after the acceptance, or null if the command accepts nothing. */
+function acceptedCrashes(
+  run: Run,
+  { lacksSites }: RunCommand,
+  facts: BundleFacts,
+  { crashes }: EngineState,
+): BundleCrashes | null {
+  const accepted = lacksSites === true ? [] : entriesToAccept(run, crashes);
+  if (accepted.length === 0) return null;
+  const { bundle } = facts;
+  const entries = (crashes.get(bundle) ?? []).map((entry) =>
+    accepted.includes(entry) ? acceptEntry(entry, facts) : entry,
+  );
+  return { bundle, entries };
 }
 
 /** Runs the version of the rollout's file again, in a new run. */

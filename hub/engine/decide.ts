@@ -1,6 +1,8 @@
 import { ownValue } from "../../shared/own-value.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
+import type { BundleCrashes, CrashEntry } from "../crashes/crash-entry.ts";
+import { type CrashSchedule, followCrashes } from "../crashes/follow-crashes.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { type ArchivedRun, runsToArchive } from "../rollout/archived-run.ts";
 import type { HubFacts } from "../rollout/bundle-facts.ts";
@@ -23,6 +25,8 @@ export interface FleetState extends HubFacts {
   rootNumber: number;
   lifetimeMs: number;
   assignments: ReadonlyMap<string, SiteAssignment>;
+  /** The keys are bundle names. */
+  crashes?: ReadonlyMap<string, readonly CrashEntry[]>;
   /** Describes the sites that a hub waits for after its start. It is null once they are back. */
   returning: ReconnectStatus | null;
 }
@@ -33,6 +37,8 @@ export interface DecisionInput {
   changes?: readonly RolloutChange[];
   /** A command has added or removed a fact in these runs. They replace the stored runs. */
   runs?: readonly Run[];
+  /** A command has accepted crashes of this bundle. These entries replace the stored ones. */
+  crashes?: BundleCrashes;
   /** These notices describe the command. */
   notices?: readonly Notice[];
 }
@@ -50,6 +56,7 @@ export interface DecisionCache {
   term: number;
   rootNumber: number;
   allSetsCheckedAt: number;
+  crashSchedule: CrashSchedule;
   /** This is the next time at which something may change without any input. */
   nextCheckAt: number;
 }
@@ -61,6 +68,7 @@ export interface Decision {
   archive: readonly ArchivedRun[];
   sets: readonly ChangedSet[];
   rollouts: readonly SeenRollout[];
+  crashes: readonly BundleCrashes[];
   notices: readonly Notice[];
   audit: readonly AuditEntry[];
   /** Holds the states of all runs, including those that have not changed. */
@@ -83,7 +91,9 @@ export function decide(stored: FleetState, input: DecisionInput, now: number, si
   const { command, changes = [] } = input;
   const { members: fleet, returning: reconnecting, term, rootNumber } = stored;
   const commanded = new Map([...stored.runs, ...(input.runs ?? []).map((run) => [run.id, run] as const)]);
-  const { hub, rollouts, notices } = applyChanges(changes, { ...stored, runs: commanded }, fleet, now);
+  const { hub: changed, rollouts, notices } = applyChanges(changes, { ...stored, runs: commanded }, fleet, now);
+  const crashes = crashesAfter(stored, input, changed, now, since);
+  const hub = { ...changed, runs: crashes.runs };
   const previous = since && previousSteps(since, fleet);
   const steps = [...Map.groupBy(hub.runs.values(), ({ target }) => target.bundle)].map(([bundle, runs]) =>
     step({ bundle, runs, hub, fleet, reconnecting, now }, previous?.get(bundle)),
@@ -102,16 +112,41 @@ export function decide(stored: FleetState, input: DecisionInput, now: number, si
     archive: runsToArchive([...stored.runs.values()], counts).filter(({ id }) => !runs.some((run) => run.id === id)),
     sets,
     rollouts,
-    notices: [...(input.notices ?? []), ...notices, ...news, ...sets.flatMap((set) => newsOfSet(set, fleet, now))],
+    crashes: crashes.changed,
+    notices: [
+      ...(input.notices ?? []),
+      ...notices,
+      ...crashes.notices,
+      ...news,
+      ...sets.flatMap((set) => newsOfSet(set, fleet, now)),
+    ],
     audit: auditEntries({ command, changes, decided: runs, known: stored.runs, now }),
     states,
     cache: {
       steps: new Map(steps.map(({ desired: _desired, ...kept }) => [kept.facts.bundle, kept])),
       term,
       rootNumber,
-      nextCheckAt: Math.min(now + MAX_IDLE_MS, ...steps.flatMap((each) => nextChecks(each, now))),
+      nextCheckAt: Math.min(now + MAX_IDLE_MS, crashes.dueAt, ...steps.flatMap((each) => nextChecks(each, now))),
+      crashSchedule: crashes.schedule,
       allSetsCheckedAt: alsoCheck === null ? now : (since?.cache.allSetsCheckedAt ?? now),
     },
+  };
+}
+
+/** Crashes are judged before the steps, so that a blamed version opens no further wave. */
+function crashesAfter(stored: FleetState, input: DecisionInput, hub: HubFacts, now: number, since?: SinceLastDecision) {
+  const accepted = new Map(stored.crashes);
+  if (input.crashes !== undefined) accepted.set(input.crashes.bundle, input.crashes.entries);
+  const lastTime = since && { schedule: since.cache.crashSchedule, changed: since.changed };
+  const { entries: all, runs, news, schedule } = followCrashes(accepted, hub, now, lastTime);
+  return {
+    runs,
+    schedule,
+    changed: [...all].flatMap(([bundle, entries]) =>
+      entries === stored.crashes?.get(bundle) ? [] : { bundle, entries },
+    ),
+    notices: news.map((message) => notice(now, "run", message)),
+    dueAt: Math.min(...Array.from(schedule.values(), ({ dueAt }) => dueAt)),
   };
 }
 

@@ -6,6 +6,8 @@ import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { preparationsOf } from "../assignments/set-items.ts";
 import type { Target } from "../common/waves/plan.ts";
+import { entriesToAccept } from "../crashes/accept-crashes.ts";
+import type { CrashEntry } from "../crashes/crash-entry.ts";
 import { newSite } from "../fleet/apply-message.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 import { UsedPasswords } from "../fleet/used-passwords.ts";
@@ -52,6 +54,8 @@ export class EngineState {
   readonly archive = new Map<string, ArchivedRun>();
   readonly assignments = new Map<string, SiteAssignment>();
   readonly rollouts = new Map<string, SeenRollout>();
+  /** The keys are bundle names. */
+  readonly crashes = new Map<string, readonly CrashEntry[]>();
   /** Holds the status of each run as of its last step. */
   private readonly runStatuses = new Map<string, Omit<RunState, "run">>();
   private standings: readonly Standing[] = [];
@@ -146,7 +150,10 @@ export class EngineState {
       if (state === undefined) return [];
       const preview = previewOf(this.previewGroups.groupsFor(run.target), (site) => run.sites.has(site));
       const standing = this.standings.find(({ rollout }) => rollout === run.rollout);
-      return [{ run, ...state, ...availableVerbs(run, state.blockers, standing), ...(preview && { preview }) }];
+      const hasCrashes = entriesToAccept(run, this.crashes).length > 0;
+      return [
+        { run, ...state, ...availableVerbs(run, state.blockers, standing, hasCrashes), ...(preview && { preview }) },
+      ];
     });
     return {
       fleet,
@@ -157,6 +164,7 @@ export class EngineState {
       archive: [...this.archive.values()],
       rollouts: [...this.rollouts.values()],
       standings: this.standings,
+      crashes: [...this.crashes].map(([bundle, entries]) => ({ bundle, entries })),
       bundles: this.bundles,
       rolloutFiles: this.rolloutFiles,
       mainCommits: this.mainCommits,
@@ -187,6 +195,7 @@ export class EngineState {
     }
     for (const id of batch.expiredRuns ?? []) this.archive.delete(id);
     for (const seen of rollouts) this.rollouts.set(seen.name, seen);
+    for (const { bundle, entries } of batch.crashes ?? []) this.crashes.set(bundle, entries);
     for (const status of statuses) this.sentStatuses.set(status.rollout, status);
     for (const site of sites) {
       this.sites.set(site.id, site);

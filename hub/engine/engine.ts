@@ -371,6 +371,7 @@ export class Engine implements HubPort, BusEvents {
       const fleetState = {
         ...state.hubFacts(more.meta),
         assignments: state.assignments,
+        crashes: state.crashes,
         rootNumber,
         fleetName,
         lifetimeMs,
@@ -378,12 +379,12 @@ export class Engine implements HubPort, BusEvents {
       };
       const [now, since] = [clock.now(), state.takeChanges()];
       const decision = decide(fleetState, input, now, since);
-      const { runs, archive, rollouts, audit } = decision;
+      const { runs, archive, rollouts, crashes, audit } = decision;
       const assignments = await signAssignments(this.signer, decision.sets);
       const notices = [...(more.notices ?? []), ...decision.notices];
       if (input.command === undefined) state.setStatusesOfStoredRuns(decision);
       const rows = { runs: state.runRows(runs), obsoleteDiffs: this.diffCollector.obsoleteRuns(runs) };
-      const batch = { ...more, ...rows, archive, rollouts, assignments, notices, audit };
+      const batch = { ...more, ...rows, archive, rollouts, crashes, assignments, notices, audit };
       await this.commit("decide", batch, () => state.applyDecision(decision));
       for (const { event } of decision.notices) log.info({ code: event.code }, event.words ?? event.kind);
       this.publisher.sendAssignments(assignments);

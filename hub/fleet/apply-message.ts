@@ -4,6 +4,7 @@ import type { Report } from "../../shared/messages/report.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
 import { rememberCommits } from "./commits.ts";
+import { rememberCrashes } from "./earlier-crashes.ts";
 import { withTrueHealth } from "./older-health.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
@@ -41,7 +42,7 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       const complete = withKnownNetwork(withKnownFacts(message.body, site), site);
       const body = withTrueHealth(withBlockCodes(complete, site.report?.body), site);
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
-      const known = withoutOutdatedRequest(rememberCommits(site, body), body);
+      const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(site, body), body, at), body);
       return withRefusals(
         { ...known, boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
         refusals,

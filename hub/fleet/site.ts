@@ -23,6 +23,8 @@ export interface Site {
    * to read the complete list.
    */
   commits?: Readonly<Record<string, readonly Commit[]>>;
+  /** Keeps by bundle the crash counts of earlier versions. Use `earlierCrashesOf` to read them. */
+  earlierCrashes?: Readonly<Record<string, readonly StoredCrashCounts[]>>;
   /** This is the highest event number that is stored. */
   event: number;
   /**
@@ -89,6 +91,15 @@ export interface Commit {
   /** This is left out if the hub knows the commit only from `previous` in a later report. */
   record?: number;
 }
+
+/** This form is short, because every report rewrites its whole site in the store. */
+export type StoredCrashCounts = readonly [
+  version: string,
+  whole: readonly [crashes: number, watched: number],
+  lastDay: readonly [crashes: number, watched: number, hours: number],
+  before: readonly [crashes: number, watched: number, hours: number],
+  wasRolledBack?: true,
+];
 
 /** Identifies an MQTT password that the hub has accepted. */
 export interface UsedPassword {

@@ -15,6 +15,7 @@ import { conditionContext, siteCondition } from "../views/site-condition.ts";
 import { machineWarnings } from "../views/site-facts.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "../views/snapshot.ts";
 import { standingView } from "../views/standing-view.ts";
+import { crashMetrics } from "./crash-metrics.ts";
 import { increment } from "./increment.ts";
 
 export const metric = metricsOf("skerry_hub");
@@ -36,6 +37,7 @@ export function fleetMetrics(snapshot: Snapshot): string {
     metric("sites_suspended", "gauge", "Sites with a suspended bundle.", [[{}, counts.suspended]]),
     metric("sites_withheld", "gauge", "Sites whose sources may withhold updates.", [[{}, counts.withheld]]),
     metric("bundle_sites", "gauge", "Sites by the version that they run.", counts.versions),
+    ...crashMetrics(snapshot),
     ...networkMetrics(snapshot),
     ...rolloutMetrics(last),
     ...standingMetrics(snapshot),
@@ -123,7 +125,7 @@ function waitReason(status: RunStatus): string | null {
     case "superseded":
       return null;
     case "paused":
-      return `paused-${status.why.kind}`;
+      return `paused-${"crashes" in status.why ? "crashes" : status.why.kind}`;
     default:
       return status.kind;
   }

@@ -23,6 +23,8 @@ export interface RunCommand {
   recordsOnly?: true | undefined;
   /** The person has no role without limits for this verb. */
   isLimited?: boolean;
+  /** Some sites with the bundle are outside the person's role, so `resume` accepts no crashes. */
+  lacksSites?: boolean;
   origin?: Origin;
 }
 

@@ -97,7 +97,7 @@ function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: Bund
   const kind = blockers.find(isResumable)?.kind;
   if (kind === undefined) return run;
   if (kind === "restore") return withoutRestorePause(run, facts, fleet);
-  if (kind === "person" || kind === "gate") return withoutPauses(run, kind);
+  if (kind === "person" || kind === "gate" || kind === "crashes") return withoutPauses(run, kind);
   const ids = blockers.filter((blocker) => blocker.kind === kind).map(({ id }) => id);
   return { ...run, passes: [...(run.passes ?? []), ...ids] };
 }

@@ -98,6 +98,7 @@ function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
   const all = [
     ...storedPauses(run, "person"),
     ...storedPauses(run, "gate"),
+    ...storedPauses(run, "crashes"),
     ...storedPauses(run, "restore"),
     ...pausesOfFleet(run, facts.fleetPauses),
     ...invalidFile(run, facts),

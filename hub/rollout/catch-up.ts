@@ -10,7 +10,7 @@ import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import { completedRecord, runsNothing } from "./admission.ts";
 import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
 import { compareRunning, selects } from "./membership.ts";
-import { isFinal, isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
+import { isFinal, isForCrashes, isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "./sites/evidence.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
@@ -100,7 +100,7 @@ export function judgeLateSites(run: Run, counts: SiteCounts): Run | null {
   const { failed, ended } = counts.lateResults();
   const { catchUpPause, ...rest } = run;
   const isTooMany = exceeds(failed.length, over, Math.max(ended, minSample));
-  if (isTooMany === (catchUpPause !== undefined)) return null;
+  if (isTooMany === (catchUpPause !== undefined) || isForCrashes(catchUpPause)) return null;
   const wave = run.plan.waves.at(-1)?.name as string;
   return isTooMany ? { ...rest, catchUpPause: { kind: "failures", wave, failed, ended, over } } : rest;
 }

@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { describePause, pauseDetails } from "./pause-text.ts";
-import { openWave, type Phase, type Run } from "./run.ts";
+import { isForCrashes, openWave, type Phase, type Run } from "./run.ts";
 import { describeRollback } from "./run-status.ts";
 
 /** Describes an event of a run for people to read. */
@@ -39,7 +39,7 @@ export function noticesOf(before: Run, after: Run): RunNotice[] {
 /** Returns the person who brought the run into this phase. */
 function actorOf(phase: Phase): string | null {
   if (phase.kind === "aborted") return phase.who;
-  return "because" in phase && phase.because.kind === "person" ? phase.because.who : null;
+  return "because" in phase && phase.because.kind === "person" && !phase.because.crashes ? phase.because.who : null;
 }
 
 function describeChange(before: Run, after: Run): string | null {
@@ -50,9 +50,8 @@ function describeChange(before: Run, after: Run): string | null {
   }
   if (after.catchUpPause !== undefined && before.catchUpPause === undefined) {
     const details = pauseDetails(after.catchUpPause);
-    return [`${id}: no further site catches up to ${target.version}, because too many have failed`, ...details].join(
-      ". ",
-    );
+    const cause = isForCrashes(after.catchUpPause) ? "it crashes too often" : "too many have failed";
+    return [`${id}: no further site catches up to ${target.version}, because ${cause}`, ...details].join(". ");
   }
   if (before.phase === phase) return null;
   const isNew = before.phase.kind !== phase.kind;

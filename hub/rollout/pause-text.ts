@@ -56,8 +56,9 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
     next: (_, rollout) => `When the sites are back, run \`skerry rollout resume ${rollout} --reason TEXT\``,
   },
   person: {
-    cause: ({ who, reason }) => `by ${who}: ${reason}`,
-    next: (_, rollout) => `To continue, run \`skerry rollout resume ${rollout} --reason TEXT\``,
+    cause: ({ who, reason, crashes }) => (crashes ? `because ${reason}` : `by ${who}: ${reason}`),
+    next: ({ crashes }, rollout) =>
+      `To ${crashes ? "accept the crashes so far and continue" : "continue"}, run \`skerry rollout resume ${rollout} --reason TEXT\``,
   },
   file: {
     cause: ({ words }) => `because its file cannot be used: ${words}`,

@@ -1,6 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
-import { isFailure, type Milestones, openWave, type Phase, type Run } from "./run.ts";
+import { isFailure, isForCrashes, type Milestones, openWave, type Phase, type Run } from "./run.ts";
 
 const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
 
@@ -38,7 +38,7 @@ function phaseOf(run: Run, status: RunStatus, now: number): Phase {
 
 function milestoneOf(phase: Phase): keyof Milestones | null {
   if (phase.kind === "completed" || phase.kind === "reverted") return phase.kind;
-  if (phase.kind === "paused") return isFailure(phase.because) ? "failed" : null;
+  if (phase.kind === "paused") return isFailure(phase.because) || isForCrashes(phase.because) ? "failed" : null;
   return phase.kind === "reverting" || phase.kind === "aborted" ? "failed" : null;
 }
 

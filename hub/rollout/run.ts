@@ -73,7 +73,7 @@ export interface Run {
    * While a superseded run has the stable version, sites catch up under these rules of the file.
    */
   catchUp?: SiteRules;
-  /** Names the failures after the run's completion that keep further sites from catching up. */
+  /** Names the failures or crashes after the run's completion that keep sites from catching up. */
   catchUpPause?: PauseReason;
   /** Says when a person last ended that pause. */
   catchUpResumedAt?: number;
@@ -105,9 +105,9 @@ export type Stage =
   | { kind: "rolling"; wave: number }
   | { kind: "completed"; at: number };
 
-/** A person, a gate or a restore can pause a single run. The pause lasts until `resume`. */
+/** A person, a gate, crashes or a restore can pause a single run. The pause lasts until `resume`. */
 export interface Pause {
-  kind: "person" | "gate" | "restore";
+  kind: "person" | "gate" | "crashes" | "restore";
   because: PauseReason;
 }
 
@@ -216,6 +216,10 @@ export function isUnderWay(run: Run): boolean {
  */
 export function isFailure({ kind }: PauseReason): boolean {
   return kind === "failures" || kind === "cannotPass";
+}
+
+export function isForCrashes(why: PauseReason | null | undefined): boolean {
+  return why?.kind === "person" && why.crashes === true;
 }
 
 /** Returns true if `revertAll` or `revertWave` in the rollout file caused the revert. */

@@ -20,6 +20,7 @@ const OF_SITE: (keyof Site)[] = [
   "boots",
   "commits",
   "connects",
+  "earlierCrashes",
   "event",
   "heardAt",
   "offlineAt",

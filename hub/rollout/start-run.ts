@@ -127,11 +127,12 @@ function hasCompleted({ rollout, target }: Pick<Run, "rollout" | "target">, hist
 
 /**
  * Another version ends all pauses. New values end only a gate's pause, because they may fix the
- * failures but do not address a person's reason to pause.
+ * failures but do not address a person's reason to pause. Crashes pause each run anew, because the
+ * file may no longer ask for that.
  */
 function inheritedPauses({ pauses = [], target, revert, abort }: Run, next: Target): Pause[] {
   if (target.digest !== next.digest || revert !== undefined || abort !== undefined) return [];
-  return pauses.filter(({ kind }) => kind !== "gate" || target.values === next.values);
+  return pauses.filter(({ kind }) => kind !== "crashes" && (kind !== "gate" || target.values === next.values));
 }
 
 /**

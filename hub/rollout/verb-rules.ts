@@ -24,8 +24,16 @@ export interface AvailableVerbs {
   verbs: readonly { verb: Verb; blocker: string | null }[];
 }
 
-/** With the `standing` of its rollout, the newest run also offers to resume the catching up. */
-export function availableVerbs(run: Run, blockers: readonly Blocker[], standing?: Standing): AvailableVerbs {
+/**
+ * With the `standing` of its rollout, the newest run also offers to resume the catching up. It also
+ * offers `resume` if the rollout `hasCrashes` that a person can accept.
+ */
+export function availableVerbs(
+  run: Run,
+  blockers: readonly Blocker[],
+  standing?: Standing,
+  hasCrashes = false,
+): AvailableVerbs {
   const open = openWave(run);
   const hasTakeovers = unapprovedSites(run).length > 0;
   const needsApproval = hasTakeovers || approvalsFor(run, (open ?? -1) + 1).needed > 0;
@@ -35,7 +43,8 @@ export function availableVerbs(run: Run, blockers: readonly Blocker[], standing?
   });
   // A site that was offline may need its approval after the run has completed.
   if (hasTakeovers && !isVerbAllowed("approve", run.phase.kind)) verbs.unshift({ verb: "approve", blocker: null });
-  if (run.superseded !== undefined || !standing || !waitsForResume(standing)) return { openWave: open, verbs };
+  const isAwaited = hasCrashes || (standing !== undefined && waitsForResume(standing));
+  if (run.superseded !== undefined || !isAwaited) return { openWave: open, verbs };
   return {
     openWave: open,
     verbs: [{ verb: "resume", blocker: null }, ...verbs.filter(({ verb }) => verb !== "resume")],

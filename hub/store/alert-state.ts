@@ -1,6 +1,7 @@
 import { DEPENDENCIES } from "../common/contract/dependencies.ts";
 export const ALERT_KINDS = [
   "paused",
+  "crashes",
   "restored",
   "approval",
   "refused",

@@ -3,6 +3,7 @@ import type { Diff } from "../../shared/messages/diff.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { AuditHead } from "../common/audit/chain.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
+import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import { withStoredBlockCodes } from "../fleet/blocked.ts";
 import { type FleetPause, type Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
@@ -55,6 +56,7 @@ export function readsOver(all: Query): Reads {
       archive: (await documents<ArchivedRun>("SELECT body FROM archive ORDER BY rowid")).map(runFromRow),
       assignments: await loadAssignments(all),
       statuses: await documents<CommitStatus>("SELECT body FROM statuses ORDER BY rollout"),
+      crashes: await documents<BundleCrashes>("SELECT body FROM crashes ORDER BY bundle"),
       alerts: (await documents<AlertState>("SELECT body FROM alerts"))[0] ?? { alerts: [], pending: {} },
       rollouts: await documents<SeenRollout>("SELECT body FROM rollouts ORDER BY name"),
       roots: (await all<SignedDocumentRow>("SELECT body, signatures FROM roots ORDER BY number")).map(signedRow),

@@ -215,6 +215,17 @@ INSERT INTO sites SELECT id, body FROM earlier_sites ORDER BY id;
 DROP TABLE earlier_sites;
 `;
 
+/**
+ * The table holds a `BundleCrashes` for each bundle. Older hubs, which would ignore a pause for
+ * crashes, refuse this schema.
+ */
+const CRASHES = `
+CREATE TABLE IF NOT EXISTS crashes (
+  bundle TEXT PRIMARY KEY,
+  body TEXT NOT NULL
+) STRICT;
+`;
+
 /** The migrations in order. A file's `user_version` says how many of them have been applied. */
 export const MIGRATIONS: readonly string[] = [
   SCHEMA,
@@ -230,4 +241,5 @@ export const MIGRATIONS: readonly string[] = [
   REQUESTS,
   UNCONVERTED,
   SITE_ROWS,
+  CRASHES,
 ];

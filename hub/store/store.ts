@@ -6,6 +6,7 @@ import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
 import type { AuditEntry, AuditRow } from "../common/audit/entry.ts";
+import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Assigned, Site } from "../fleet/site.ts";
@@ -120,6 +121,7 @@ export interface StoredState {
   rollouts: SeenRollout[];
   /** For each rollout, the last status that was sent to the Git server. */
   statuses: CommitStatus[];
+  crashes: BundleCrashes[];
   alerts: AlertState;
   /** The roots, oldest first. */
   roots: SignedDocument[];
@@ -155,6 +157,7 @@ export interface Batch extends ExpiredRows {
   assignments?: readonly SiteAssignment[];
   rollouts?: readonly SeenRollout[];
   statuses?: readonly CommitStatus[];
+  crashes?: readonly BundleCrashes[];
   alerts?: AlertState;
   root?: { number: number; document: SignedDocument };
   records?: readonly StoredRecord[];

@@ -118,6 +118,9 @@ export const TABLES = {
   statuses: documents("rollout", ({ statuses }) => ({
     rows: statuses?.map((status) => ({ rollout: status.rollout, body: JSON.stringify(status) })),
   })),
+  crashes: documents("bundle", ({ crashes }) => ({
+    rows: crashes?.map((each) => ({ bundle: each.bundle, body: JSON.stringify(each) })),
+  })),
   alerts: table({
     columns: { only: "integer", body: "text" },
     key: ["only"],

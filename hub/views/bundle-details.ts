@@ -10,6 +10,7 @@ import { itemOf } from "../rollout/sites/evidence.ts";
 import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
 import { knownVersions } from "./known-versions.ts";
 import { resultOf } from "./rollout-details.ts";
+import { crashRates } from "./site-crashes.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 import { removedBundles } from "./version-traits.ts";
 
@@ -60,7 +61,9 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
     ...waiting.keys(),
   ]);
   if (keys.size === 0) return null;
+  const rates = crashRates(bundle, members, snapshot.now);
   const versions = [...keys].map((key): BundleVersionView => {
+    const crashRate = rates.get(key);
     const found = published.get(key);
     const isRefused = found?.version.kind === "refused";
     return {
@@ -76,6 +79,7 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
       })),
       sites: sampleOf(running.get(key)),
       waiting: sampleOf(waiting.get(key)),
+      ...(crashRate && { crashRate }),
     };
   });
   const history = bundleHistory(runs, members, changes);

@@ -1,12 +1,10 @@
 import type { NodeFacts } from "../../shared/messages/facts.ts";
-import type { RunView } from "../common/contract/fleet.ts";
+import type { CommonTraitView } from "../common/contract/crashes.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Run } from "../rollout/run.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import { type CommonTrait, commonTraits, type SiteResult, type Trait } from "./common-traits.ts";
 import { diskProblem, nodeProblem } from "./site-facts.ts";
-
-type Finding = NonNullable<RunView["inCommon"]>[number];
 
 /**
  * Node facts are compared only if at least this share of the sites reports them. Otherwise, the
@@ -15,7 +13,7 @@ type Finding = NonNullable<RunView["inCommon"]>[number];
 const MOSTLY_KNOWN = 0.8;
 
 /** Compares the sites of a run that failed with those that succeeded. */
-export function failureTraits({ sites }: Run, members: ReadonlyMap<string, FleetMember>): Finding[] {
+export function failureTraits({ sites }: Run, members: ReadonlyMap<string, FleetMember>): CommonTraitView[] {
   const all = [...sites];
   if (all.filter(([, progress]) => hasFailed(progress)).length < 2) return [];
   const ended = all.flatMap(([id, progress]) => {
@@ -23,6 +21,14 @@ export function failureTraits({ sites }: Run, members: ReadonlyMap<string, Fleet
     const hasEnded = hasFailed(progress) || progress.outcome === "succeeded";
     return member !== undefined && hasEnded ? [{ member, hasFailed: hasFailed(progress) }] : [];
   });
+  return traitsInCommon(ended, "failed");
+}
+
+/** `adjective` describes the sites that have failed, as in "all 3 crashing sites". */
+export function traitsInCommon(
+  ended: readonly { member: FleetMember; hasFailed: boolean }[],
+  adjective: "failed" | "crashing",
+): CommonTraitView[] {
   // A site that reports no nodes may have any kernel, so it cannot be compared by facts.
   const known = ended.filter(({ member }) => (member.site.report?.body.facts?.nodes.length ?? 0) > 0);
   const usesFacts = known.length >= MOSTLY_KNOWN * ended.length;
@@ -31,7 +37,7 @@ export function failureTraits({ sites }: Run, members: ReadonlyMap<string, Fleet
   );
   const failed = results.filter((site) => site.hasFailed).length;
   const among = results.length < ended.length ? "among the sites that report their nodes, " : "";
-  return commonTraits(results).map((trait) => findingOf(trait, failed, results.length - failed, among));
+  return commonTraits(results).map((trait) => findingOf(trait, failed, results.length - failed, { among, adjective }));
 }
 
 /** A site that a person has rolled back has no error code, and does not count as failed. */
@@ -67,8 +73,8 @@ function findingOf(
   { kind, value, failed, others }: CommonTrait,
   allFailed: number,
   allOthers: number,
-  among: string,
-): Finding {
+  { among, adjective }: { among: string; adjective: string },
+): CommonTraitView {
   const trait = kind + value;
   const ofFailed = failed === allFailed ? `all ${failed}` : `${failed} of the ${allFailed}`;
   const ofOthers = `${others === 0 ? "none" : others} of the ${allOthers} others ${others > 1 ? "have" : "has"}`;
@@ -78,6 +84,6 @@ function findingOf(
     allFailed,
     others,
     allOthers,
-    words: `${among}${ofFailed} failed sites have ${trait}; ${ofOthers}`,
+    words: `${among}${ofFailed} ${adjective} sites have ${trait}; ${ofOthers}`,
   };
 }

@@ -7,6 +7,7 @@ import type { JoinPort } from "../joins/join-port.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { isFinal } from "../rollout/run.ts";
 import type { StoredEvent } from "../store/store.ts";
+import { crashViews } from "./crash-views.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
 import { fleetFacts } from "./run-summary.ts";
 import { archivedRunView, runView } from "./run-view.ts";
@@ -46,6 +47,7 @@ export function fleetView(
   const rollouts = rolloutViews(snapshot);
   const removed = new Set(rollouts.flatMap((rollout) => (rollout.removed ? rollout.name : [])));
   const images = runningImages(snapshot);
+  const crashes = crashViews(snapshot);
   const sites = members.map((member) => viewOf(member, context));
   const health = new Map(sites.map((site) => [site.id, healthOf(site, site.bundles)]));
   return {
@@ -60,6 +62,7 @@ export function fleetView(
     ),
     rollouts: rollouts.filter(({ name }) => !removed.has(name)),
     ...(Object.keys(images).length > 0 && { images }),
+    ...(crashes.length > 0 && { crashes }),
     dependencies,
     problems: dependencies.flatMap(({ name, state, message }) => (state === "failed" ? { code: name, message } : [])),
     ...fleetPauseView(snapshot),

@@ -1,5 +1,6 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import type { CrashesView } from "../common/contract/crashes.ts";
 import type { HealthCounts, RunView } from "../common/contract/fleet.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import { countHealth, type Health } from "../common/texts/site-health.ts";
@@ -12,6 +13,7 @@ import { describeStatus, joinSentences, type StatusDetails } from "../rollout/ru
 import { itemOf } from "../rollout/sites/evidence.ts";
 import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { unapprovedSites } from "../rollout/takeover.ts";
+import { crashesOfRun, crashViews } from "./crash-views.ts";
 import { knownVersions } from "./known-versions.ts";
 import { conditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
@@ -22,13 +24,14 @@ import { nextOpening } from "./window-openings.ts";
  * People read these fields of a run first, in this order: how healthy its sites are, what happened
  * and why, and what to do next.
  */
-type RunSummary = Pick<RunView, "health" | "words" | "unapproved" | "opensAt" | "next">;
+type RunSummary = Pick<RunView, "health" | "words" | "unapproved" | "opensAt" | "crashes" | "next">;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
 export interface FleetFacts extends Pick<Snapshot, "now" | "bundles" | "runs" | "rollouts"> {
   members: ReadonlyMap<string, FleetMember>;
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
+  crashes: readonly CrashesView[];
   /** Returns null for a site that is retired or has left the fleet. */
   healthOf(site: string): Health | null;
 }
@@ -45,6 +48,7 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
     runs: snapshot.runs,
     rollouts: snapshot.rollouts,
     versions: knownVersions(snapshot),
+    crashes: crashViews(snapshot),
     healthOf: (site) => {
       let health = known.get(site);
       if (health === undefined) known.set(site, (health = compute(members.get(site))));
@@ -62,9 +66,12 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const health = runHealth(run, fleet);
   const opensAt = nextOpening(run, fleet.members, fleet.now);
   const unapproved = unapprovedSites(run);
+  const crashes = crashesOfRun(run, fleet.crashes);
+  const pausing = crashes.find(({ pausedRuns }) => pausedRuns.includes(run.id));
   const words = joinSentences([
     run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, detailsOf(run, health, fleet)),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
+    ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
     unapproved.length > 0 && `The takeover may change values or restart Pods at ${listFirst(unapproved, 3)}`,
     opensAt !== null && `The next window opens at ${opensAt}`,
     describeStepBack(run, fleet),
@@ -73,7 +80,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     warningBeforeResume(run, fleet),
   ]);
   const next = joinSentences([
-    nextStep(seen, fleet),
+    pausing !== undefined && seen.blockers?.[0]?.kind === "crashes" ? pausing.next : nextStep(seen, fleet),
     unapproved.length > 0 && status.kind !== "approval" && stepForTakeovers(run),
     status.kind === "paused" && adviceForFailure(status.why, run, fleet),
     lacksValues &&
@@ -84,6 +91,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     words,
     ...(unapproved.length > 0 && { unapproved }),
     ...(opensAt !== null && { opensAt }),
+    ...(crashes.length > 0 && { crashes }),
     ...(next !== "" && { next }),
   };
 }

@@ -2,7 +2,7 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { versionsWithImage } from "../../shared/image-search.ts";
 import type { SiteConnection } from "../broker/bus.ts";
-import type { BundleView, Condition, SiteView } from "../common/contract/fleet.ts";
+import type { BundleView, Condition, ListedState, SiteView } from "../common/contract/fleet.ts";
 import type { SiteList, SiteRow } from "../common/contract/site.ts";
 import type { BehindView } from "../common/contract/standing.ts";
 import { reasonByAssignment } from "../common/texts/site-reason.ts";
@@ -12,6 +12,7 @@ import { knownVersions } from "./known-versions.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
 import { conditionContext, type SiteCondition, siteCondition } from "./site-condition.ts";
+import { isCrashing } from "./site-crashes.ts";
 import { revertedReasons, siteReasons } from "./site-reasons.ts";
 import { siteContext, siteView } from "./site-view.ts";
 import type { Snapshot } from "./snapshot.ts";
@@ -20,7 +21,7 @@ import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "./version-
 export interface SiteQuery {
   selector: LabelSelector;
   /** An empty list selects all conditions. */
-  conditions: readonly Condition[];
+  conditions: readonly ListedState[];
   /** Selects the sites that run this bundle or should. With `version`, they must be running it. */
   bundle?: string | undefined;
   version?: string | undefined;
@@ -48,10 +49,12 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   const rowOf = siteRows(snapshot, connections);
   const hasBundle = bundleFilter(snapshot, query);
   const hasImage = imageFilter(snapshot, query);
+  const isInState = (site: Found, wanted: ListedState) =>
+    wanted === "crashing" ? isCrashing(site.member, snapshot.now, query.bundle) : isInCondition(site, wanted);
   const found = snapshot.members
     .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
     .map((member): Found => ({ member, ...siteCondition(member, context) }))
-    .filter((site) => conditions.length === 0 || conditions.some((wanted) => isInCondition(site, wanted)))
+    .filter((site) => conditions.length === 0 || conditions.some((wanted) => isInState(site, wanted)))
     .filter(
       ({ member, causes }) =>
         !waiting || causes.some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),

@@ -11,6 +11,7 @@ import { siteExplanation } from "./failure-reasons.ts";
 import { knownVersions } from "./known-versions.ts";
 import { settingsView } from "./network-settings.ts";
 import { type ConditionContext, conditionContext, siteCondition } from "./site-condition.ts";
+import { siteCrashesView } from "./site-crashes.ts";
 import { factsView } from "./site-facts.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 import { type Snapshot } from "./snapshot.ts";
@@ -89,12 +90,13 @@ function bundlesOf(member: FleetMember, context: SiteContext): BundleView[] {
   return present.toSorted().map((bundle) => bundleView(bundle, member, context));
 }
 
-function bundleView(bundle: string, member: FleetMember, { versions, root, runs }: SiteContext): BundleView {
+function bundleView(bundle: string, member: FleetMember, { versions, root, runs, now }: SiteContext): BundleView {
   const body = member.site.report?.body;
   const item = itemOf(member.site, bundle);
   const assigned = ownValue(member.assigned, bundle);
   const images = body?.images?.find((entry) => entry.bundle === bundle);
   const blocked = blockedView(member, bundle);
+  const crashes = item && siteCrashesView(member.site, item, { now, versions });
   const withVersion = (digest: string) => ({ digest, version: versions.get(digest) ?? null });
   const delegation = root === null ? undefined : delegationFor(root, bundle);
   return {
@@ -110,6 +112,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs 
     waitingOn: item?.waitingOn ?? null,
     ...(blocked !== undefined && { blocked }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
+    ...(crashes && { crashes }),
     wanted:
       assigned === undefined
         ? null

@@ -3,6 +3,7 @@ import type { Diff } from "../../shared/messages/diff.ts";
 import type { SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
+import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type {
@@ -45,6 +46,8 @@ export interface Snapshot {
   rollouts: readonly SeenRollout[];
   /** There is one standing for each rollout that has a run, once the hub has made a decision. */
   standings?: readonly Standing[];
+  /** `isPartial` is set if `members` may lack sites with the bundle, because of a limited role. */
+  crashes?: readonly (BundleCrashes & { isPartial?: true })[];
   /** Holds the published versions by bundle and name. It is empty until the repository is read. */
   bundles: RepositoryState["bundles"];
   /** This is null until the fleet repository has been read. */

@@ -4,7 +4,7 @@ import type { RolloutView } from "../common/contract/fleet.ts";
 import type { RolloutWarning, RolloutWarningCode, StandingView } from "../common/contract/standing.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
-import { isStopped } from "../rollout/run.ts";
+import { isForCrashes, isStopped } from "../rollout/run.ts";
 import { runNumber } from "../rollout/run-id.ts";
 import { joinSentences } from "../rollout/run-status.ts";
 import type { BehindReason, Standing } from "../rollout/standing.ts";
@@ -33,7 +33,8 @@ function versionView(of: Standing["candidate"]): StandingView["candidate"] {
 
 export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warning {
   const { rollout, bundle, stable } = standing;
-  if (stable?.pausedBy == null) return null;
+  // The entry about the crashes already needs a person.
+  if (stable?.pausedBy == null || isForCrashes(stable.pausedBy)) return null;
   const { version, digest } = stable.target;
   const failed = "failed" in stable.pausedBy ? stable.pausedBy.failed.map(({ site }) => site) : [];
   const cause = siteExplanation(

@@ -129,6 +129,8 @@ export const rolloutFile = z.strictObject({
       then: z.optional(z.enum(["pause", "revertWave", "revertAll"])),
     }),
   ),
+  /** What the hub does if it blames the version for crashes. By default, it only warns. */
+  crashes: z.optional(z.enum(["warn", "pause"])),
   site: z.optional(
     z.strictObject({
       deadline: z.optional(positiveDuration),

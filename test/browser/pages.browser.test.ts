@@ -1,10 +1,12 @@
 /** The checks share one hub and run in this order. Their pictures are saved in `shots/`. */
+
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { ACCESS_CHECKS } from "./access-checks.ts";
 import { BEHIND_CHECKS } from "./behind-checks.ts";
 import type { Check } from "./check.ts";
 import { startChromium } from "./chromium.ts";
+import { CRASH_CHECKS } from "./crash-checks.ts";
 import { EVERY_PAGE_CHECKS } from "./every-page.ts";
 import { FAILURE_CHECKS } from "./failure-checks.ts";
 import { FLEET_CHECKS } from "./fleet-checks.ts";
@@ -24,6 +26,7 @@ const CHECKS: readonly Check[] = [
   // Before machines wait to join, which makes the page of the fleet longer.
   ...FAILURE_CHECKS,
   ...BEHIND_CHECKS,
+  ...CRASH_CHECKS,
   ...FLEET_CHECKS,
   ...ROLLOUT_CHECKS,
   ...OBJECTS_CHECKS,

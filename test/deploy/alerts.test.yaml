@@ -44,6 +44,33 @@ tests:
           - exp_labels: { severity: warning, rollout: till, code: catch-up-paused }
             exp_annotations: { summary: "Rollout till needs a person: catch-up-paused" }
 
+  - name: a version that crashes is told at once, and a fix that is only watched is not
+    interval: 1m
+    input_series:
+      - series: skerry_hub_version_crashing_sites{bundle="pos", version="1.1.0", verdict="blamed"}
+        values: 87x5
+      - series: skerry_hub_version_crashing_sites{bundle="kiosk", version="2.0.1", verdict="watched"}
+        values: 1x5
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: SkerryVersionCrashes
+        exp_alerts:
+          - exp_labels: { severity: critical, bundle: pos, version: 1.1.0, verdict: blamed }
+            exp_annotations:
+              summary: pos 1.1.0 crashes more than before, at 87 sites. `skerry fleet status` says why, and what to do
+
+  - name: unhealthy sites are told after ten minutes
+    interval: 1m
+    input_series:
+      - { series: skerry_hub_sites_unhealthy, values: 0 3x15 }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: SkerrySitesUnhealthy, exp_alerts: [] }
+      - eval_time: 11m
+        alertname: SkerrySitesUnhealthy
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: "3 sites are unhealthy. `skerry site ls --state unhealthy` lists them" }
+
   - name: a hub that may have lost decisions
     interval: 1m
     input_series:

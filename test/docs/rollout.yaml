@@ -21,6 +21,7 @@ examples:
       quorum: 50%
       pace: { concurrent: 200, perMinute: 300, ramp: 1.5 }
       failure: { over: 2%, minSample: 5, then: revertWave }
+      crashes: pause
       site: { deadline: 30m, offlineAfter: 5m, reportEvery: 60s }
       offlineAtMost: 20%
       late: next
@@ -56,6 +57,9 @@ keys:
   failure.then: >-
     After too many failures, `pause` stops the run, `revertWave` also returns the sites of the failed wave to
     their previous version, and `revertAll` returns all sites.
+  crashes: >-
+    With `pause`, the run pauses if the hub [blames its version for crashes](../operate/crashes.md). With `warn`,
+    which is the default, the hub only lists them and sends an alert. Needs a hub of 0.7.0.
   site.deadline: >-
     How long a site may take until it is healthy. The time starts when it is given the version, and again when it
     accepts. After that the site counts as failed.

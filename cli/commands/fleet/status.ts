@@ -47,9 +47,9 @@ export function fleetStatusCommand(context: CliContext): Command {
       ...(next && { next }),
     }));
     const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
-    const { dependencies } = fleet;
+    const { dependencies, crashes = [] } = fleet;
     if (wantsData(options.output))
-      return context.printData({ ...status, attention, ending, ...(dependencies && { dependencies }) });
+      return context.printData({ ...status, attention, crashes, ending, ...(dependencies && { dependencies }) });
     context.print(describeHealth(status.health), "", attention.length === 0 ? "nothing needs you" : "needs you:");
     // The items are not printed as a table, because a table would cut off the advice.
     for (const { title, reason, next } of attention)
@@ -113,7 +113,7 @@ function withoutJoins(error: unknown): JoinList {
   throw error;
 }
 
-/** The JSON of `skerry fleet status -o json`, without `attention`, `ending` and `dependencies`. */
+/** The JSON of `fleet status`, without `attention`, `crashes`, `ending` and `dependencies`. */
 export interface FleetStatus {
   fleet: string;
   now: string;

@@ -1,4 +1,5 @@
 import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
+import { crashDetails } from "../../../hub/common/texts/crash-items.ts";
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
 import { formatCount, standingText } from "../../../hub/common/texts/labels.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
@@ -39,6 +40,7 @@ function summaryLines(run: RunView): string[] {
   return [
     ...head,
     ...reasonLines(run),
+    ...(run.crashes ?? []).flatMap((each) => [crashDetails(each), ...(next?.includes(each.next) ? [] : [each.next])]),
     ...(run.inCommon ?? []).map((trait) => `in common: ${trait.words}`),
     ...(next === undefined ? [] : [next]),
   ];

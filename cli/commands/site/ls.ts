@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { CONDITIONS, type Condition } from "../../../hub/common/contract/fleet.ts";
+import { LISTED_STATES, type ListedState } from "../../../hub/common/contract/fleet.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { type OutputOption, outputOption } from "../../../shared/output/option.ts";
@@ -12,7 +12,7 @@ import { withHubAddress } from "../options.ts";
 
 interface ListOptions extends HubOptions, OutputOption {
   selector?: string;
-  state?: Condition[];
+  state?: ListedState[];
   version?: string;
   image?: string;
   waiting?: true;
@@ -23,7 +23,7 @@ export function siteLsCommand(context: CliContext): Command {
     .option("-l, --selector <labels>", "only sites with these labels, as for kubectl: ring=lab,region in (north,south)")
     .option("--version <version>", "only sites that run this version: 1.4.0 or pos@1.4.0")
     .option("--image <image>", "only sites that run this image: till or registry.example.com/till:1.2.0", parseImage)
-    .option("--state <states>", `only sites in these conditions: ${CONDITIONS.join(", ")}`, parseConditions)
+    .option("--state <states>", `only sites in these conditions: ${LISTED_STATES.join(", ")}`, parseConditions)
     .option("--waiting", "list the machines that ask to join instead")
     .addOption(outputOption())
     .action(async (options: ListOptions) => {
@@ -44,10 +44,10 @@ function parseImage(text: string): string {
   throw new AppError("usage", `--image ${text} is not an image`, { fix: "write NAME, NAME:TAG or NAME@sha256:..." });
 }
 
-function parseConditions(text: string): Condition[] {
+function parseConditions(text: string): ListedState[] {
   return text.split(",").map((word) => {
-    const condition = CONDITIONS.find((known) => known === word.trim());
+    const condition = LISTED_STATES.find((known) => known === word.trim());
     if (condition !== undefined) return condition;
-    throw new AppError("usage", `--state ${word} is not a condition`, { fix: `use ${CONDITIONS.join(", ")}` });
+    throw new AppError("usage", `--state ${word} is not a condition`, { fix: `use ${LISTED_STATES.join(", ")}` });
   });
 }

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import type { Crash } from "../../../hub/common/contract/crashes.ts";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import {
   type ActionView,
@@ -8,6 +9,7 @@ import {
   siteDetails,
   siteObjectList,
 } from "../../../hub/common/contract/site.ts";
+import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts/crash-text.ts";
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
 import { CONDITION, CONNECTION, flagText, headText, podText } from "../../../hub/common/texts/labels.ts";
 import { networkRows, reconnectText } from "../../../hub/common/texts/network-text.ts";
@@ -55,7 +57,7 @@ export function siteShowCommand(context: CliContext): Command {
       ...site.bundles.flatMap((bundle) => bundleRows(bundle, site)),
     ]);
     if (objects !== null) {
-      const rows = objectRows(objects);
+      const rows = objectRows(objects, site);
       const heading = rows.length === 0 ? "no objects" : "objects:";
       context.print("", objects.missing === null ? heading : `no list of objects: ${objects.missing}`);
       context.printDetails(rows);
@@ -96,17 +98,19 @@ async function askForObjects(hub: HubClient, id: string): Promise<SiteObjectList
 }
 
 /** The hub lists the objects with a problem first. */
-function objectRows({ bundles }: SiteObjectList): Cell[][] {
-  return bundles.flatMap(({ objects, more, podsMissing }) => [
-    ...objects.slice(0, SHOWN_OBJECTS).flatMap((object) => [objectRow(object), ...podRows(object)]),
+function objectRows({ bundles }: SiteObjectList, site: Site): Cell[][] {
+  const crashOf = (name: string) => recentCrash(site.bundles.find(({ bundle }) => bundle === name)?.crashes);
+  return bundles.flatMap(({ bundle, objects, more, podsMissing }) => [
+    ...objects.slice(0, SHOWN_OBJECTS).flatMap((object) => [objectRow(object, crashOf(bundle)), ...podRows(object)]),
     ...moreRow("  ", objects.length + more - SHOWN_OBJECTS),
     ...(podsMissing === null ? [] : [["  Pods", `not all can be listed: ${podsMissing}`]]),
   ]);
 }
 
-function objectRow({ kind, namespace, name, health, reason, drift }: KubeObject): Cell[] {
+function objectRow(object: KubeObject, crash: Crash | undefined): Cell[] {
+  const { kind, namespace, name, health, reason, drift } = object;
   const text = [health, reason, drift].filter((part) => part !== null).join(": ");
-  const tone = drift === null ? OBJECT_TONES[health] : "warn";
+  const tone = crashingLabel(object, crash)?.tone ?? (drift === null ? OBJECT_TONES[health] : "warn");
   return [`  ${kind} ${namespace === "" ? name : `${namespace}/${name}`}`, { text, tone }];
 }
 
@@ -181,11 +185,22 @@ function bundleRows(bundle: Bundle, site: Site): Cell[][] {
     ...(objects === null
       ? []
       : [["  objects", `${objects.healthy} of ${objects.total} healthy, ${objects.drifted} changed by others`]]),
+    ...crashRows(bundle),
     ...(images === undefined || why?.includes(images.message) ? [] : [["  images", describeImages(images)]]),
     ...flags.map((flag) => ["  note", flagText(flag, epoch)]),
     ...(lastFailure == null ? [] : [["  last failure", failureText(lastFailure)]]),
     ...(before === undefined ? [] : [["  ran before", `${before.version ?? before.digest} until ${before.until}`]]),
     ...actions.map((action) => ["  action", actionText(action)]),
+  ];
+}
+
+function crashRows({ crashes }: Bundle): Cell[][] {
+  if (crashes === undefined || (crashes.total === 0 && crashes.last === undefined)) return [];
+  const { total, lastDay, last } = crashes;
+  const counts = `${lastDay} in the last day, ${total} with this version`;
+  return [
+    ["  crashes", lastDay === 0 ? counts : toned(counts, "warn")],
+    ...(last ? [["  last crash", `${last.at}${last.version ? ` with ${last.version}` : ""}: ${crashText(last)}`]] : []),
   ];
 }
 

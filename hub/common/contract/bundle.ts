@@ -11,6 +11,7 @@ import {
 } from "../../../shared/documents/schema-types.ts";
 import { ERROR_CODES } from "../../../shared/errors.ts";
 import { RUN_PHASES } from "../../../shared/run-verbs.ts";
+import { crashRate } from "./crashes.ts";
 import { runResult } from "./run-status.ts";
 
 /** These schemas describe bundles: their versions, who published them, and where they run. */
@@ -67,6 +68,8 @@ const bundleVersion = z.object({
   sites: z.object({ count, first: z.array(siteId) }),
   /** Counts the sites that should run the version but do not run it yet. */
   waiting: z.object({ count, first: z.array(siteId) }),
+  /** The hub keeps the counts of each site's last five versions. It is left out if it has none. */
+  crashRate: z.optional(crashRate),
 });
 
 /** The hub answers `GET /api/v1/bundles/{name}` with these details. */

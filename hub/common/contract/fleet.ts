@@ -18,6 +18,7 @@ import { EVENT_KINDS } from "../../../shared/messages/event.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/messages/report.ts";
 import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
+import { commonTrait, crashesView, siteCrashes } from "./crashes.ts";
 import { dependencyView } from "./dependencies.ts";
 import { factsView } from "./facts.ts";
 import { networkView, settingsView } from "./network.ts";
@@ -47,6 +48,9 @@ export const CONDITIONS = [
   "unhealthy", // something that the site runs is unhealthy, or the site lacks a bundle
   "healthy",
 ] as const;
+
+/** Sites can be listed by these states. A `crashing` site has had a crash in the last day. */
+export const LISTED_STATES = [...CONDITIONS, "crashing"] as const;
 
 /**
  * These codes say why a site is not healthy. Newer hubs may add codes, so the schemas accept any
@@ -124,6 +128,8 @@ export const bundleView = z.object({
   ),
   /** This is left out if the site has all images and keeps them. */
   images: z.optional(z.object({ state: z.enum(IMAGE_STATES), message: z.string() })),
+  /** This is left out if the site does not count crashes. Agents before 0.7.0 do not. */
+  crashes: z.optional(siteCrashes),
   /** Describes the assignment, or is null if there is none. */
   wanted: z.nullable(
     z.object({
@@ -313,9 +319,9 @@ export const runView = z.object({
   because: runStatus,
   /**
    * Lists what keeps the run from giving its version to further sites. The kinds are `person`,
-   * `gate`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`, `mirror`, `after` and
-   * `queued`, and newer hubs may add kinds. It is left out for archived runs, and by hubs before
-   * 0.6.0.
+   * `gate`, `crashes`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`, `mirror`,
+   * `after` and `queued`, and newer hubs may add kinds. It is left out for archived runs, and by
+   * hubs before 0.6.0.
    */
   blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
   /** It is left out for archived runs, and by hubs before 0.6.0. */
@@ -344,18 +350,9 @@ export const runView = z.object({
    * Lists traits that the failed sites share, and that so few successful sites have that chance is
    * unlikely. It is left out if there is no such trait, and by hubs before 0.4.0.
    */
-  inCommon: z.optional(
-    z.array(
-      z.object({
-        trait: z.string(),
-        failed: count,
-        allFailed: count,
-        others: count,
-        allOthers: count,
-        words: z.string(),
-      }),
-    ),
-  ),
+  inCommon: z.optional(z.array(commonTrait)),
+  /** Lists the versions that crash more than before at the rollout's sites, if there are any. */
+  crashes: z.optional(z.array(crashesView)),
   /**
    * Lists the run's sites at which the bundle is suspended. It is left out if there are none, and
    * by hubs before 0.4.0.
@@ -447,6 +444,8 @@ export const fleetView = z.object({
    * 0.4.0 leave it out.
    */
   images: z.optional(z.record(shortDigest, z.array(z.string()))),
+  /** Lists the versions that crash more than before. It is left out if there are none. */
+  crashes: z.optional(z.array(crashesView)),
   /** Gives the state of everything that the hub depends on. Hubs before 0.6.0 leave it out. */
   dependencies: z.optional(z.array(dependencyView)),
   /** Lists the dependencies that have failed. Hubs before 0.3.0 leave it out. */
@@ -511,6 +510,7 @@ export const eventList = z.object({ events: z.array(eventView), next: z.nullable
 
 export type Connection = (typeof CONNECTIONS)[number];
 export type Condition = (typeof CONDITIONS)[number];
+export type ListedState = (typeof LISTED_STATES)[number];
 export type SiteCause = (typeof SITE_CAUSES)[number];
 export type BundleState = (typeof BUNDLE_STATES)[number];
 export type BundleView = z.infer<typeof bundleView>;

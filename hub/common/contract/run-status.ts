@@ -45,7 +45,9 @@ const pauseReason = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("nobody"), wave: z.nullable(dnsLabel), sites: count }),
   // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),
-  z.object({ kind: z.literal("person"), who: z.string(), reason: z.string() }),
+  // A pause for crashes is not a kind of its own, because released versions of `skerry` refuse
+  // kinds that they do not know.
+  z.object({ kind: z.literal("person"), who: z.string(), reason: z.string(), crashes: z.optional(z.literal(true)) }),
   // The rollout file is invalid or deleted.
   z.object({ kind: z.literal("file"), words: z.string() }),
 ]);

@@ -4,6 +4,7 @@ import type { DependencyView } from "../contract/dependencies.ts";
 import type { FleetView, RunView, SiteView } from "../contract/fleet.ts";
 import type { RolloutWarningCode } from "../contract/standing.ts";
 import type { AttentionItem } from "./attention-item.ts";
+import { crashItems, isToldByCrashes } from "./crash-items.ts";
 import { dependencyText, needsPerson, usedDependencies } from "./dependency-text.ts";
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "./freeze-text.ts";
 import { failedFirst, formatCount, hasFailed, type IconName, PHASE, phaseLabel } from "./labels.ts";
@@ -37,8 +38,9 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
       const reason = "find out which one is right before you accept one";
       return { key: alarm, sign: BAD, title: alarm, reason, since: null, href: "#waiting" };
     }),
+    ...crashItems(fleet),
     ...failedFirst(fleet.runs, (run) => run)
-      .filter((run) => verdictOf(run).needsPerson && !waitsOnlyForFleet(run, fleet))
+      .filter((run) => verdictOf(run).needsPerson && !waitsOnlyForFleet(run, fleet) && !isToldByCrashes(run))
       .map((run) => runItem(run, fleet)),
     ...rolloutWarnings(fleet),
     ...pausedFleet(fleet),

@@ -66,6 +66,7 @@ export type ShownCondition = keyof typeof CONDITION;
 
 export const WARNING = {
   barred: { text: "blocked", icon: "cross", tone: "bad" },
+  crashing: { text: "crashing", icon: "bang", tone: "warn" },
   withheld: { text: "updates withheld", icon: "clock", tone: "warn" },
   held: { text: "held from the hub", icon: "pause", tone: "away" },
   suspended: { text: "suspended", icon: "pause", tone: "warn" },
@@ -259,7 +260,7 @@ export function headText({ head, withheld, synced, stale }: SiteView): string | 
 }
 
 /** For example: `2026-11-02 08:00 UTC`. */
-function formatMinute(time: string): string {
+export function formatMinute(time: string): string {
   return `${time.slice(0, 10)} ${time.slice(11, 16)} UTC`;
 }
 

@@ -5,6 +5,7 @@ import { describeSuspension, describeSuspensions, suspensionsOf } from "../../..
 import type { BundleView, SiteCause, SiteView } from "../contract/fleet.ts";
 import type { BehindView } from "../contract/standing.ts";
 import { CODE_TEXT } from "./code-text.ts";
+import { siteCrashText } from "./crash-text.ts";
 import { flagText, hasWantedFailed, headText, isStillFailed, type SiteWarning } from "./labels.ts";
 import { reconnectText } from "./network-text.ts";
 import { causesOf, isBroken } from "./site-health.ts";
@@ -99,6 +100,7 @@ export function reasonsOf(site: SiteView): Reason[] {
   if (site.stale && site.connection === "online") add(SILENCE.stale, { since: site.lastHeard });
   const isExplained = found.length > ofMachine.length || ofMachine.some(({ code }) => code === site.cause?.code);
   if (!isExplained && site.condition !== "moving") add(site.cause?.message);
+  for (const bundle of site.bundles) add(siteCrashText(bundle), { warning: "crashing" });
   for (const entry of site.behind ?? []) if (!isMissingBundle(site, entry)) add(entry.message, { warning: "behind" });
   for (const { bundle, flags, epoch, ahead } of site.bundles) {
     for (const flag of flags) add(`${bundle}: ${flagText(flag, epoch)}`, { warning: "flagged" });

@@ -17,6 +17,11 @@ export function shownCondition(site: SiteView): ShownCondition {
   return bundles.some(hasWantedFailed) ? "rolledBack" : "refused";
 }
 
+/** Whether a version that the site runs has crashed there in the last day. */
+export function hasCrashes({ condition, bundles }: Pick<SiteView, "condition" | "bundles">): boolean {
+  return condition !== "retired" && bundles.some(({ crashes }) => (crashes?.lastDay ?? 0) > 0);
+}
+
 /** A retired site has no warnings. */
 export function warningsOf({
   condition,
@@ -34,6 +39,7 @@ export function warningsOf({
   const warns = (warning: MachineWarning) => facts?.warnings.some(({ code }) => code === warning) === true;
   const applies: Readonly<Record<SiteWarning, boolean>> = {
     barred: barred !== null,
+    crashing: hasCrashes({ condition, bundles }),
     withheld: withheld !== null,
     held: heldSince != null,
     suspended: suspended !== undefined,

@@ -74,6 +74,10 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "pause":
       return `${without} without this version will not get it until a person resumes the run.`;
     case "resume":
+      if (blockersOf(run)[0]?.kind === "crashes")
+        return `You accept the crashes so far, and ${without} can get this version. New crashes can pause the run again.`;
+      if (resumesLateSites(run) && run.crashes !== undefined)
+        return "You accept the crashes so far, and sites that wait for a person go on. The run stays as it is.";
       if (resumesLateSites(run))
         return "The sites that are behind and wait for a person go on. The run stays as it is.";
       return `The run continues: ${without} can get this version. It pauses again if the failures are still there.`;

@@ -4,7 +4,7 @@ import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import { dnsLabel, labelKey, siteId, textPattern, version } from "../../../shared/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
-import { CONDITIONS } from "../../common/contract/fleet.ts";
+import { LISTED_STATES } from "../../common/contract/fleet.ts";
 import {
   siteDetails as detailsSchema,
   siteList as listSchema,
@@ -38,7 +38,7 @@ const conditions = z.pipe(
     z.string(),
     z.transform((text: string) => text.split(",")),
   ),
-  z.array(z.enum(CONDITIONS)),
+  z.array(z.enum(LISTED_STATES)),
 );
 
 const LIST = {
@@ -48,7 +48,7 @@ const LIST = {
   query: z.strictObject({
     /** The syntax is that of `kubectl get -l`, as in `ring=lab,region in (north,south),!closed`. */
     selector: z.optional(selector),
-    /** Selects sites by a comma-separated list of conditions. */
+    /** Selects sites by a comma-separated list of conditions, which may include `crashing`. */
     state: z.optional(conditions),
     /** Selects only the sites that run this bundle or should run it. */
     bundle: z.optional(dnsLabel),

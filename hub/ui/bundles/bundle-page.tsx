@@ -1,6 +1,8 @@
 import type { BundleDetails, BundleVersionView } from "../../common/contract/bundle.ts";
+import { crashItems } from "../../common/texts/crash-items.ts";
 import { formatCount, phaseLabel, resultLabel } from "../../common/texts/labels.ts";
 import { runHref, sitesHref } from "../../common/texts/links.ts";
+import { AttentionRows } from "../parts/attention-row.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
@@ -8,17 +10,22 @@ import { Loading, Refused } from "../parts/states.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { fleetView, hubMessages } from "../state/hub-stream.ts";
+import { CrashBars } from "./crash-bars.tsx";
 
 /** Lists a bundle's versions, who signed them, what they were built from, and where they run. */
 export function BundlePage({ name }: { name: string }) {
   const { data, refusal } = useHub<BundleDetails>(`/api/v1/bundles/${name}`, hubMessages.value);
+  const fleet = fleetView.value;
+  const crashes = fleet?.crashes?.filter(({ bundle }) => bundle === name) ?? [];
   return (
     <>
       <PageTitle title={name} above={<a href="/bundles">Bundles</a>} />
       {refusal !== null && <Refused refusal={refusal} />}
+      {fleet && crashes.length > 0 && <AttentionRows items={crashItems({ crashes })} fleet={fleet} />}
       {data === null && refusal === null && <Loading what="the versions" />}
       {data !== null && (
         <>
+          <CrashBars versions={data.versions} listed={crashes} />
           {data.history.times.length > 0 && (
             <section aria-labelledby="history">
               <h2 id="history">Sites on each version</h2>

@@ -2,6 +2,7 @@ import type { BundleDetails } from "../../common/contract/bundle.ts";
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
 import { behindGroups } from "../../common/texts/behind-groups.ts";
+import { crashDetails } from "../../common/texts/crash-items.ts";
 import { gateSentences } from "../../common/texts/gate-text.ts";
 import { formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { bundleHref, rolloutHref, sitesHref } from "../../common/texts/links.ts";
@@ -84,6 +85,20 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
         <WithCode text={withButtonNames(run.words, buttons)} />
         <Reasons reasons={run.reasons} />
       </div>
+      {run.crashes?.map((each) => (
+        <p
+          key={`${each.digest} ${each.values}`}
+          class={`site-reason run-crashes tone-${each.verdict === "watched" ? "warn" : "bad"}`}
+        >
+          <span>
+            {crashDetails(each)}{" "}
+            {!run.next?.includes(each.next) && <WithCode text={withButtonNames(each.next, buttons)} />}
+          </span>
+          {each.sites > 0 && (
+            <a href={sitesHref({ is: "crashing", find: `${each.bundle}@${each.version}` })}>Sites that crash</a>
+          )}
+        </p>
+      ))}
       {run.inCommon?.map(({ trait, words }) => (
         <p key={trait} class="in-common">
           <b>In common:</b> {words}

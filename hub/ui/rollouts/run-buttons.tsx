@@ -72,6 +72,7 @@ function usualVerbs(run: RunView): Verb[] {
     ? ["revert", "retry", "start"]
     : ["approve", run.phase === "paused" ? "resume" : "pause", "retry", "revert", "start"];
   if (resumesLateSites(run)) wanted.unshift("resume");
+  else if (run.crashes !== undefined && !wanted.includes("resume")) wanted.push("resume");
   return wanted.filter((verb) => run.verbs.includes(verb));
 }
 

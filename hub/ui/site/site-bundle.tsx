@@ -2,6 +2,7 @@ import { describeImages } from "../../../shared/messages/report.ts";
 import { suspensionsOf } from "../../../shared/messages/suspension.ts";
 import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
+import { recentCrash } from "../../common/texts/crash-text.ts";
 import { hasWantedFailed, isPresentFailure, STATE } from "../../common/texts/labels.ts";
 import { bundleHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
@@ -11,6 +12,7 @@ import { Fold } from "../parts/fold.tsx";
 import { withButtonNames } from "../parts/page-words.ts";
 import { WithCode } from "../parts/summary.tsx";
 import { SiteAction } from "./site-actions.tsx";
+import { CrashCounts, LastCrash } from "./site-crashes.tsx";
 import { LastFailure, VersionHistory } from "./site-history.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 import { SiteObjects } from "./site-objects.tsx";
@@ -27,10 +29,15 @@ interface Props {
 /** Shows the running version, the assigned version, why they differ, and the earlier versions. */
 export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const site = view.id;
-  const { bundle: name, version, digest, values, record, state, since, objects, images, wanted } = bundle;
+  const { bundle: name, version, digest, values, record, state, since, objects, images, wanted, crashes } = bundle;
   const isSame = wanted !== null && wanted.digest === digest;
   const allowsLogs = (of = "") => details?.withoutLogs?.includes(of) !== true;
-  const isUnwell = hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
+  const crash = recentCrash(crashes);
+  const isUnwell = crash !== undefined || hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
+  const failure = details?.lastFailure;
+  // After a rollback, the failure is still the latest thing that has happened to the bundle.
+  const isFailurePresent =
+    failure != null && (isPresentFailure(bundle, failure.digest) || (state === "reverted" && crash === undefined));
   return (
     <article class="site-bundle" aria-labelledby={`bundle-${name}`}>
       <h3 id={`bundle-${name}`} tabIndex={-1}>
@@ -65,6 +72,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
             </dd>
           </div>
         )}
+        {digest !== null && <CrashCounts crashes={crashes} />}
       </dl>
       {details !== null && (
         <>
@@ -79,28 +87,16 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
               <b>Images</b> {describeImages(images)}
             </p>
           )}
-          {details.lastFailure !== null && (
-            <LastFailure
-              failure={details.lastFailure}
-              isPast={!isPresentFailure(bundle, details.lastFailure.digest)}
-              isSaidAbove={isSaidAbove(details.lastFailure.message ?? "", view, bundle)}
-            />
-          )}
-          {details.lastFailure !== null && !allowsLogs(bundle.failed?.digest) && (
-            <p class="site-why">
-              <b>Logs:</b> This version does not let the site send its logs to the hub. To read them, run{" "}
-              <code>skerry-agent status</code> at the site. To see the logs of later versions here, add{" "}
-              <code>{"logs: { sites: {} }"}</code> to <code>bundle.yaml</code> before you release them.
-            </p>
-          )}
-          {details.lastFailure !== null && allowsLogs(bundle.failed?.digest) && (
-            <SiteLogs
-              key={site}
-              site={site}
-              requests={{ "Logs of the failed version": { bundles: [name], of: "failed" } }}
-            />
+          {isFailurePresent && <Failure site={view} bundle={bundle} details={details} />}
+          {crashes?.last !== undefined && (
+            <LastCrash site={site} bundle={name} last={crashes.last} hasLogs={allowsLogs(digest ?? "")} />
           )}
           <VersionHistory history={details.history} now={now} />
+          {details.lastFailure !== null && !isFailurePresent && (
+            <Fold name={`failure-${name}`} summary="An earlier update that failed">
+              <Failure site={view} bundle={bundle} details={details} />
+            </Fold>
+          )}
           {details.diff !== null && (
             <Fold name={`diff-${name}`} summary="What the prepared version would change here">
               <DiffView {...details.diff} />
@@ -126,9 +122,42 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           changed={JSON.stringify([digest, state, objects])}
           isOpenAtFirst={view.connection === "online" && (isUnwell || objects.drifted > 0)}
           hasLogs={allowsLogs(digest ?? "")}
+          crash={crash}
         />
       )}
     </article>
+  );
+}
+
+/** Shows the last update that failed, and how to get its logs. */
+function Failure({
+  site,
+  bundle,
+  details,
+}: Pick<Props, "site" | "bundle"> & { details: NonNullable<Props["details"]> }) {
+  const { lastFailure: failure, withoutLogs } = details;
+  if (failure === null) return null;
+  return (
+    <>
+      <LastFailure
+        failure={failure}
+        isPast={!isPresentFailure(bundle, failure.digest)}
+        isSaidAbove={isSaidAbove(failure.message ?? "", site, bundle)}
+      />
+      {withoutLogs?.includes(bundle.failed?.digest ?? "") ? (
+        <p class="site-why">
+          <b>Logs:</b> This version does not let the site send its logs to the hub. To read them, run{" "}
+          <code>skerry-agent status</code> at the site. To see the logs of later versions here, add{" "}
+          <code>{"logs: { sites: {} }"}</code> to <code>bundle.yaml</code> before you release them.
+        </p>
+      ) : (
+        <SiteLogs
+          key={site.id}
+          site={site.id}
+          requests={{ "Logs of the failed version": { bundles: [bundle.bundle], of: "failed" } }}
+        />
+      )}
+    </>
   );
 }
 

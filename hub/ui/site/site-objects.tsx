@@ -1,4 +1,6 @@
+import type { Crash } from "../../common/contract/crashes.ts";
 import type { SiteObjectList } from "../../common/contract/site.ts";
+import { crashingLabel } from "../../common/texts/crash-text.ts";
 import { formatCount, type Label, podText } from "../../common/texts/labels.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
@@ -24,6 +26,8 @@ interface TreeProps {
   /** The tree is loaded again whenever this value changes. */
   changed: unknown;
   hasLogs: boolean;
+  /** This is the running version's last crash, if it is less than a day old. */
+  crash: Crash | undefined;
 }
 
 /**
@@ -37,7 +41,7 @@ export function SiteObjects({ isOpenAtFirst, ...tree }: TreeProps & { isOpenAtFi
   );
 }
 
-function Tree({ site, bundle: name, changed, hasLogs }: TreeProps) {
+function Tree({ site, bundle: name, changed, hasLogs, crash }: TreeProps) {
   const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${site}/objects`, changed);
   if (data === null)
     return refusal === null ? <Loading what="the objects: the hub asks the site" /> : <Refused refusal={refusal} />;
@@ -56,7 +60,7 @@ function Tree({ site, bundle: name, changed, hasLogs }: TreeProps) {
                   {kind}
                   <ul>
                     {members.map((object) => (
-                      <ObjectRow key={`${object.apiVersion} ${object.name}`} {...{ site, object, hasLogs }} />
+                      <ObjectRow key={`${object.apiVersion} ${object.name}`} {...{ site, object, hasLogs, crash }} />
                     ))}
                   </ul>
                 </li>
@@ -78,11 +82,17 @@ function Tree({ site, bundle: name, changed, hasLogs }: TreeProps) {
   );
 }
 
-function ObjectRow({ site, object, hasLogs }: { site: string; object: KubeObject; hasLogs: boolean }) {
+function ObjectRow({
+  site,
+  object,
+  hasLogs,
+  crash,
+}: Pick<TreeProps, "site" | "hasLogs" | "crash"> & { object: KubeObject }) {
   const { kind, namespace, name, health, reason, drift, pods, morePods } = object;
   const logs = { workload: `${kind}/${name}`, namespace };
   const hasRestarted = pods.some(({ restarts }) => restarts > 0);
-  const { text, icon, tone } = HEALTH[health];
+  const crashing = crashingLabel(object, crash);
+  const { text, icon, tone } = crashing ?? HEALTH[health];
   return (
     <li class={`tone-${tone}`}>
       <Icon name={icon} /> <code>{name}</code> <span class="object-health">{text}</span>
@@ -95,7 +105,11 @@ function ObjectRow({ site, object, hasLogs }: { site: string; object: KubeObject
       {pods.length + morePods > 0 && (
         <ul>
           {pods.map((pod) => (
-            <PodRow key={pod.name} pod={pod} />
+            <PodRow
+              key={pod.name}
+              pod={pod}
+              sign={(pod.restarts > 0 && pod.health !== "failed" && crashing) || HEALTH[pod.health]}
+            />
           ))}
           {morePods > 0 && <li class="quiet">{formatCount(morePods, "more Pod")}</li>}
         </ul>
@@ -111,8 +125,7 @@ function ObjectRow({ site, object, hasLogs }: { site: string; object: KubeObject
   );
 }
 
-function PodRow({ pod }: { pod: Pod }) {
-  const { icon, tone } = HEALTH[pod.health];
+function PodRow({ pod, sign: { icon, tone } }: { pod: Pod; sign: Label }) {
   return (
     <li class={`tone-${tone}`}>
       <Icon name={icon} /> <code>{pod.name}</code> <span class="object-health">{podText(pod)}</span>

@@ -3,8 +3,8 @@ import type { EventList as Events, SiteView } from "../../common/contract/fleet.
 import type { SiteDetails } from "../../common/contract/site.ts";
 import { CONDITION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
-import { reasonsOf } from "../../common/texts/site-reason.ts";
-import { shownCondition } from "../../common/texts/site-warnings.ts";
+import { type Reason, reasonsOf } from "../../common/texts/site-reason.ts";
+import { hasCrashes, shownCondition } from "../../common/texts/site-warnings.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Badge } from "../parts/icon.tsx";
@@ -44,6 +44,7 @@ export function SitePage({ id }: { id: string }) {
         above={<a href="/">Fleet</a>}
       >
         <Badge sign={CONDITION[shownCondition(site)]} />
+        {hasCrashes(site) && <Badge sign={WARNING.crashing} />}
         {site.heldSince != null && <Badge sign={WARNING.held} />}
         {site.suspended !== undefined && <Badge sign={WARNING.suspended} />}
         {site.reconnectSeconds !== undefined && <Badge sign={WARNING.reconnecting} />}
@@ -114,14 +115,16 @@ function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"]
 function Reasons({ site }: { site: SiteView }) {
   const reasons = reasonsOf(site);
   if (reasons.length === 0) return null;
+  const condition = shownCondition(site);
+  const isWrong = PROBLEMS.has(site.condition) || condition === "unhealthy" || hasCrashes(site);
+  const toneOf = (warning: Reason["warning"]) =>
+    (warning === "crashing" ? WARNING.crashing : CONDITION[condition]).tone;
   return (
     <section aria-labelledby="reasons">
-      <h2 id="reasons">
-        {PROBLEMS.has(site.condition) || shownCondition(site) === "unhealthy" ? "What is wrong here" : "Good to know"}
-      </h2>
+      <h2 id="reasons">{isWrong ? "What is wrong here" : "Good to know"}</h2>
       <ul>
-        {reasons.map(({ text, since }) => (
-          <li key={text} class={`site-reason tone-${CONDITION[shownCondition(site)].tone}`}>
+        {reasons.map(({ text, since, warning }) => (
+          <li key={text} class={`site-reason tone-${toneOf(warning)}`}>
             <span>
               <WithCode text={text} />
             </span>

@@ -46,6 +46,11 @@ export function limitSnapshot(
     standings: (snapshot.standings ?? [])
       .filter(({ rollout }) => limits.isVisibleRollout(rollout))
       .map((standing) => limitStanding(standing, limits)),
+    crashes: (snapshot.crashes ?? []).map(({ bundle, entries }) => ({
+      bundle,
+      entries: entries.map((entry) => ({ ...entry, rollouts: entry.rollouts.filter(limits.isVisibleRollout) })),
+      ...(!grants.some((grant) => covers(grant, { bundle, labels: null })) && { isPartial: true as const }),
+    })),
     bundles: new Map([...snapshot.bundles].filter(([bundle]) => isVisibleBundle(bundle))),
     rolloutFiles:
       snapshot.rolloutFiles && new Map([...snapshot.rolloutFiles].filter(([name]) => limits.isVisibleRollout(name))),

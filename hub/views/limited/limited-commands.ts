@@ -12,6 +12,7 @@ import {
 } from "../../people/commands.ts";
 import { forbidden } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
+import { itemOf } from "../../rollout/sites/evidence.ts";
 import type { HubPort, Snapshot } from "../snapshot.ts";
 
 /**
@@ -43,6 +44,15 @@ export function checkRunCommand(command: RunCommand, hub: HubPort, grants: reado
   const selected = snapshot.members.filter(({ labels }) => matchesLabels(sites, labels));
   if (!selected.every((member) => isAllowed(member, bundle)))
     throw forbidden("start needs a role for all sites of the rollout");
+}
+
+/** An acceptance of crashes ends their entry for all sites. `snapshot` must be unfiltered. */
+export function mayAcceptCrashes(bundle: string, { members }: Snapshot, grants: readonly Grant[]): boolean {
+  const allowing = grantsFor(grants, "resume");
+  return members.every(
+    ({ site, labels }) =>
+      itemOf(site, bundle) === undefined || allowing.some((grant) => covers(grant, { bundle, labels })),
+  );
 }
 
 /**

@@ -8,7 +8,13 @@ import { forbidden } from "../../people/limit-pause.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import type { HubPort } from "../snapshot.ts";
 import { type LimitedMembers, limitSnapshot } from "./limit-snapshot.ts";
-import { checkRunCommand, limitLogCommand, limitOperationCommand, limitSiteCommand } from "./limited-commands.ts";
+import {
+  checkRunCommand,
+  limitLogCommand,
+  limitOperationCommand,
+  limitSiteCommand,
+  mayAcceptCrashes,
+} from "./limited-commands.ts";
 
 const EVENTS_PER_READ = 1000;
 
@@ -54,9 +60,11 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     logs: async (command) => hub.logs(limitLogCommand(command, read(), grants)),
     operate: async (command) => hub.operate(limitOperationCommand(command, read(), grants)),
     act: async (command) => {
-      if ((await findRun(command.run)) === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
+      const seen = await findRun(command.run);
+      if (seen === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
       checkRunCommand(command, hub, grants);
-      return hub.act({ ...command, isLimited: isLimitedFor(command.verb) });
+      const lacksSites = command.verb === "resume" && !mayAcceptCrashes(seen.run.target.bundle, hub.read(), grants);
+      return hub.act({ ...command, isLimited: isLimitedFor(command.verb), ...(lacksSites && { lacksSites }) });
     },
     actOnFleet: async (command) => {
       if (!isLimitedFor(command.verb)) return hub.actOnFleet(command);

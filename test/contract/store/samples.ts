@@ -1,4 +1,5 @@
 import type { AuditEntry } from "../../../hub/common/audit/entry.ts";
+import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
 import { newSite } from "../../../hub/fleet/apply-message.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
@@ -113,6 +114,10 @@ export function auditEntry(reason: string): AuditEntry {
   return { at: AT, who: "ada", ...origin, ...change, reason };
 }
 
+export function crashes(bundle: string): BundleCrashes {
+  return { bundle, entries: [{ version: "d1 ", name: "1.1.0", state: "open", since: 1_000, rollouts: [bundle] }] };
+}
+
 /** One of everything. */
 export const everything: Batch = {
   meta: { term: 3, restored: null },
@@ -122,6 +127,7 @@ export const everything: Batch = {
   assignments: [assignment("s1")],
   rollouts: [seen("pos")],
   statuses: [status("pos")],
+  crashes: [crashes("pos")],
   alerts: alerts("s1"),
   diffs: [{ run: "r1", hash: "h1", diff: { objects: [], unchanged: 1 } }],
   records: [record("s1", "record")],

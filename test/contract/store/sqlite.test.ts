@@ -80,7 +80,7 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 13,
+      version: 14,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
@@ -93,7 +93,8 @@ describe("on the disk", () => {
         alerts: [],
         freezes: [],
         archive: [],
-        programs: [{ schema: 13, version: VERSION }],
+        crashes: [],
+        programs: [{ schema: 14, version: VERSION }],
       },
     });
     expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, isUnconverted: true }, 6]);

@@ -14,6 +14,7 @@ const HEALTH = { sites: 40, unhealthy: 0, silent: 3, updating: 0 };
 const MINUTE = 60_000;
 const NOTHING: Problems = {
   paused: new Map(),
+  crashes: new Map(),
   restored: new Map(),
   approval: new Map(),
   refused: new Map(),

@@ -17,7 +17,7 @@ import {
   topicOf,
 } from "../../../shared/messages/protocol.ts";
 import { type TrustMessage, trustMessage } from "../../../shared/messages/relayed-documents.ts";
-import type { PreparedRevision } from "../../../shared/messages/report.ts";
+import type { PreparedRevision, ReportItem } from "../../../shared/messages/report.ts";
 import type { ReportedSuspension } from "../../../shared/messages/suspension.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { type VerifiedAssignment, verifyAssignment } from "../../../shared/verify/assignment.ts";
@@ -66,6 +66,8 @@ export class FakeSite {
   verifies = false;
   /** As it reports them. */
   suspended: ReportedSuspension[] = [];
+  /** Returns the crash counts for an item of a report. By default, the site does not count. */
+  crashesOf: (item: ReportItem) => ReportItem["crashes"] = () => undefined;
   /** It neither receives nor sends anything. */
   dark = false;
   /** Each version that the site installs has this floor. */
@@ -161,7 +163,11 @@ export class FakeSite {
       refused: bundles.flatMap((bundle) => bundle.refused()),
       prepared: this.prepared,
     });
-    return this.say("up/report", { number: this.number, ...report });
+    const items = report.items.map((item) => {
+      const crashes = this.crashesOf(item);
+      return crashes === undefined ? item : { ...item, crashes };
+    });
+    return this.say("up/report", { number: this.number, ...report, items });
   }
 
   event(...events: SiteEvent[]): Promise<void> {

@@ -1,6 +1,7 @@
 import { markRestored } from "../../../hub/admin/restore-command.ts";
 import { chainRows, NO_ROWS } from "../../../hub/common/audit/chain.ts";
 import type { AuditEntry, AuditRow } from "../../../hub/common/audit/entry.ts";
+import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";
@@ -38,6 +39,7 @@ interface State {
   archive: Map<string, ArchivedRun>;
   assignments: Map<string, SiteAssignment>;
   statuses: Map<string, CommitStatus>;
+  crashes: Map<string, BundleCrashes>;
   alerts: AlertState;
   rollouts: Map<string, SeenRollout>;
   diffs: Map<string, StoredDiff>;
@@ -97,6 +99,7 @@ export function memoryStore({
     archive: new Map(),
     assignments: new Map(),
     statuses: new Map(),
+    crashes: new Map(),
     alerts: { alerts: [], pending: {} },
     rollouts: new Map(),
     diffs: new Map(),
@@ -124,6 +127,7 @@ export function memoryStore({
       archive: own(from.archive),
       assignments: own(from.assignments),
       statuses: own(from.statuses),
+      crashes: own(from.crashes),
       alerts: from.alerts,
       rollouts: own(from.rollouts),
       diffs: own(from.diffs),
@@ -182,6 +186,7 @@ export function memoryStore({
         for (const id of batch.unarchived ?? []) state.archive.delete(id);
         for (const assignment of batch.assignments ?? []) state.assignments.set(assignment.site, assignment);
         if (batch.alerts !== undefined) state.alerts = batch.alerts;
+        for (const each of batch.crashes ?? []) state.crashes.set(each.bundle, each);
         for (const status of batch.statuses ?? []) state.statuses.set(status.rollout, status);
         for (const diff of batch.diffs ?? []) state.diffs.set(`${diff.run} ${diff.hash}`, diff);
         for (const [key, { run }] of state.diffs) if (batch.obsoleteDiffs?.includes(run)) state.diffs.delete(key);
@@ -325,6 +330,7 @@ function loaded(state: State): StoredState {
       .map(({ run, sites }) => ({ run, sites: [...sites] })),
     assignments: byKey(state.assignments),
     statuses: byKey(state.statuses),
+    crashes: byKey(state.crashes),
     alerts: state.alerts,
     rollouts: byKey(state.rollouts),
     roots: byKey(state.roots),

@@ -1,0 +1,31 @@
+import type { CrashesView } from "../contract/crashes.ts";
+import type { FleetView, RunView } from "../contract/fleet.ts";
+import type { AttentionItem } from "./attention-item.ts";
+import { bundleHref, rolloutHref } from "./links.ts";
+
+/** Says what has happened, in the order in which the sentences are shown. */
+export function crashDetails({ words, inCommon }: CrashesView): string {
+  return [words, ...inCommon.map((trait) => `In common: ${trait.words}.`)].join(" ");
+}
+
+/** Returns an item of the list of what needs attention for each version that crashes. */
+export function crashItems({ crashes = [] }: Pick<FleetView, "crashes">): AttentionItem[] {
+  return crashes.map((view) => {
+    const { bundle, digest, values, verdict, title, next, listedAt, rollouts, pausedRuns } = view;
+    const rollout = rollouts.find((name) => pausedRuns.some((id) => id.startsWith(`${name}-`))) ?? rollouts[0];
+    return {
+      key: `crashes ${digest} ${values}`,
+      sign: { icon: "bang", tone: verdict === "watched" ? "warn" : "bad" },
+      title: pausedRuns.length === 0 ? title : `${title}, so its rollout is paused`,
+      reason: crashDetails(view),
+      next,
+      since: listedAt,
+      href: rollout === undefined ? bundleHref(bundle) : rolloutHref(rollout),
+    };
+  });
+}
+
+/** Whether the item about the crashes already says all about the run's pause. */
+export function isToldByCrashes({ id, blockers = [], crashes = [] }: RunView): boolean {
+  return blockers.every(({ kind }) => kind === "crashes") && crashes.some(({ pausedRuns }) => pausedRuns.includes(id));
+}

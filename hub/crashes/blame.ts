@@ -1,0 +1,121 @@
+import { versionKey } from "../fleet/commits.ts";
+import { type BundleFacts, targetOf } from "../rollout/bundle-facts.ts";
+import { lastKnownGood } from "../rollout/rollback-plan.ts";
+import { siteState } from "../rollout/sites/evidence.ts";
+import { type CountingSite, predecessorsAt, type SitesOfVersion } from "./counting-sites.ts";
+import type { Blame, CrashEntry, WayBack } from "./crash-entry.ts";
+import { crashesMoreThanBefore, DAY, HOUR } from "./rules.ts";
+
+/**
+ * Crashes can rise without a fault of the version, for example while a backend is down. This file
+ * decides whether the version is to blame.
+ */
+
+const NEW_FOR = 7 * DAY;
+/** A leak crashes at regular times, so a short watch shows a little less than its true rate. */
+const AS_OFTEN = 0.8;
+/** The way back is the same at nearly all sites, and costs a rollback plan for each. */
+const WAY_BACK_SITES = 20;
+
+/**
+ * `sites` are the version's sites as the entry compares them, and at least one of them must have
+ * crashed. Returns undefined if the version is not blamed.
+ */
+export function blameOf(
+  entry: CrashEntry,
+  sites: readonly CountingSite[],
+  versions: ReadonlyMap<string, SitesOfVersion>,
+  facts: BundleFacts,
+): Blame | undefined {
+  const crashing = sites.filter(({ recent }) => recent.crashes > 0);
+  const isNew = 2 * crashing.filter(({ age, ranBefore }) => !ranBefore && age <= NEW_FOR).length > crashing.length;
+  if (!isNew || beganEarlier(entry, sites, versions.get(entry.version)?.running ?? 0)) return undefined;
+  // It takes more to withdraw the blame than to withhold it, so that the verdict does not flap.
+  const limit = entry.blame === undefined ? 1 / 2 : 3 / 4;
+  if (shareOfOthers(sites, earlierSites(entry, sites, versions), facts.now) >= limit) return undefined;
+  return { isImprovement: isImprovement(entry, sites), wayBack: wayBackOf(crashing, facts) };
+}
+
+/**
+ * A version does not answer for a rise that it has only taken over from a version without blame.
+ * The rise may have been short, so the version is compared with the hours that had a crash.
+ */
+function beganEarlier({ passedFrom, blame }: CrashEntry, sites: readonly CountingSite[], running: number): boolean {
+  if (passedFrom === undefined || passedFrom.wasBlamed || blame !== undefined) return false;
+  const compared = sites.map((site) => {
+    const day = predecessorsAt(site).at(-1)?.lastDay ?? site.past;
+    return { recent: site.recent, past: { ...day, watched: Math.min(day.watched, day.hours * HOUR) } };
+  });
+  return !crashesMoreThanBefore(compared, running);
+}
+
+/** Returns the sites that still run a version without blame which these sites have left. */
+function earlierSites(
+  { version, passedFrom }: CrashEntry,
+  sites: readonly CountingSite[],
+  versions: ReadonlyMap<string, SitesOfVersion>,
+): CountingSite[] {
+  const earlier = new Set<string>();
+  for (const site of sites) {
+    const { previous, previousValues = "" } = site.item;
+    if (previous !== undefined) earlier.add(versionKey({ digest: previous, values: previousValues }));
+    for (const each of predecessorsAt(site)) earlier.add(each.version);
+  }
+  for (const blamed of [version, ...(passedFrom?.wasBlamed ? passedFrom.versions : [])]) earlier.delete(blamed);
+  return [...earlier].flatMap((each) => versions.get(each)?.counting ?? []);
+}
+
+/**
+ * Returns how much the other sites crash, as a share of how much these sites do. Each site is
+ * compared with the others in its own hours, because an outage may have begun after its update.
+ * No site counts with more crashes than a typical one, so that a sick machine cannot decide.
+ */
+function shareOfOthers(sites: readonly CountingSite[], others: readonly CountingSite[], now: number): number {
+  if (others.length === 0) return 0;
+  const counts = sites.map(({ recent }) => recent.crashes).filter((crashes) => crashes > 0);
+  const typical = counts.toSorted((a, b) => a - b)[Math.floor(counts.length / 2)] ?? 1;
+  const sum = (of: readonly CountingSite[]) =>
+    of.reduce((all, { recent }) => all + Math.min(typical, recent.crashes), 0);
+  const byHours = Map.groupBy(sites, ({ recent }) => Math.max(1, Math.ceil(recent.watched / HOUR)));
+  let predicted = 0;
+  for (const [hours, { length }] of byHours) {
+    const inTime = others.filter(({ lastAt }) => lastAt !== null && now - lastAt <= hours * HOUR * 1000);
+    predicted += (length * sum(inTime)) / others.length;
+  }
+  return predicted / sum(sites);
+}
+
+/** A fix that helps in part must not be kept from the sites that still run the worse version. */
+function isImprovement({ passedFrom }: CrashEntry, sites: readonly CountingSite[]): boolean {
+  const replaced = sites.flatMap((site) =>
+    predecessorsAt(site).flatMap(({ version, lastDay }) => (version === passedFrom?.versions.at(-1) ? lastDay : [])),
+  );
+  return rateOf(sites.map(({ recent }) => recent)) < AS_OFTEN * rateOf(replaced);
+}
+
+function rateOf(periods: readonly { crashes: number; watched: number }[]): number {
+  const watched = periods.reduce((sum, period) => sum + period.watched, 0);
+  return periods.reduce((sum, { crashes }) => sum + crashes, 0) / Math.max(1, watched);
+}
+
+/** Asks where a person's revert would send the sites, and returns the most common answer. */
+function wayBackOf(sites: readonly CountingSite[], facts: BundleFacts): WayBack {
+  const answers = sites.slice(0, WAY_BACK_SITES).map(({ member, item }): WayBack => {
+    const site = siteState(member, facts.bundle);
+    const target = targetOf(item, site.sent, facts);
+    if (target === undefined) return { kind: "none", code: "not-found" };
+    const found = lastKnownGood({ id: site.sent?.run ?? "", target }, item, site, facts);
+    if (found.kind === "stays") return { kind: "none", code: found.code };
+    if (found.isMigrated) return { kind: "none", code: "floor" };
+    return { kind: "back", version: versionKey(found.target), name: found.target.version };
+  });
+  return mostCommon(answers, (answer) => (answer.kind === "back" ? answer.version : answer.code))[0] as WayBack;
+}
+
+/** Returns the largest group of items with the same key. */
+export function mostCommon<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
+  return [...Map.groupBy(items, keyOf).values()].reduce(
+    (most, group) => (group.length > most.length ? group : most),
+    [],
+  );
+}

@@ -1,0 +1,74 @@
+import type { ErrorCode } from "../../shared/errors.ts";
+import type { CrashVerdict } from "../common/contract/crashes.ts";
+
+/** The hub stores these entries for each bundle in which a version has crashed more than before. */
+export interface BundleCrashes {
+  bundle: string;
+  entries: readonly CrashEntry[];
+}
+
+/**
+ * Holds what the hub has concluded about the crashes of one version with its values. The counts are
+ * not stored here, because they follow from the sites' reports. Times are in ms on the hub's clock.
+ */
+export interface CrashEntry {
+  /** This is a `versionKey`. */
+  version: string;
+  /** This is the name for people, such as `1.1.0`. */
+  name: string;
+  /**
+   * An entry is `open` while the version crashes more than before. It is `watched` if it has passed
+   * to this version, which has not shown yet that it is a fix. It is `left` if no site runs the
+   * version, and can then still pass to the next one. An `ended` entry keeps what was accepted.
+   */
+  state: "open" | "watched" | "left" | "ended";
+  /** Says when the state began. */
+  since: number;
+  /** Lists the rollouts whose sites run the version. */
+  rollouts: readonly string[];
+  blame?: Blame;
+  /** The entry pauses each run only once, so that a person can let the run continue. */
+  pausedRuns?: readonly string[];
+  passedFrom?: PassedFrom;
+  accepted?: Acceptance;
+}
+
+export interface Blame {
+  /** Is true for a fix that still crashes, but less than the version that it replaces. */
+  isImprovement: boolean;
+  wayBack: WayBack;
+}
+
+/** Names the version to which a revert leads, or says why the sites cannot go back. */
+export type WayBack = { kind: "back"; version: string; name: string } | { kind: "none"; code: ErrorCode };
+
+/** The sites are compared with their past before the first of these versions. */
+export interface PassedFrom {
+  /** These are `versionKey`s, oldest first. */
+  versions: readonly string[];
+  /** This is the name of the last of them. */
+  name: string;
+  wasBlamed: boolean;
+}
+
+export interface Acceptance {
+  at: number;
+  /** Holds, by site, all crashes until then, and the crashes and their hours in the day before. */
+  sites: Readonly<Record<string, readonly [total: number, crashes: number, hours: number]>>;
+  /** Is true if the crashes had lasted for a day. That day then replaces the sites' past. */
+  isLasting: boolean;
+}
+
+/** Whether people see the entry. */
+export function isListed({ state }: CrashEntry): boolean {
+  return state === "open" || state === "watched";
+}
+
+export function verdictOf({ state, blame }: CrashEntry): CrashVerdict {
+  if (state === "watched") return "watched";
+  return blame === undefined ? "risen" : "blamed";
+}
+
+export function ended({ blame: _blame, pausedRuns: _pausedRuns, ...entry }: CrashEntry, now: number): CrashEntry {
+  return { ...entry, state: "ended", since: now };
+}

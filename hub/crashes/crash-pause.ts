@@ -1,0 +1,47 @@
+import type { PauseReason } from "../common/contract/run-status.ts";
+import { versionKey } from "../fleet/commits.ts";
+import { hasPause, isFinal, isForCrashes, type Run, withPause } from "../rollout/run.ts";
+import type { CrashEntry } from "./crash-entry.ts";
+
+export interface PausedRuns {
+  entries: readonly CrashEntry[];
+  /** Holds only the runs that have changed. */
+  runs: readonly Run[];
+}
+
+/**
+ * Pauses the runs of one bundle that would bring a blamed version to further sites. A run in its
+ * waves then waits for a person. A completed run only keeps late sites from catching up, and does
+ * that no longer than the entry lasts.
+ */
+export function pauseRuns(entries: readonly CrashEntry[], all: readonly Run[]): PausedRuns {
+  const isOf = (run: Run, { version, state }: CrashEntry) => state === "open" && versionKey(run.target) === version;
+  const runs = all
+    .filter((run) => isForCrashes(run.catchUpPause) && !entries.some((entry) => isOf(run, entry)))
+    .map(({ catchUpPause: _ended, ...run }): Run => run);
+  const marked = entries.map((entry) => {
+    const { blame, pausedRuns = [] } = entry;
+    if (blame === undefined || blame.isImprovement) return entry;
+    const due = all.filter((run) => isOf(run, entry) && mayPause(run) && !pausedRuns.includes(run.id));
+    runs.push(...due.map(paused));
+    return due.length === 0 ? entry : { ...entry, pausedRuns: [...pausedRuns, ...due.map(({ id }) => id)] };
+  });
+  return { entries: marked, runs };
+}
+
+/** Crashes never stand in the way of a rollback or of an emergency. */
+function mayPause(run: Run): boolean {
+  const { spec, stage, revert, isReturn, repeats, catchUp, catchUpPause } = run;
+  if (spec.crashes !== "pause" || spec.lane === "emergency" || isReturn || repeats === "records") return false;
+  if (revert !== undefined || (isFinal(run) && catchUp === undefined)) return false;
+  return stage.kind === "completed" ? catchUpPause === undefined : !hasPause(run, "crashes");
+}
+
+/** The reason has no counts, because they change, and because people with limited roles see it. */
+function paused(run: Run): Run {
+  const reason = `${run.target.bundle} ${run.target.version} crashes too often`;
+  const because: PauseReason = { kind: "person", who: "hub", reason, crashes: true };
+  return run.stage.kind === "completed"
+    ? { ...run, catchUpPause: because }
+    : withPause(run, { kind: "crashes", because });
+}

@@ -1,0 +1,97 @@
+import { strict as assert } from "node:assert";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import type { SiteObjects } from "../../shared/messages/site-objects.ts";
+import { type Check, counts } from "./check.ts";
+import { crashing } from "./crash-scene.ts";
+import { lookAt } from "./failure-checks.ts";
+import { calm, short } from "./scenes.ts";
+import type { Stage } from "./stage.ts";
+
+const SENTENCE = /pos 1\.4\.0 has crashed 600 times at 100 of 300 sites since .*, mostly OOMKilled in shop\/till\./;
+const POD = { name: "till-676cf755bd-krdfd", phase: "Running", ready: [1, 1] as [number, number], restarts: 6 };
+
+function objectsWith(till: object): SiteObjects {
+  const objects = [
+    { object: "apps/v1 Deployment shop/till", pods: { total: 1, first: [POD] }, ...till },
+    { object: "v1 Service shop/till" },
+  ];
+  return [{ bundle: "pos", total: 2, healthy: 2, drifted: 0, objects }];
+}
+
+/** The stage keeps the fields that a later scene leaves out, so each check removes its crashes. */
+function withCrashes(what: string, check: (stage: Stage) => Promise<void>): Check {
+  const run = async (stage: Stage) => {
+    stage.hub.show(crashing(Date.now()));
+    try {
+      await check(stage);
+    } finally {
+      stage.hub.show({ ...calm(Date.now()), crashes: [] });
+      stage.hub.siteObjects = { missing: "the site is offline" };
+    }
+  };
+  return { what, run };
+}
+
+export const CRASH_CHECKS: readonly Check[] = [
+  withCrashes("a version that crashes is told once, with its way back and its sites", async (stage) => {
+    const page = await stage.open();
+    const item = page.locator(".need", { hasText: SENTENCE });
+    await item.getByText("all 100 crashing sites have the label region=north").waitFor();
+    await item.getByText("To go back to 1.3.0").waitFor();
+    await counts(page.locator(".need"), 1);
+    await stage.shot(page, "crashes-fleet", false);
+    await item.getByRole("link").click();
+    await page.getByText('To go back to 1.3.0, choose "Revert".').waitFor();
+    await counts(page.getByText(SENTENCE), 1);
+    await stage.shot(page, "crashes-rollout", false);
+    await page.getByRole("button", { name: "Resume" }).click();
+    await page.getByRole("dialog").getByText("You accept the crashes so far").waitFor();
+    await page.keyboard.press("Escape");
+    await page.getByRole("link", { name: "Sites that crash" }).click();
+    await page.getByRole("button", { name: "100 crashing", pressed: true }).waitFor();
+  }),
+  withCrashes("a bundle's page has a bar for each version, and the one that crashes stands out", async (stage) => {
+    const page = await stage.open({}, "bundles/pos");
+    const rows = page.getByRole("region", { name: "Crashes for each site and day" }).getByRole("listitem");
+    await counts(rows, 4);
+    // 600 crashes at 300 sites in a quarter of a day are 8 for each site and day.
+    assert.match(await rows.first().innerText(), /^1\.4\.0\s+8\s+600 crashes at 300 sites/);
+    const widths = await rows.locator("i").evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().width));
+    const [newest = 0, ...earlier] = widths;
+    assert.ok(earlier.length === 3 && earlier.every((width) => 20 * width < newest), `the bars are ${widths} wide`);
+    await lookAt(stage, page, "crashes-bundle");
+  }),
+  withCrashes(
+    "a site's page leads with its crashes, and a workload that crashes is not blue or green",
+    async (stage) => {
+      const { hub } = stage;
+      const at = Date.now() - 9 * 86_400_000;
+      const words = "container till has not passed its readiness probe";
+      const failure = { kind: "failed", bundle: "pos", digest: short(2), code: "unhealthy", words } as const;
+      hub.stored.push({ row: 99, site: "s-0100", at, event: { number: 1, at: formatTimestamp(at), ...failure } });
+      try {
+        const loop = "keeps crashing: CrashLoopBackOff: container till exited with code 137 (OOMKilled)";
+        for (const [name, till] of [
+          ["loop", { health: "progressing", reason: loop }],
+          ["between", {}],
+        ] as const) {
+          hub.siteObjects = { at: Date.now(), objects: objectsWith(till) };
+          const page = await stage.open({}, "sites/s-0100");
+          const wrong = page.getByRole("region", { name: "What is wrong here" });
+          await wrong.getByText(/pos has crashed 6 times in the last day, last OOMKilled in shop\/till/).waitFor();
+          await page.getByRole("button", { name: "Log of the last crash" }).waitFor();
+          await page.getByText("An earlier update that failed").waitFor();
+          await counts(page.getByText("Last failure"), 0);
+          const rows = page.locator(".tree [class^=tone-]", { hasText: POD.name });
+          await counts(rows, 2);
+          for (const row of await rows.all())
+            assert.match((await row.getAttribute("class")) ?? "", /^tone-(bad|warn)$/);
+          await lookAt(stage, page, `crashes-site-${name}`);
+        }
+        await (await stage.open({}, "sites/s-0400")).getByText("not counted").waitFor();
+      } finally {
+        hub.stored.pop();
+      }
+    },
+  ),
+];
