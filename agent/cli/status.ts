@@ -6,6 +6,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import type { AgentConfig } from "../config.ts";
+import { crashFile } from "../crashes/crash-file.ts";
 import { holdFiles, readHoldRequests } from "../hold/hold-files.ts";
 import { holdStatus } from "../hold/hold-tracker.ts";
 import { updateHold } from "../hold/maintenance-hold.ts";
@@ -33,8 +34,15 @@ export function statusCommand(program: Command): Command {
       const status =
         (await fetchStatus(config.dataDir)) ?? (await statusOfPage(config)) ?? statusOnDisk(config, Date.now());
       const causes = status.bundles.some(({ failed }) => failed.length > 0) ? causesOnDisk(config.dataDir) : [];
-      const text = () => statusText(status) + causes.map(causeText).join("");
-      await printAnswer(options, { ...status, causes }, () => [text().trimEnd()]);
+      const crashLogs = crashLogsOnDisk(config.dataDir);
+      const text = () =>
+        [
+          statusText(status),
+          ...causes.map((cause) => causeText(cause, "failure")),
+          ...crashLogs.map((log) => causeText(log, "crash")),
+        ].join("");
+      const data = { ...status, causes, ...(crashLogs.length > 0 && { crashLogs }) };
+      await printAnswer(options, data, () => [text().trimEnd()]);
       process.exitCode = status.running === null ? 3 : 0;
     });
 }
@@ -68,6 +76,14 @@ function causesOnDisk(dataDir: string): (FailureCause & { bundle: string })[] {
   } finally {
     store.close();
   }
+}
+
+/** The agent itself reports a file that it cannot read. */
+function crashLogsOnDisk(dataDir: string): (FailureCause & { bundle: string; version: string })[] {
+  const { bundles = {} } = crashFile(dataDir, { error: () => {} }).load() ?? {};
+  return Object.entries(bundles).flatMap(([bundle, { log }]) =>
+    log === undefined ? [] : [{ bundle, version: log.version, ...log.cause }],
+  );
 }
 
 function statusOnDisk(config: AgentConfig | JoiningConfig, now: number): Status {

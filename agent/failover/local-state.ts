@@ -1,9 +1,10 @@
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
+import { CRASH_FILE } from "../crashes/crash-file.ts";
 import { holdFiles, movedHoldRequest } from "../hold/hold-files.ts";
 import { blobsOf, type ImageStore, imageStoreIn, nameOf } from "../images/image-store.ts";
 import { HISTORY_FILE } from "../network/history-file.ts";
@@ -40,13 +41,16 @@ export class LocalState {
 
   /** The hash changes with the state that may be stored in the cluster later. */
   recordsHash(): string {
-    return sha256Hex(this.database.recordsHash() + JSON.stringify(this.images.images()));
+    // Each write replaces the file of crashes, so its inode and time show a change without a read.
+    const crashes = statSync(join(this.dataDir, CRASH_FILE), { throwIfNoEntry: false });
+    const records = [this.images.images(), crashes?.ino, crashes?.mtimeMs];
+    return sha256Hex(this.database.recordsHash() + JSON.stringify(records));
   }
 
   read(): SiteState {
     const images = this.images.images();
     const content = new Set([...this.database.files(), ...images.flatMap(blobsOf).map(hexOf)]);
-    return { tables: this.database.read(), files: this.files(), images, content: [...content] };
+    return { tables: this.database.read(), files: this.files(CRASH_FILE), images, content: [...content] };
   }
 
   /**
@@ -54,7 +58,7 @@ export class LocalState {
    * is killed in between, its next start repeats the replacement.
    */
   replace({ tables, files, images }: SiteState, fromNode: string | null): void {
-    for (const name of FILES) {
+    for (const name of [...FILES, CRASH_FILE]) {
       const [file, text] = [join(this.dataDir, name), files[name]];
       if (text === undefined) rmSync(file, { force: true });
       else writeDurably(file, text);
@@ -103,9 +107,9 @@ export class LocalState {
     return this.missing.filter(({ isOfImage }) => !isOfImage).length;
   }
 
-  private files(): Record<string, string> {
+  private files(...more: string[]): Record<string, string> {
     const files: Record<string, string> = {};
-    for (const name of [...FILES, "hold"]) {
+    for (const name of [...FILES, "hold", ...more]) {
       const file = join(this.dataDir, name);
       if (existsSync(file)) files[name] = readFileSync(file, "utf8");
     }

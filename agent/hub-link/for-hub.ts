@@ -86,6 +86,7 @@ const KIND_SINCE: Readonly<Record<EventKind, string>> = {
   released: "0.1.0",
   source: "0.1.0",
   run: "0.1.0",
+  crashed: "0.7.0",
 };
 
 /** The error codes that all hubs know. */

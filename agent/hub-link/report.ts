@@ -2,6 +2,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { type BlockedVersion, type BlockReason, cutWaitingText } from "../../shared/messages/blocked.ts";
+import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { FACT_MAX_LENGTH } from "../../shared/messages/facts.ts";
 import {
   type AgentProblem,
@@ -72,6 +73,7 @@ export interface BundleReportInput {
   healthyForMs: number;
   waitingOn: string | null;
   awaitedNode?: string | null;
+  crashes?: ReportedCrashes | undefined;
 }
 
 export type UnnumberedReport = Omit<Report, "number">;
@@ -140,7 +142,7 @@ function blockedVersionOf({ bundle, desired, decision }: BundleDecision, bundles
   return { entry, failure, refusal: code !== null && FINAL_REASONS.has(reason) ? { bundle, digest, code } : null };
 }
 
-/** After a failed cycle, the agent does not know whether its objects are healthy. */
+/** After a failed cycle, the agent does not know whether its objects are healthy, or crash. */
 export function withProblem(
   report: UnnumberedReport,
   { kind, message }: AgentProblem,
@@ -153,7 +155,7 @@ export function withProblem(
 export function withoutHealth(items: readonly ReportItem[], problem: AgentProblem): ReportItem[] {
   const waitingOn = cutWaitingText(`the agent ${describeProblem(problem)}`);
   return items.map((item) => {
-    const { objects: _, awaitedNode: _node, ...rest } = item;
+    const { objects: _, awaitedNode: _node, crashes: _crashes, ...rest } = item;
     return { ...rest, healthyFor: 0, waitingOn };
   });
 }
@@ -163,7 +165,7 @@ export function withoutHealth(items: readonly ReportItem[], problem: AgentProble
  * failure.
  */
 function itemOf(
-  { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode }: BundleReportInput,
+  { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode, crashes }: BundleReportInput,
   failedBefore: FailedEntry | undefined,
 ): ReportItem {
   const { running, previous } = bundleState;
@@ -191,6 +193,7 @@ function itemOf(
     ...(jobs.length === 0 ? {} : { jobs }),
     ...(own.length === 0 ? {} : { flags: own }),
     ...(isCounted && { objects: { total: summary.total, healthy: summary.healthy, drifted } }),
+    ...(crashes !== undefined && { crashes }),
   };
 }
 
@@ -216,7 +219,10 @@ export function isReportDue(
 /** Ignores the fields that change only because time passes. */
 function isSameReport(a: UnnumberedReport, b: UnnumberedReport): boolean {
   const areSame = (item: ReportItem, other: ReportItem | undefined) =>
-    other !== undefined && item.healthyFor > 0 === other.healthyFor > 0 && equalJson(item, other, ["healthyFor"]);
+    other !== undefined &&
+    item.healthyFor > 0 === other.healthyFor > 0 &&
+    item.crashes?.total === other.crashes?.total &&
+    equalJson(item, other, ["healthyFor", "crashes"]);
   if (a.items.length !== b.items.length || !a.items.every((item, index) => areSame(item, b.items[index]))) return false;
   return equalJson(a, b, ["at", "items"]);
 }

@@ -92,7 +92,14 @@ export async function readLines(
   try {
     const text = await kube.readLog(pod, options);
     if (text === null)
-      return { notes: [options.previous ? "there is no log from before a restart" : "there is no log yet"], lines: [] };
+      return {
+        notes: [
+          options.previous
+            ? "there is no log from before a restart; for an earlier Pod, try --crashed"
+            : "there is no log yet",
+        ],
+        lines: [],
+      };
     // Cutting the log drops up to three bytes of a split character.
     const notes = Buffer.byteLength(text) >= options.maxBytes - 3 ? [`only the last ${options.maxBytes} bytes`] : [];
     const lines = text === "" ? [] : text.replace(/\n$/, "").split("\n").slice(-options.lines);

@@ -13,7 +13,16 @@ export interface LogSource {
   bundle: string;
   workloads: readonly ObjectRef[];
   refusal: string | null;
-  kept: { version: string; cause: FailureCause; refusal: string | null } | null;
+  /** The log of the last failed update. */
+  failed: KeptLog | null;
+  /** The log of the last container that crashed. */
+  crashed: KeptLog | null;
+}
+
+interface KeptLog {
+  version: string;
+  cause: FailureCause;
+  refusal: string | null;
 }
 
 export interface BundleWorkload {
@@ -27,10 +36,12 @@ export interface BundleWorkload {
  */
 export function selectLogs(all: readonly LogSource[], query: LogQuery): BundleWorkload | SiteLogs {
   const sources = all.filter(({ bundle }) => query.bundles?.includes(bundle) ?? true);
-  const kept = keptLogs(sources, query);
+  const [kept, crashed] = [keptLogs(sources, query, "failed"), keptLogs(sources, query, "crashed")];
+  const named = query.workload === undefined ? "" : ` for ${query.workload}`;
+  if (query.of === "crashed") return crashed ?? { missing: `the site has kept no log of a crash${named}` };
   if (query.of === "failed") {
-    const missing = `the site has kept no log of a failed version${query.workload === undefined ? "" : ` for ${query.workload}`}`;
-    return kept ?? { missing };
+    const hint = crashed === null ? "" : "; it has the log of a crash, which --crashed shows";
+    return kept ?? { missing: `the site has kept no log of a failed version${named}${hint}` };
   }
   const workloads = sources.flatMap(({ bundle, refusal, workloads }) =>
     workloads.map((ref) => ({ bundle, refusal, ref })),
@@ -45,8 +56,8 @@ export function selectLogs(all: readonly LogSource[], query: LogQuery): BundleWo
 }
 
 /** Returns null if the site has kept no matching log. */
-function keptLogs(sources: readonly LogSource[], query: LogQuery): SiteLogs | null {
-  const matching = sources.flatMap(({ bundle, kept }) =>
+function keptLogs(sources: readonly LogSource[], query: LogQuery, of: "failed" | "crashed"): SiteLogs | null {
+  const matching = sources.flatMap(({ bundle, [of]: kept }) =>
     kept !== null && matchesWorkload(query, kept.cause.workload) ? [{ bundle, ...kept }] : [],
   );
   if (matching.length === 0) return null;
@@ -59,7 +70,7 @@ function keptLogs(sources: readonly LogSource[], query: LogQuery): SiteLogs | nu
       workload,
       pod,
       container,
-      failed: { version, at },
+      [of]: { version, at },
       notes: [...warnings, ...missing],
       lines: log.slice(-query.lines),
     };

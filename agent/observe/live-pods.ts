@@ -1,12 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
 import type { DownNode, KubeObject, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
+import { type ContainerExit, type KnownExits, mayHaveWaited, NOTICE_MS, newExits } from "./container-exits.ts";
 import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
-import { observePod } from "./observe-pod.ts";
+import { isJob, observePod } from "./observe-pod.ts";
 
 /**
  * This selector leaves out holder Pods, which only keep images on a node and belong to no workload.
  */
 const LABELS = "!skerry.dev/holder";
+
+export interface LivePodsDeps extends WatchDeps {
+  /** This is called once for each end of a container that may be a crash. */
+  onContainerExit?(pod: ObservedPod, exit: ContainerExit): void;
+}
 
 /**
  * Keeps a summary of each Pod in the namespaces with workloads. Pods do not have the label of their
@@ -16,6 +22,9 @@ export class LivePods {
   private readonly watches = new Map<string, KindWatch>();
   /** The key is the UID of the Pod. */
   private readonly pods = new Map<string, ObservedPod>();
+  private readonly exits = new Map<string, KnownExits>();
+  /** The monotonic time in ms at which a Pod last went away or finished starting, by workload. */
+  private readonly changedAt = new Map<string, number>();
   /**
    * The namespaces in which RBAC refuses the watch. The watch keeps trying, because the permission
    * may be granted later.
@@ -24,10 +33,10 @@ export class LivePods {
   private grouped: ReadonlyMap<string, readonly ObservedPod[]> | null = null;
   /** A Pod on one of these nodes is not ready, but it is not starting either. */
   downNodes: readonly DownNode[] = [];
-  private readonly deps: WatchDeps;
+  private readonly deps: LivePodsDeps;
   private readonly onChange: (workload: string) => void;
 
-  constructor(deps: WatchDeps, onChange: (workload: string) => void) {
+  constructor(deps: LivePodsDeps, onChange: (workload: string) => void) {
     this.deps = deps;
     this.onChange = onChange;
   }
@@ -83,10 +92,27 @@ export class LivePods {
   private update(object: KubeObject): void {
     const previous = this.pods.get(uidOf(object));
     const pod = observePod(object, previous, this.reachablePods(), this.deps.clock.monotonic());
+    const hasStarted = previous?.startingSince != null && (pod.isReady || pod.hasEnded) && pod.startingSince === null;
+    if (hasStarted || (pod.deleting && previous?.deleting === false && !pod.hasEnded))
+      this.changedAt.set(pod.workload, this.deps.clock.monotonic());
+    this.reportExits(object, pod);
     if (isDeepStrictEqual(pod, previous)) return;
     this.pods.set(pod.uid, pod);
     this.grouped = null;
     this.onChange(pod.workload);
+  }
+
+  private reportExits(object: KubeObject, pod: ObservedPod): void {
+    const now = this.deps.clock.monotonic();
+    for (const [workload, at] of this.changedAt) if (now - at > NOTICE_MS) this.changedAt.delete(workload);
+    // A Job has its own limit of attempts, and fails as a whole.
+    if (isJob(pod.workload)) return;
+    const { known, exits } = newExits(object, this.exits.get(pod.uid));
+    this.exits.set(pod.uid, known);
+    for (const exit of exits) {
+      const site = { pods: [...this.reachablePods()], changed: [...this.changedAt.keys()], now };
+      if (!mayHaveWaited(exit, pod, site)) this.deps.onContainerExit?.(pod, exit);
+    }
   }
 
   private *reachablePods(): Iterable<ObservedPod> {
@@ -97,6 +123,7 @@ export class LivePods {
     const pod = this.pods.get(uid);
     if (pod === undefined) return;
     this.pods.delete(uid);
+    this.exits.delete(uid);
     this.grouped = null;
     this.onChange(pod.workload);
   }

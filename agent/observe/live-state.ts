@@ -13,8 +13,8 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { KindRef, Selection } from "../kube/kube.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
 import { HELM_JOBS, isHelmChart } from "./helm-job.ts";
-import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
-import { LivePods } from "./live-pods.ts";
+import { KindWatch, type WatchHandlers } from "./kind-watch.ts";
+import { LivePods, type LivePodsDeps } from "./live-pods.ts";
 import { changedIgnoredFields, changedKinds, type ObservationRules, observeObject } from "./observe-object.ts";
 import { hasPods } from "./observe-pod.ts";
 import { isOlder } from "./watch-backoff.ts";
@@ -36,7 +36,7 @@ interface WatchedKind {
   watches: Map<string, KindWatch>;
 }
 
-interface LiveStateDeps extends WatchDeps {
+interface LiveStateDeps extends LivePodsDeps {
   onChange: () => void;
   fingerprint: Fingerprinter;
   /** By default, the objects of all bundles are selected. */

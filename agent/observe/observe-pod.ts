@@ -3,6 +3,7 @@ import {
   groupKindOf,
   type JsonObject,
   type KubeObject,
+  type ObservedObject,
   type ObservedPod,
   objectAt,
   objectsAt,
@@ -95,6 +96,10 @@ export function podRevisionOf(workload: KubeObject): string | undefined {
   return updated === 0 ? undefined : /"(.+)"/.exec(String(condition(status, "Progressing")?.["message"]))?.[1];
 }
 
+export function hasCurrentTemplate(pod: ObservedPod, { podRevision }: ObservedObject): boolean {
+  return podRevision === EVERY_REVISION || podRevision === pod.revision;
+}
+
 /**
  * `previous` is the last observation of the same Pod, `others` are the Pods of the site, and `now`
  * is a monotonic time in ms.
@@ -155,7 +160,7 @@ function placeOf(spec: JsonObject, status: JsonObject): Pick<ObservedPod, "node"
  * An application may keep exiting until its database has started, or until a Job has migrated the
  * database.
  */
-function mayWaitFor(others: Iterable<ObservedPod>, workload: string, createdAt: number, now: number): boolean {
+export function mayWaitFor(others: Iterable<ObservedPod>, workload: string, createdAt: number, now: number): boolean {
   return [...others].some(
     (other) =>
       other.workload !== workload &&

@@ -4,7 +4,7 @@ import type { LiveView, ObservedObject, ObservedPod, PodProblem } from "../../sh
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import { failed, progressing } from "./conditions.ts";
 import { awaitedNode } from "./down-nodes.ts";
-import { EVERY_REVISION, hasPods, isJob, LOOP_ENDS_MS } from "./observe-pod.ts";
+import { hasCurrentTemplate, hasPods, isJob, LOOP_ENDS_MS } from "./observe-pod.ts";
 
 /**
  * With the kubelet's backoff, a container that exits at once needs about 45 s for this many
@@ -109,10 +109,10 @@ type Finding = Pick<Suspect, "pod" | "problem">;
  * Leaves out Pods that were evicted before the update, because they stay in the cluster next to
  * their replacements.
  */
-function currentPods({ podRevision }: ObservedObject, pods: readonly ObservedPod[], startedAt: number): ObservedPod[] {
+function currentPods(workload: ObservedObject, pods: readonly ObservedPod[], startedAt: number): ObservedPod[] {
   return pods.filter(
     (pod) =>
-      (podRevision === EVERY_REVISION || podRevision === pod.revision) &&
+      hasCurrentTemplate(pod, workload) &&
       !pod.deleting &&
       (!pod.hasEnded || isJob(pod.workload) || pod.createdAt >= startedAt),
   );

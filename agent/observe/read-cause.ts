@@ -1,6 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { type KubeObject, type ObservedPod, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, type ObservedPod, objectAt, type PodProblem } from "../../shared/kubernetes/kube-object.ts";
 import { plainText } from "../../shared/plain-text.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
@@ -21,8 +21,10 @@ export interface CauseDeps {
   clock: Clock;
 }
 
+type Subject = Pick<Suspect, "name" | "workload" | "pod"> & { problem: Omit<PodProblem, "message"> | null };
+
 /** Reads the warnings and the last log lines of a failing workload. Never rejects. */
-export async function readCause(suspect: Suspect, { kube, clock }: CauseDeps): Promise<FailureCause> {
+export async function readCause(suspect: Subject, { kube, clock }: CauseDeps): Promise<FailureCause> {
   const { name: workload, pod } = suspect;
   const missing: string[] = [];
   const attempt = <T>(what: string, work: Promise<T>): Promise<T | null> =>
@@ -66,7 +68,7 @@ export async function readWarnings(
 }
 
 /** If there is no Pod, the events of its controller say why it cannot create one. */
-function isAbout(event: KubeObject, { pod, workload }: Suspect): boolean {
+function isAbout(event: KubeObject, { pod, workload }: Subject): boolean {
   const { uid, kind, name } = objectAt(event, "involvedObject");
   if (pod !== null) return uid === pod.uid;
   return uid === workload.uid || (kind === "ReplicaSet" && String(name).replace(/-[^-]+$/, "") === workload.ref.name);
@@ -79,7 +81,7 @@ interface Output {
   messages: string[];
 }
 
-async function readOutput(kube: CauseDeps["kube"], pod: ObservedPod, { problem }: Suspect): Promise<Output | null> {
+async function readOutput(kube: CauseDeps["kube"], pod: ObservedPod, { problem }: Subject): Promise<Output | null> {
   const live = await kube.get(pod.ref);
   if (live === null) throw new AppError("not-found", "the Pod is deleted");
   const statuses = containerStatuses(live);

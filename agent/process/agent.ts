@@ -9,6 +9,9 @@ import type { ActionRunner } from "../actions/action-runner.ts";
 import { adoptRequestDir } from "../adopt/command.ts";
 import { watchAdoptRequests } from "../adopt/request-watcher.ts";
 import type { AgentConfig } from "../config.ts";
+import { CrashCounter } from "../crashes/crash-counter.ts";
+import { crashFile } from "../crashes/crash-file.ts";
+import { CrashFinder } from "../crashes/crash-finder.ts";
 import { holdFiles, releaseHold, writeHoldRequest } from "../hold/hold-files.ts";
 import { openHoldTracker } from "../hold/hold-tracker.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
@@ -58,6 +61,8 @@ export class Agent {
   private readonly clockSync: ClockSync;
   private readonly backupSync: BackupSync;
   private readonly live: LiveState;
+  private readonly crashFinder: CrashFinder;
+  private readonly crashCounter: CrashCounter;
   private readonly hold: ReturnType<typeof openHoldTracker>;
   private readonly operationTracker: OperationTracker;
   private actions: Promise<ActionRunner> | undefined;
@@ -102,7 +107,23 @@ export class Agent {
       onChange: this.wake,
     });
     const fingerprint = siteFingerprinter(boxKey.identity.secret);
-    this.live = new LiveState({ ...site, fingerprint, onChange: this.wake });
+    this.live = new LiveState({
+      ...site,
+      fingerprint,
+      onChange: this.wake,
+      onContainerExit: (pod, exit) => this.crashFinder.onExit(pod, exit),
+    });
+    this.crashFinder = new CrashFinder({
+      ...site,
+      ownerOf: (pod) => this.loop.ownerOf(pod),
+      onCrashes: (crashes) => this.crashCounter.add(crashes),
+    });
+    this.crashCounter = new CrashCounter({
+      ...site,
+      file: crashFile(config.dataDir, log),
+      isClockSynced: () => this.time().synced,
+      onChange: this.wake,
+    });
     this.hold = openHoldTracker({
       ...site,
       files: holdFiles(config),
@@ -167,6 +188,8 @@ export class Agent {
     await this.stopAdopting();
     await this.puller.stop();
     await this.loop.stop();
+    this.crashFinder.stop();
+    this.crashCounter.stop();
     this.hold.stop();
     (await this.actions)?.stop();
     this.operationTracker.stop();
@@ -200,6 +223,7 @@ export class Agent {
       sourcedAt: formatOptional(lastSuccessAt),
       latest: loop.latestReport(),
       assigned: loop.desiredVersions(),
+      crashesOf: (bundle: string) => this.crashCounter.reported(bundle),
     };
     return buildStatus(config, store, running, clock.now());
   }
@@ -309,6 +333,7 @@ export class Agent {
       backupSync,
       holdTracker: hold.tracker,
       operationTracker: this.operationTracker,
+      crashCounter: this.crashCounter,
       imageLoop: this.images?.loop,
       boot,
       pauseReason: () => this.pauseReason(),

@@ -1,9 +1,10 @@
 import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
+import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import type { BundleDecision } from "../hub-link/report.ts";
 import type { ObservedObjects } from "../hub-link/site-objects.ts";
 import type { Decision } from "../target/decide.ts";
 import type { DesiredState } from "../target/desired-state.ts";
-import type { Evaluation } from "./evaluate.ts";
+import { type Evaluation, unappliedObjects } from "./evaluate.ts";
 
 /**
  * What the rest of the agent reads of a bundle between two cycles. No decision about the bundle
@@ -12,21 +13,27 @@ import type { Evaluation } from "./evaluate.ts";
 export interface BundleView {
   readonly bundle: string;
   /** These values come from the running version's manifest, as this process last loaded it. */
-  readonly running: { createdAt: string; maxHoldMs: number } | null;
+  readonly running: { createdAt: string; maxHoldMs: number; logSites: LabelSelector | null } | null;
   readonly observed: ObservedObjects | null;
+  /** The objects that are not yet as the running version wants them. */
+  readonly unapplied: ReadonlySet<string>;
   /** This is null if no version is desired. */
   readonly lastDecision: (BundleDecision & { desired: DesiredState }) | null;
 }
 
 export function emptyView(bundle: string): BundleView {
-  return { bundle, running: null, observed: null, lastDecision: null };
+  return { bundle, running: null, observed: null, unapplied: new Set(), lastDecision: null };
 }
 
 export function withEvaluation(view: BundleView, evaluation: Evaluation | null): BundleView {
   if (evaluation === null) return { ...view, observed: null };
   const { manifest, health, plan } = evaluation;
-  const running = { createdAt: manifest.createdAt, maxHoldMs: maxHoldMs(manifest) };
-  return { ...view, running, observed: { health, drifted: plan.drifted } };
+  const running = {
+    createdAt: manifest.createdAt,
+    maxHoldMs: maxHoldMs(manifest),
+    logSites: manifest.logs?.sites ?? null,
+  };
+  return { ...view, running, observed: { health, drifted: plan.drifted }, unapplied: unappliedObjects(evaluation) };
 }
 
 export function withDecision(view: BundleView, desired: DesiredState | null, decision: Decision): BundleView {

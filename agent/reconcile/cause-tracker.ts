@@ -1,4 +1,3 @@
-import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import { describeCause } from "../observe/describe-cause.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { isJob } from "../observe/observe-pod.ts";
@@ -6,7 +5,7 @@ import type { Suspect } from "../observe/pod-health.ts";
 import { type CauseDeps, readCause } from "../observe/read-cause.ts";
 import type { FailureCause } from "../store/store.ts";
 import type { Decision } from "../target/decide.ts";
-import type { Evaluation } from "./evaluate.ts";
+import { type Evaluation, unappliedObjects } from "./evaluate.ts";
 
 type Deps = CauseDeps & { live: Pick<LiveState, "view"> };
 
@@ -64,10 +63,7 @@ export class CauseTracker {
 
   private evidenceOf({ suspects, plan, summary, health }: Evaluation): Evidence | undefined {
     // A workload that is not applied yet still runs the old version.
-    const unapplied = new Set([
-      ...plan.waiting.map(({ object }) => object),
-      ...plan.steps.map(({ ref }) => formatRef(ref)),
-    ]);
+    const unapplied = unappliedObjects({ plan });
     // A workload is not the cause if another object is in a worse state.
     const worst = summary.verdict.health;
     const suspect = suspects.find(

@@ -1,7 +1,7 @@
 import { percentToFraction } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import type { LiveView, ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type LiveView, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import { isSettled } from "../../shared/messages/report.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { type CaBundles, injectedCaBundles } from "../observe/ca-bundles.ts";
@@ -150,6 +150,11 @@ function withUnapplied(health: Evaluation["health"], { waiting }: ApplyPlan): Ev
     if (message === undefined || verdict.health !== "healthy") return [name, verdict];
     return [name, { health: "progressing", reason: `is not as desired: ${message.replace(`${name}: `, "")}` }];
   });
+}
+
+/** Returns the names of the objects that the plan has yet to change. */
+export function unappliedObjects({ plan: { waiting, steps } }: Pick<Evaluation, "plan">): Set<string> {
+  return new Set([...waiting.map(({ object }) => object), ...steps.map(({ ref }) => formatRef(ref))]);
 }
 
 const NOT_UPGRADABLE = {

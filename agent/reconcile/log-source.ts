@@ -1,5 +1,7 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { groupKindOf } from "../../shared/kubernetes/kube-object.ts";
+import type { CrashLog } from "../crashes/crash-history.ts";
 import type { LogSource } from "../logs/select-logs.ts";
 import { hasPods } from "../observe/observe-pod.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
@@ -12,17 +14,25 @@ import { isUpdating } from "./evaluate.ts";
  * Only signed documents decide whether logs may leave the site. These are the version and the site
  * record.
  */
-export function logSourceOf(state: BundleState, resolver: Pick<BundleResolver, "content">, trust: Trust): LogSource {
+export function logSourceOf(
+  state: BundleState,
+  resolver: Pick<BundleResolver, "content">,
+  trust: Trust,
+  crashLog: CrashLog | null,
+): LogSource {
   const { bundle, running, committed } = state;
   // The manifest of a version is the same for all site records and values.
   const contentOf = ({ digest }: { digest: string }): BundleContent | null =>
     resolver.content({ ...running, digest }, trust);
+  const unverified = `the site cannot verify that ${bundle} allows logs: the version or a valid site record is missing`;
   const refusalOf = (revision: { digest: string }): string | null => {
     const manifest = contentOf(revision)?.manifest;
-    if (manifest === undefined || trust.record === null)
-      return `the site cannot verify that ${bundle} allows logs: the version or a valid site record is missing`;
-    if (manifest.logs !== undefined && matchesLabels(manifest.logs.sites, trust.record.labels)) return null;
-    return `${bundle} ${manifest.version} does not allow logs to leave this site: write \`logs: { sites: {} }\` in its bundle.yaml, and release it again`;
+    return manifest === undefined ? unverified : refusalBy(manifest.version, manifest.logs?.sites ?? null);
+  };
+  const refusalBy = (version: string, allowedSites: LabelSelector | null): string | null => {
+    if (trust.record === null) return unverified;
+    if (allowedSites !== null && matchesLabels(allowedSites, trust.record.labels)) return null;
+    return `${bundle} ${version} does not allow logs to leave this site: write \`logs: { sites: {} }\` in its bundle.yaml, and release it again`;
   };
   const failed = state.failed.at(-1);
   // During a rollback, Pods of the newer version still run, and that version may forbid logs.
@@ -34,9 +44,14 @@ export function logSourceOf(state: BundleState, resolver: Pick<BundleResolver, "
     bundle,
     workloads: objects.map(({ ref }) => ref).filter((ref) => hasPods(ref) || groupKindOf(ref) === "CronJob.batch"),
     refusal: refusalOf(running) ?? (isGoingBack ? refusalOf(left) : null),
-    kept:
+    failed:
       failed?.cause === undefined
         ? null
         : { version: contentOf(failed)?.manifest.version ?? "", cause: failed.cause, refusal: refusalOf(failed) },
+    crashed: crashLog && {
+      version: crashLog.version,
+      cause: crashLog.cause,
+      refusal: refusalBy(crashLog.version, crashLog.allowedSites) ?? refusalOf(running),
+    },
   };
 }

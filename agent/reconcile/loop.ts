@@ -2,11 +2,14 @@ import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
+import type { ObservedPod } from "../../shared/kubernetes/kube-object.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, PreparedRevision } from "../../shared/messages/report.ts";
 import type { CommittedVersion } from "../../shared/verify/requirements.ts";
 import { activeAdoption, reportIntervalMs } from "../adopt/active-adoption.ts";
+import type { CrashCounter } from "../crashes/crash-counter.ts";
+import type { PodOwner } from "../crashes/crash-finder.ts";
 import type { HoldTracker } from "../hold/hold-tracker.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import {
@@ -31,6 +34,7 @@ import { minimumTimeAfter, type TrustedTime } from "../target/trusted-time.ts";
 import { BundleReconciler, type BundleReconcilerDeps } from "./bundle-reconciler.ts";
 import type { DecisionContext } from "./bundle-resolver.ts";
 import type { BundleView } from "./bundle-view.ts";
+import { bundlesWithUnseenPods, podOwnerOf } from "./crash-owners.ts";
 import { logSourceOf } from "./log-source.ts";
 import { neededDigests, neededRecords } from "./needed-content.ts";
 import { operableBundleOf } from "./operable-bundles.ts";
@@ -54,6 +58,7 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   backupSync: BackupSync;
   holdTracker: Pick<HoldTracker, "update" | "message">;
   operationTracker?: Pick<OperationTracker, "update" | "message" | "suspensions">;
+  crashCounter?: Pick<CrashCounter, "update" | "reported" | "lastLog">;
   boot: string;
   /** This is true if the site has no hub, and takes the newest version on its disk. */
   adopt: boolean;
@@ -132,8 +137,19 @@ export class ReconcileLoop {
   }
 
   logSources(): LogSource[] {
-    const { store, trust } = this.deps;
-    return store.bundleStates().map((state) => logSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
+    const { store, trust, crashCounter } = this.deps;
+    return store.bundleStates().map((state) => {
+      const crashLog = crashCounter?.lastLog(state.bundle) ?? null;
+      return logSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust(), crashLog);
+    });
+  }
+
+  ownerOf(pod: ObservedPod): PodOwner | null {
+    const { store, live } = this.deps;
+    return podOwnerOf(pod, live.view(), (bundle) => ({
+      state: store.bundleState(bundle),
+      view: this.bundles.get(bundle)?.view,
+    }));
   }
 
   operableBundles(): OperableBundle[] {
@@ -248,7 +264,16 @@ export class ReconcileLoop {
     this.learnTime(cycle);
     this.deleteUnusedRecords(cycle);
     this.deps.backupSync.sync();
-    this.report(cycle, results, prepared, images);
+    this.report(cycle, this.withCrashes(results), prepared, images);
+  }
+
+  private withCrashes(results: readonly BundleReportInput[]): BundleReportInput[] {
+    const { crashCounter, live } = this.deps;
+    const unseen = bundlesWithUnseenPods(live.view());
+    // Without the content of a version, the agent does not know which Pods to watch.
+    const canCount = (bundle: string) => !unseen.has(bundle) && this.reconcilerOf(bundle).view.observed !== null;
+    crashCounter?.update(results.map(({ bundleState: state }) => ({ state, canCount: canCount(state.bundle) })));
+    return results.map((result) => ({ ...result, crashes: crashCounter?.reported(result.bundleState.bundle) }));
   }
 
   private readSite(): Cycle {

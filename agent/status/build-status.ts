@@ -1,5 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { asWaitingOn } from "../../shared/messages/blocked.ts";
+import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
 import type { UnnumberedReport } from "../hub-link/report.ts";
@@ -18,6 +19,8 @@ export interface RunningAgent {
   sourcedAt: string | null;
   latest: UnnumberedReport | null;
   assigned: ReadonlyMap<string, { version: string; digest: string }>;
+  /** The times in the latest report may be hours old, so the crashes do not come from there. */
+  crashesOf?(bundle: string): ReportedCrashes | undefined;
 }
 
 /**
@@ -75,6 +78,7 @@ function bundleStatus(
   const isMissing = block?.reason === "not-on-disk";
   const refusal = isMissing ? store.refusals().findLast(({ digest }) => digest === assigned?.digest) : undefined;
   const images = agent?.latest?.images?.find((entry) => entry.bundle === bundle);
+  const crashes = agent?.crashesOf?.(bundle);
   const nameOf = (digest: string) =>
     store.versions().find((version) => version.digest === digest)?.version ?? digest.slice(0, 12);
   return {
@@ -87,6 +91,7 @@ function bundleStatus(
     waitingOn: refusal === undefined ? (waitingOn ?? null) : `it was refused (${refusal.code}): ${refusal.words}`,
     ...(block !== undefined && refusal === undefined && { blocked: { reason: block.reason, message: block.message } }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
+    ...(crashes !== undefined && { crashes }),
     committed: state?.committed?.version ?? null,
     previous: state?.previous?.version ?? null,
     failed: (state?.failed ?? []).slice(-5).map(({ digest, code, words }) => ({

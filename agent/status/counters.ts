@@ -1,3 +1,4 @@
+import type { CrashReason } from "../../shared/messages/crashes.ts";
 import type { Kube } from "../kube/kube.ts";
 
 /** All counters begin at the start of the agent. */
@@ -5,6 +6,7 @@ export interface Counters {
   cycles: number;
   cycleSeconds: number;
   driftHealed: number;
+  crashes: Map<CrashReason, number>;
   /** The key is the name of a method of `Kube`. */
   requests: Map<string, number>;
   /** The values are times of the wall clock in ms. */
@@ -12,7 +14,14 @@ export interface Counters {
 }
 
 export function newCounters(): Counters {
-  return { cycles: 0, cycleSeconds: 0, driftHealed: 0, requests: new Map(), lastSuccess: new Map() };
+  return {
+    cycles: 0,
+    cycleSeconds: 0,
+    driftHealed: 0,
+    crashes: new Map(),
+    requests: new Map(),
+    lastSuccess: new Map(),
+  };
 }
 
 /** Counts the calls of `kube`. A watch counts once. */

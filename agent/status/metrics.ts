@@ -1,3 +1,4 @@
+import { CRASH_REASONS } from "../../shared/messages/crashes.ts";
 import { REPORTED_STATES } from "../../shared/messages/report.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
 import type { Counters } from "./counters.ts";
@@ -16,6 +17,7 @@ export function metricsText(status: Status, counters: Counters, bytes: { up: num
   const requests = [...counters.requests].toSorted().map(([verb, count]): Sample => [{ verb }, count]);
   const lastSuccess = [...counters.lastSuccess].toSorted().map(([of, ms]): Sample => [{ of }, ms / 1000]);
   const problems = ["storage", "cycle"].map((of): Sample => [{ of }, problem?.kind === of ? 1 : 0]);
+  const crashes = CRASH_REASONS.map((reason): Sample => [{ reason }, counters.crashes.get(reason) ?? 0]);
   const traffic: Sample[] = [
     [{ direction: "down" }, bytes.down],
     [{ direction: "up" }, bytes.up],
@@ -30,6 +32,7 @@ export function metricsText(status: Status, counters: Counters, bytes: { up: num
     metric("cycles_total", "counter", "Successful reconcile cycles.", [[{}, counters.cycles]]),
     metric("cycle_duration_seconds_total", "counter", "Time spent in reconcile cycles.", [[{}, counters.cycleSeconds]]),
     metric("drift_healed_total", "counter", "Objects that were healed.", [[{}, counters.driftHealed]]),
+    metric("crashes_total", "counter", "Crashes of the bundles' containers by reason.", crashes),
     metric("kube_requests_total", "counter", "Requests to the API server by verb.", requests),
     metric("link_bytes_total", "counter", "Bytes sent to and received from the hub.", traffic),
     metric(

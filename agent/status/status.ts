@@ -1,6 +1,7 @@
 import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BlockedVersion } from "../../shared/messages/blocked.ts";
+import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
 import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
 import type { TransportName } from "../../shared/messages/site-network.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
@@ -83,6 +84,8 @@ export interface BundleStatus {
   blocked?: Pick<BlockedVersion, "reason" | "message">;
   /** This is left out if all images are on the nodes, and are kept there. */
   images?: Pick<ReportedImages, "state" | "message">;
+  /** This is left out if no agent runs, or if it cannot count the crashes of the bundle. */
+  crashes?: ReportedCrashes;
   committed: string | null;
   previous: string | null;
   failed: readonly { version: string; code: ErrorCode; words?: string }[];
@@ -119,6 +122,9 @@ export function headlineOf({ running, joining, problem, held, suspended, bundles
     const activity = ACTIVITY.get(state);
     if (activity !== undefined) return { tone: "moving", text: `${activity} ${bundle} ${version}` };
   }
+  const crashing = bundles.find(hasJustCrashed);
+  if (crashing !== undefined)
+    return { tone: "warn", text: `${crashing.bundle} ${crashing.version} has crashed in the last hour` };
   if (held !== null) return { tone: "held", text: "Updates are on hold" };
   const downloading = bundles.find(({ images }) => images?.state === "downloading");
   if (downloading !== undefined) return { tone: "moving", text: `Downloading the images of ${downloading.bundle}` };
@@ -126,6 +132,10 @@ export function headlineOf({ running, joining, problem, held, suspended, bundles
   if (waiting !== undefined) return { tone: "warn", text: `${waiting.bundle} is waiting` };
   if (bundles.length === 0) return { tone: "warn", text: "Nothing is installed yet" };
   return { tone: "good", text: "Up to date and healthy" };
+}
+
+function hasJustCrashed({ crashes }: BundleStatus): boolean {
+  return crashes?.last !== undefined && crashes.last.digest === undefined && crashes.last.ago < 3_600;
 }
 
 const ACTIVITY: ReadonlyMap<BundleStatus["state"], string> = new Map([

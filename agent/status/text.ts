@@ -1,5 +1,6 @@
 import { formatDuration } from "../../shared/format-duration.ts";
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
+import { describeCrash, type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { describeImages, describeProblem } from "../../shared/messages/report.ts";
 import type { FailureCause } from "../store/store.ts";
 import {
@@ -27,13 +28,16 @@ export function statusText(status: Status): string {
 }
 
 /** This text is only for a terminal, because the warnings and the log can contain secrets. */
-export function causeText(cause: FailureCause & { bundle: string }): string {
-  const { bundle, at, workload, pod, container, warnings, log, missing } = cause;
+export function causeText(
+  cause: FailureCause & { bundle: string; version?: string },
+  what: "failure" | "crash",
+): string {
+  const { bundle, version, at, workload, pod, container, warnings, log, missing } = cause;
   const rows = (label: string, texts: readonly (string | null)[]): string[] =>
     aligned(texts.filter((text) => text !== null).map((text, index) => [index === 0 ? label : "", text]));
   const lines = [
     "",
-    `last failure of ${bundle}, at ${at}`,
+    `last ${what} of ${version === undefined ? bundle : `${bundle} ${version}`}, at ${at}`,
     ...rows("workload", [workload]),
     ...rows("pod", [pod]),
     ...rows("container", [container]),
@@ -120,12 +124,21 @@ export function bundleRows(bundle: BundleStatus): Row[] {
     const drifted = objects.drifted === 0 ? "" : `, ${objects.drifted} drifted`;
     rows.push(["objects", `${objects.healthy} of ${objects.total} healthy${drifted}`]);
   }
+  if (bundle.crashes !== undefined) rows.push(...crashRows(bundle.crashes));
   if (committed !== null && committed !== version) rows.push(["committed", committed]);
   if (previous !== null) rows.push(["previous", previous]);
   for (const { version: failedVersion, code, words } of failed)
     rows.push(["failed", `${failedVersion} (${code})${words === undefined ? "" : `: ${words}`}`]);
   if (marks !== null) rows.push(["marks", `${marks.pair.join(".")}, floor ${marks.floor.join(".")}`]);
   return rows;
+}
+
+function crashRows({ total, day, last }: ReportedCrashes): Row[] {
+  const rows: Row[] = [];
+  if (total > 0) rows.push(["crashes", `${total} with this version, ${day.crashes} in the last day`]);
+  if (last === undefined) return rows;
+  const when = `${formatDuration(last.ago)} ago${last.digest === undefined ? "" : ", with another version"}`;
+  return [...rows, ["last crash", `${when}: ${describeCrash(last)}, in ${last.workload}`]];
 }
 
 export function refusalRows({ refusals }: Status): Row[] {

@@ -116,7 +116,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry site label --selector region=south region=east",
     "skerry site label --from sites.csv --dry-run",
   ],
-  "site logs": ["skerry site logs s-0017 till --previous", "skerry site logs s-0017 --failed"],
+  "site logs": [
+    "skerry site logs s-0017 till --previous",
+    "skerry site logs s-0017 --failed",
+    "skerry site logs s-0017 --crashed",
+  ],
   "site restart": [
     'skerry site restart s-0017 till --reason "it hangs"',
     'skerry site restart --selector region=north till --at-once 5 --reason "new prices"',

@@ -13,6 +13,7 @@ import type { Question } from "./ask-site.ts";
 const KNOWN_SINCE = {
   objects: { agent: "0.2.0", task: "list its objects" },
   logs: { agent: "0.3.0", task: "send logs" },
+  crashLogs: { agent: "0.7.0", task: "keep the log of a crash" },
   repair: { agent: "0.4.0", task: "restart or suspend" },
   action: { agent: "0.6.0", task: "run actions" },
 } as const;
@@ -59,6 +60,8 @@ export class SiteQuestions {
 
   /** Unlike objects, logs are never shared between callers. */
   async logs(site: Site, query: LogQuery): Promise<SiteLogs> {
+    const missing = query.of === "crashed" ? whyNotAsked(site, "crashLogs") : null;
+    if (missing !== null) return { missing };
     const reply = await this.request(site, { what: "logs", boot: site.boot ?? "", query });
     return "missing" in reply ? reply : (reply.logs ?? { missing: "the site answered without logs" });
   }

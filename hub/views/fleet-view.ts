@@ -126,7 +126,7 @@ export function eventView({ row, site, at, event }: StoredEvent, versions: Reado
     number,
     at: event.at,
     storedAt: formatTimestamp(at),
-    kind,
+    ...(kind === "crashed" ? { kind: "source", exactKind: kind } : { kind }),
     bundle,
     digest,
     version,

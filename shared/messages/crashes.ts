@@ -55,3 +55,14 @@ export const reportedCrashes = z.strictObject({
 export type CrashPeriod = z.infer<typeof crashPeriod>;
 export type LastCrash = z.infer<typeof lastCrash>;
 export type ReportedCrashes = z.infer<typeof reportedCrashes>;
+
+const REASON_TEXT: Readonly<Record<CrashReason, string>> = {
+  Error: "ended with an error",
+  OOMKilled: "was killed for its memory",
+  ProbeFailed: "was killed by its liveness or startup probe",
+};
+
+/** Returns a text such as `container till was killed for its memory (OOMKilled, exit code 137)`. */
+export function describeCrash({ container, reason, exitCode }: Omit<LastCrash, "workload" | "ago">): string {
+  return `container ${container} ${REASON_TEXT[reason]} (${reason}, exit code ${exitCode})`;
+}

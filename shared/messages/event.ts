@@ -24,6 +24,7 @@ export const EVENT_KINDS = [
   "released", // the site no longer holds them back
   "source", // a source, or time synchronisation, was lost or is back
   "run", // from the hub: news of a rollout's run; from a site: an action started or ended
+  "crashed", // a container crashed; at most one event an hour for each version
 ] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
 

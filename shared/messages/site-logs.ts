@@ -21,9 +21,10 @@ export const logQuery = z.strictObject({
   container: z.optional(dnsLabel),
   /**
    * `previous` selects each container's run before its last restart. `failed` selects the lines
-   * that the site kept when it gave up on a version.
+   * that the site kept when it gave up on a version, and `crashed` those of the last container that
+   * crashed. Only agents from 0.7.0 on know `crashed`.
    */
-  of: z._default(z.enum(["current", "previous", "failed"]), "current"),
+  of: z._default(z.enum(["current", "previous", "failed", "crashed"]), "current"),
   lines: z._default(positiveInteger.check(z.lte(MAX_LOG_LINES)), DEFAULT_LOG_LINES),
 });
 export type LogQuery = z.infer<typeof logQuery>;
@@ -37,6 +38,8 @@ export const containerLog = z.strictObject({
   container: z.nullable(z.string()),
   /** Present only for lines that the site kept when a version failed. */
   failed: z.optional(z.strictObject({ version, at: timestamp })),
+  /** Present only for lines that the site kept when the container crashed. */
+  crashed: z.optional(z.strictObject({ version, at: timestamp })),
   /** Warnings from Kubernetes, and the reasons why lines are missing. */
   notes: z.array(z.string()),
   lines: z.array(z.string()).check(z.maxLength(MAX_LOG_LINES)),
@@ -54,12 +57,13 @@ export const siteLogs = z.union([
 export type SiteLogs = z.infer<typeof siteLogs>;
 
 /** Returns a text such as `Deployment shop/till, Pod till-x2v7k, container web`. */
-export function describeLog({ bundle, workload, pod, container, failed }: ContainerLog): string {
+export function describeLog({ bundle, workload, pod, container, failed, crashed }: ContainerLog): string {
   const parts = [
     workload.replace(/^\S+ /, ""),
     pod && `Pod ${pod}`,
     container && `container ${container}`,
     failed && `kept when ${bundle} ${failed.version} failed at ${failed.at}`,
+    crashed && `kept when ${bundle} ${crashed.version} crashed at ${crashed.at}`,
   ];
   return parts.filter(Boolean).join(", ");
 }

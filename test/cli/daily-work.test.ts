@@ -325,3 +325,12 @@ test("what needs me, and is anything about to run out?", async () => {
     attention: [{ reason: expect.stringContaining("s-2") }],
   });
 });
+
+test("a crash is an event of its own kind, which the API names so that released clients can read it", async () => {
+  const words = "container till was killed for its memory (OOMKilled, exit code 137)";
+  await fleet.lab.site("s-3").event({ number: 1, at: "2026-11-02T08:00:00Z", kind: "crashed", bundle: "pos", words });
+  await fleet.lab.settle();
+  expect((await answer("fleet events --site s-3")).at(-1)).toMatch(/ crashed +s-3: pos: container till was killed/);
+  const events = JSON.parse((await answer("fleet events --site s-3 -o json")).join("\n"));
+  expect(events.at(-1)).toMatchObject({ kind: "source", exactKind: "crashed", words });
+});

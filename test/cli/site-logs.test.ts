@@ -54,6 +54,17 @@ test.each([
   expect(asked(site)).toEqual([]);
 });
 
+test("only an agent that keeps the log of a crash is asked for it", async () => {
+  const before = asked().length;
+  const refusal = "agent 0.3.0 cannot keep the log of a crash: upgrade it to 0.7.0";
+  expect(await logs("s-3", "--crashed")).toMatchObject({ code: 1, err: [expect.stringContaining(refusal)] });
+  expect(asked()).toHaveLength(before);
+  await fleet.lab.site("s-3").hello({ agent: "0.7.0" });
+  await fleet.lab.settle();
+  expect(await logs("s-3", "--crashed")).toMatchObject({ code: 0 });
+  expect(asked().at(-1)).toMatchObject({ query: { of: "crashed" } });
+});
+
 test("a limited role covers only the logs of its bundles and sites, whatever else the person may see", async () => {
   const ask = (limits: Omit<Grant, "roles">, bundles?: string[]) =>
     limitedHub(fleet.lab.hub, [{ roles: ["viewer"] }, { roles: ["operator"], ...limits }]).logs({

@@ -225,7 +225,8 @@ export class Fleet {
     writeFileSync(join(machine.folder, "token"), token, { mode: 0o600 });
   }
 
-  private async serve(log: string, ...args: string[]): Promise<void> {
+  /** Starts a Node.js program in the WAN, which writes to `log/<log>.log`. */
+  async serve(log: string, ...args: string[]): Promise<void> {
     await this.machine.inWan("sh", "-c", 'setsid node "$@" >>"log/$0.log" 2>&1 &', log, ...args);
   }
 

@@ -36,7 +36,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
       " ",
     ),
   agent: (
-    "kube rights secrets store adopt observe checks logs network images sources plan hold identity apply target " +
+    "kube rights secrets store adopt observe checks logs crashes network images sources plan hold identity apply target " +
     "dry-run hub-link status join operations repair actions reconcile process failover upgrade install cli"
   ).split(" "),
   "hub/common": "audit grants contract texts repository waves tls mirror".split(" "),

@@ -12,24 +12,27 @@ interface LogOptions extends PersonOptions {
   container?: string;
   previous?: true;
   failed?: true;
+  crashed?: true;
   tail: number;
 }
 
 export function siteLogsCommand(context: CliContext): Command {
   const failed = new Option("--failed", "the lines that the site kept of a version that failed");
+  const crashed = new Option("--crashed", "the lines that the site kept of the last container that crashed");
   const command = new Command("logs")
     .description("print the last log lines of a workload at a site, if its bundle allows that")
     .argument("<site>", "id of the site")
     .argument("[workload]", "such as till or job/migrate; needed where the site has several")
     .option("-p, --previous", "the log of each container before its last restart")
     .addOption(failed.conflicts(["previous", "pod", "container"]))
+    .addOption(crashed.conflicts(["previous", "failed", "pod", "container"]))
     .option("-n, --namespace <name>", "only in this namespace")
     .option("--pod <name>", "only this Pod")
     .option("-c, --container <name>", "only this container")
     .option("--tail <lines>", `lines for each container, at most ${MAX_LOG_LINES}`, parseLines, DEFAULT_LOG_LINES);
   return withPersonOptions(command).action(async (site: string, workload: string | undefined, options: LogOptions) => {
     const { namespace, pod, container, tail: lines, who } = options;
-    const of = options.failed ? "failed" : options.previous ? "previous" : "current";
+    const of = (["failed", "crashed", "previous"] as const).find((flag) => options[flag]) ?? "current";
     const answer = await new HubClient(context, options).logs(site, {
       workload,
       namespace,

@@ -488,7 +488,12 @@ export const eventView = z.object({
   /** `at` comes from the site's clock, and `storedAt` from the hub's clock. */
   at: timestamp,
   storedAt: timestamp,
-  kind: z.enum(EVENT_KINDS),
+  /**
+   * Released clients refuse other kinds, so a newer kind is `source` here, and is in `exactKind`.
+   */
+  kind: z.enum(EVENT_KINDS.filter((kind) => kind !== "crashed")),
+  /** Is present for kinds that are newer than 0.6.0, such as `crashed`. Later hubs may add more. */
+  exactKind: z.optional(z.string()),
   bundle: z.nullable(dnsLabel),
   digest: z.nullable(shortDigest),
   version: z.nullable(version),

@@ -1,4 +1,5 @@
 import { downloadsImages, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { EVENT_KINDS, type EventKind } from "../../../shared/messages/event.ts";
 import { type BundleFlag } from "../../../shared/messages/report.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type {
@@ -286,6 +287,11 @@ export function eventText({ kind, code, words }: Pick<EventView, "kind" | "code"
   // Agents send only the number of the assignment, which means nothing to a reader.
   if (kind === "assigned") return "received new instructions from the hub";
   return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);
+}
+
+/** Returns the most exact kind of the event that this program knows. */
+export function eventKindOf({ kind, exactKind }: Pick<EventView, "kind" | "exactKind">): EventKind {
+  return EVENT_KINDS.find((known) => known === exactKind) ?? kind;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { useMemo } from "preact/hooks";
 import type { EventKind } from "../../../shared/messages/event.ts";
 import type { EventList as Events, EventView } from "../../common/contract/fleet.ts";
+import { eventKindOf } from "../../common/texts/labels.ts";
 import { EVENT_STYLE, EventList, kindText } from "../parts/event-list.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
@@ -32,7 +33,7 @@ export function EventsPage() {
     hubMessages.value,
   );
   const found = (data?.events ?? []).filter((event) => matches(event, text));
-  const matching = found.filter((event) => kind === null || event.kind === kind);
+  const matching = found.filter((event) => kind === null || eventKindOf(event) === kind);
   const shown = matching.slice(0, MAX_ROWS);
   return (
     <>
@@ -40,7 +41,7 @@ export function EventsPage() {
       <div class="tools">
         <div class="conditions" role="group" aria-label="Filter by kind">
           {KINDS.map((name) => {
-            const count = found.filter((event) => event.kind === name).length;
+            const count = found.filter((event) => eventKindOf(event) === name).length;
             return count === 0 && kind !== name ? null : <KindChip key={name} name={name} count={count} kind={kind} />;
           })}
         </div>

@@ -1,7 +1,7 @@
 import type { EventKind } from "../../../shared/messages/event.ts";
 import type { EventView } from "../../common/contract/fleet.ts";
 import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { eventText, type IconName, STATE, type Tone } from "../../common/texts/labels.ts";
+import { eventKindOf, eventText, type IconName, STATE, type Tone } from "../../common/texts/labels.ts";
 import { bundleHref, siteHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
@@ -23,6 +23,7 @@ export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>>
   released: ["none", "ring"],
   source: ["away", "away"],
   run: ["moving", "dot"],
+  crashed: ["bad", "bang"],
 };
 
 /** The page calls a site's rollback by that name, because *revert* is the command of a person. */
@@ -45,7 +46,8 @@ export function EventList({ events, ofSite = false }: { events: readonly EventVi
 }
 
 function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
-  const [tone, icon] = EVENT_STYLE[event.kind];
+  const kind = eventKindOf(event);
+  const [tone, icon] = EVENT_STYLE[kind];
   const version = event.version ?? event.digest?.slice(0, 8) ?? "";
   const text = eventText(event) ?? (event.code && CODE_TEXT[event.code]);
   return (
@@ -58,12 +60,12 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
       )}
       <span class={`event-kind tone-${tone}`}>
         <Icon name={icon} />
-        {kindText(event.kind)}
+        {kindText(kind)}
       </span>
       <span class="event-what">
         {event.bundle !== null && (
           <>
-            {DIRECTION[event.kind]}
+            {DIRECTION[kind]}
             <a href={bundleHref(event.bundle)}>{event.bundle}</a>{" "}
             {version !== "" && <code class="version">{version}</code>}{" "}
           </>

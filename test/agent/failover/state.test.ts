@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
+import { crashFile } from "../../../agent/crashes/crash-file.ts";
 import { openFailover } from "../../../agent/failover/open-failover.ts";
 import { contentOf, leftOutOf, stateOf, stateSecret } from "../../../agent/failover/state-secret.ts";
 import { holdFiles, readHoldRequests, releaseHold } from "../../../agent/hold/hold-files.ts";
@@ -120,6 +121,8 @@ it("a successor knows all that the dead agent has acted on", async () => {
   first.store.saveInventory("till", [row]);
   writeFileSync(join(here, "hold"), "sale");
   writeFileSync(join(here, "network.json"), "[7]");
+  const crashes = { now: 7, syncedTime: null, bundles: {} };
+  crashFile(here, quiet).save(crashes);
   await first.kube.apply(MARKER, APPLY);
 
   putCopy(there, FILE);
@@ -130,6 +133,7 @@ it("a successor knows all that the dead agent has acted on", async () => {
   expect(store.manifest("d1")).toEqual(DOCUMENT);
   expect(Buffer.from(store.blob(sha256Hex(FILE)) ?? [])).toEqual(FILE);
   expect(readHistoryText(there)).toBe("[7]");
+  expect(crashFile(there, quiet).load()).toEqual(crashes);
   // Nobody would delete a file `hold` on this node, so the hold has an end.
   const holds = readHoldRequests(holdFiles({ dataDir: there }));
   expect(holds).toMatchObject([{ by: "file", reason: "from node box1: sale", forMs: 3_600_000 }]);

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { eventForHub } from "../../../agent/hub-link/for-hub.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { eventBatch, type NewEvent } from "../../../shared/messages/event.ts";
 import { report } from "../../../shared/messages/report.ts";
@@ -65,6 +66,14 @@ it("a site says hello again if its new fields get no answer: the hub behind a br
   }
   expect(kinds).toEqual(["up/report", "up/report", "up/hello"]);
   expect(await newFields(site)).toEqual([]);
+});
+
+it.each([
+  ["0.7.0", { kind: "crashed", words: "container till ended" }],
+  ["0.6.0", { kind: "source", words: "crashed: container till ended" }],
+])("hub %s learns of a crash", (hub, expected) => {
+  const event = { number: 1, at: REPORT.at, kind: "crashed", words: "container till ended" } as const;
+  expect(eventForHub(event, hub)).toMatchObject(expected);
 });
 
 it("an event that the hub would refuse does not block the outbox", async () => {

@@ -146,6 +146,10 @@ describe("a report is due", () => {
   const after = (changes: Partial<ReportInput>, bundle: Partial<BundleReportInput> = {}): UnnumberedReport =>
     buildReport(situation(bundle, changes));
   const last = { report: first, at: 1_000 };
+  const counted = (total: number, watched: number): UnnumberedReport => {
+    const day = { crashes: total, hours: total, watched };
+    return after({}, { crashes: { age: watched, total, watched, day, before: { crashes: 0, hours: 0, watched: 0 } } });
+  };
 
   it.each<[string, boolean, UnnumberedReport, Parameters<typeof isReportDue>[1], number]>([
     ["before there was one", true, first, null, 0],
@@ -153,6 +157,9 @@ describe("a report is due", () => {
     ["not for the passing of time", false, after({ now: NOW + 5_000 }, { healthyForMs: 6_999 }), last, 6_000],
     ["when health begins to hold", true, first, { report: after({}, { healthyForMs: 0 }), at: 0 }, 1],
     ["when health breaks", true, after({}, { healthyForMs: 0 }), last, 1_001],
+    ["after a crash", true, counted(2, 60), { report: counted(1, 60), at: 0 }, 1],
+    ["not for counts of crashes that only grow older", false, counted(1, 90), { report: counted(1, 60), at: 0 }, 1],
+    ["when the agent can no longer count crashes", true, first, { report: counted(0, 60), at: 0 }, 1],
     ["when drift is seen", true, after({}, { drifted: 2 }), last, 1_001],
     ["when another assignment was taken", true, after({ assignment: [1, 5] }), last, 1_001],
     [

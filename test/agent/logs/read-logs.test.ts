@@ -29,7 +29,7 @@ async function loggingSite() {
   const logs = async (query: Partial<LogQuery>) => {
     const sources = site.cache
       .bundleStates()
-      .map((state) => logSourceOf(state, site.reconciler().resolver, site.trust));
+      .map((state) => logSourceOf(state, site.reconciler().resolver, site.trust, null));
     return siteLogs.parse(await readLogs(sources, { of: "current", lines: 100, ...query }, site.kube));
   };
   return { ...site, logs, is: (state: string) => site.until(state, () => site.state() === state) };
@@ -50,7 +50,7 @@ test("logs leave only where the running version selects the site, and only those
     logs: [{ lines: ["two", " [2Jthree"] }],
   });
   expect(await logs({ workload: "till", of: "previous" })).toMatchObject({
-    logs: [{ notes: ["there is no log from before a restart"], lines: [] }],
+    logs: [{ notes: ["there is no log from before a restart; for an earlier Pod, try --crashed"], lines: [] }],
   });
   const missing = (words: string) => ({ missing: expect.stringContaining(words) });
   expect(await logs({})).toEqual(missing("name one of these workloads: deployment/"));

@@ -15,6 +15,7 @@ describe("the headline", () => {
     ["Up to date and healthy", siteAt(), true],
     ["Updates are on hold", SCENES["held"], false],
     ["pos 1.4.1 is not healthy", SCENES["sick"], false],
+    ["pos 1.5.0 has crashed in the last hour", SCENES["crashing"], true],
     ["Nothing is installed yet", SCENES["empty"], true],
     ["The agent is not running", siteAt({ running: null }), false],
     ["pos 1.5.0 is stuck", siteAt({ bundles: [bundleAt({ state: "stuck", version: "1.5.0" })] }), true],
@@ -109,6 +110,7 @@ it.each([
 it("metrics have the text format of Prometheus, and only labels with fixed sets of values", () => {
   const counters = newCounters();
   Object.assign(counters, { cycles: 3, cycleSeconds: 0.25, driftHealed: 2 });
+  counters.crashes.set("OOMKilled", 5);
   counters.requests.set("watch", 4).set("apply", 12);
   counters.lastSuccess.set("hub", 1_793_613_600_500);
   const text = metricsText(SCENES["held"] ?? siteAt(), counters, { up: 10, down: 20 });
@@ -125,6 +127,9 @@ it("metrics have the text format of Prometheus, and only labels with fixed sets 
     "skerry_agent_cycles_total 3",
     "skerry_agent_cycle_duration_seconds_total 0.25",
     "skerry_agent_drift_healed_total 2",
+    'skerry_agent_crashes_total{reason="Error"} 0',
+    'skerry_agent_crashes_total{reason="OOMKilled"} 5',
+    'skerry_agent_crashes_total{reason="ProbeFailed"} 0',
     'skerry_agent_kube_requests_total{verb="apply"} 12',
     'skerry_agent_kube_requests_total{verb="watch"} 4',
     'skerry_agent_link_bytes_total{direction="down"} 20',
@@ -132,6 +137,13 @@ it("metrics have the text format of Prometheus, and only labels with fixed sets 
     'skerry_agent_last_success_timestamp_seconds{of="hub"} 1793613600.5',
   ]);
   expect(text).not.toContain("pos");
+});
+
+it("the status says how often a version has crashed, and why", () => {
+  expect(statusText(SCENES["crashing"] ?? siteAt())).toContain(`
+  crashes    7 with this version, 5 in the last day
+  last crash 4 min ago: container till was killed for its memory (OOMKilled, exit code 137), in apps/v1 Deployment shop/till
+`);
 });
 
 it("durations are readable", () => {

@@ -64,6 +64,28 @@ export const SCENES: Readonly<Record<string, Status>> = {
       }),
     ],
   }),
+  crashing: siteAt({
+    bundles: [
+      bundleAt({
+        version: "1.5.0",
+        committed: "1.5.0",
+        crashes: {
+          age: 100_000,
+          total: 7,
+          watched: 100_000,
+          day: { crashes: 5, hours: 4, watched: 86_400 },
+          before: { crashes: 0, hours: 0, watched: 604_800 },
+          last: {
+            workload: "apps/v1 Deployment shop/till",
+            container: "till",
+            reason: "OOMKilled",
+            exitCode: 137,
+            ago: 250,
+          },
+        },
+      }),
+    ],
+  }),
   sick: siteAt({
     hub: {
       url: "mqtt://hub.example.com:1883",
