@@ -1,6 +1,6 @@
 /**
- * `npm test` runs the quick tests, `npm run test:stories` the files `*.story.test.ts`, and `--long`
- * the files `*.long.test.ts`. With a filter, `npm test` looks for stories, too.
+ * `npm test` runs the quick tests, and with a filter it looks for stories, too. `--stories` runs only
+ * stories. `--long` runs stories, including those with `@long` in their name, and `*.long.test.ts`.
  */
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
@@ -13,10 +13,14 @@ if (directory !== undefined) process.env["NODE_COMPILE_CACHE"] ??= directory;
 
 const { values, selection } = parseSuiteArgs({ stories: { type: "boolean" }, long: { type: "boolean" } });
 
+const QUICK = ["quick", "quick-alone"];
+const STORIES = ["stories", "stories-alone"];
+
 function projects(): string[] {
-  if (values.long) return ["long"];
-  if (values.stories) return ["stories"];
-  return selection.filters.length === 0 ? ["starting", "others"] : ["starting", "others", "stories"];
+  if (values.long) return [...STORIES, "long"];
+  if (values.stories) return STORIES;
+  return selection.filters.length === 0 ? QUICK : [...QUICK, ...STORIES];
 }
 
-closeWith(await runVitest(join(import.meta.dirname, "vitest.config.ts"), selection, projects()));
+const config = join(import.meta.dirname, "vitest.config.ts");
+closeWith(await runVitest(config, { ...selection, skipsLong: !values.long }, projects()));

@@ -6,6 +6,11 @@ import { longestFirst } from "./support/longest-first.ts";
 const NOT_QUICK = "**/*.{story,long,k8s,node,network,browser,fleet,install}.test.ts";
 /** It is slow to start processes from one with much memory, so each of these files has its own. */
 const STARTING = ["test/cli/{cli,completion,doctor}.test.ts"];
+/**
+ * Loading the product again costs a second for each file, so these stories share processes. The
+ * others start servers, and a process of its own ends whatever such a file has left behind.
+ */
+const SHARING = ["test/{cli,shared}/**/*.story.test.ts"];
 
 function project(name: string, include: string[], exclude: string[], isolate: boolean): TestProjectConfiguration {
   // Workers that run many files save processor time with fewer garbage collections, in one thread.
@@ -22,17 +27,18 @@ export default defineConfig({
     reporters: ["minimal"],
     // Most tests wait for processes and sockets, not for the processor.
     maxWorkers: 5,
-    // Otherwise vitest starts small files last, and `scenes` would end alone on one core.
+    // Otherwise vitest starts small files last, and one of these would end alone on one core.
     sequence: {
-      sequencer: longestFirst(/promises\/scenes|e2e\/(?:versions|released-interface)|publish-to-|hub\/main\./),
+      sequencer: longestFirst(/promises\/|e2e\/(?:versions|released-interface)|publish-to-|hub\/main\./),
     },
     testTimeout: 300_000,
     hookTimeout: 300_000,
     projects: [
-      project("stories", ["test/**/*.story.test.ts"], [], true),
+      project("quick", ["test/**/*.test.ts"], [NOT_QUICK, ...STARTING], false),
+      project("quick-alone", STARTING, [], true),
+      project("stories", SHARING, [], false),
+      project("stories-alone", ["test/**/*.story.test.ts"], SHARING, true),
       project("long", ["test/**/*.long.test.ts"], [], true),
-      project("starting", STARTING, [], true),
-      project("others", ["test/**/*.test.ts"], [NOT_QUICK, ...STARTING], false),
     ],
   },
 });

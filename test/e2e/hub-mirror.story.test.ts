@@ -19,7 +19,7 @@ import { waitFor, waitUntil } from "../support/wait.ts";
 const undo = new Undo();
 afterEach(() => undo.all());
 
-test("a site whose clock is wrong finds the hub after a dark year, in which its certificate changed", async () => {
+test("a site whose clock is wrong finds the hub after a dark year, in which its certificate changed @long", async () => {
   const fleet = await tlsFleet(undo);
   const url = `mqtts://localhost:${fleet.hubPort}`;
   const first = selfSigned(["localhost"], Date.now());
@@ -47,7 +47,7 @@ test("a site whose clock is wrong finds the hub after a dark year, in which its 
 test.each([
   ["and shows another certificate", selfSigned(["localhost"], Date.now())],
   ["and has another address in the root", undefined],
-])("a site finds a hub that was set up again with a later root, %s", async (_title, changed) => {
+])("a site finds a hub that was set up again with a later root, %s @long", async (_title, changed) => {
   const fleet = await tlsFleet(undo);
   const first = selfSigned(["localhost"], Date.now());
   const second = changed ?? first;

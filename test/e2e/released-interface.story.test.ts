@@ -4,7 +4,13 @@ import { afterEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { Interface } from "../lab/released/interface.ts";
-import { OPENED_AT, openStoredFleet, type Release, type StoredFleet } from "../lab/released/stored-fleet.ts";
+import {
+  longUnlessLast,
+  openStoredFleet,
+  RELEASES,
+  type Release,
+  type StoredFleet,
+} from "../lab/released/stored-fleet.ts";
 import { readHelp, useFleet } from "../lab/released/use-interface.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
@@ -13,6 +19,8 @@ import { releasedPrograms } from "../support/released-programs.ts";
  * 0.3.0 sent a held site two versions back while it verified; now the hub waits for its commit.
  */
 const CORRECTED = / > \.conditions: healthy:number$|^skerry rollout revert .*counts: held:number$/;
+
+const LONG = { timeout: 900_000 };
 
 const undo = new Undo();
 afterEach(() => undo.all());
@@ -44,10 +52,8 @@ async function presentHelp(fleet: StoredFleet, command: string): Promise<string>
   return helps.get(command) ?? "";
 }
 
-test.each(Object.keys(OPENED_AT) as Release[])(
-  "no command, flag, JSON field or route of %s is gone",
-  { timeout: 900_000 },
-  async (release) => {
+for (const release of RELEASES) {
+  test(`no command, flag, JSON field or route of ${release} is gone${longUnlessLast(release)}`, LONG, async () => {
     const file = join(import.meta.dirname, `../golden/released/${release}-interface.txt`);
     if (process.env["UPDATE_GOLDEN"] === "1" && !existsSync(file)) writeFileSync(file, await record(release));
     const fleet = await openStoredFleet(release, undo, { isClockStopped: true });
@@ -55,8 +61,8 @@ test.each(Object.keys(OPENED_AT) as Release[])(
     await useFleet(fleet, release, present);
     await readHelp((command) => presentHelp(fleet, command), present);
     expect(present.lacks(readFileSync(file, "utf8")).filter((word) => !CORRECTED.test(word))).toEqual([]);
-  },
-);
+  });
+}
 
 test("what is renamed or has another type is gone, and what is new does not matter", () => {
   const [before, after] = [new Interface(), new Interface()];

@@ -36,7 +36,9 @@ function skerryIn(cwd: string, env: NodeJS.ProcessEnv): (args: readonly string[]
 }
 
 // The hub is an old one: it reads records as strictly as the agents of its release.
-test("a new and a replaced machine get their values, also through a hub of 0.2.0", { timeout: LONG_MS }, async () => {
+test("a new and a replaced machine get their values, also through a hub of 0.2.0 @long", {
+  timeout: LONG_MS,
+}, async () => {
   const stage = await joinStage(undo, { programs: releasedPrograms("0.2.0", undo) });
   const env = { ...stage.env, XDG_CONFIG_HOME: join(stage.dir, "config") };
   const skerry = skerryIn(stage.fleet.dir, env);

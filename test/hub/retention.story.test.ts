@@ -71,7 +71,7 @@ async function expectLevelSize(rowsOf: (table: string) => Promise<number>): Prom
   expect(range(1, 50).filter(hasImage)).toEqual(range(36, 50));
 }
 
-test("with SQLite, the mirror and each table but the audit log stop growing", () =>
+test("with SQLite, the mirror and each table but the audit log stop growing @long", () =>
   expectLevelSize(async (table) => {
     const database = new Sqlite(join(lab.dir, "hub.db"), { readonly: true });
     const rows = database.prepare(`SELECT count(*) FROM ${table}`).pluck().get();
@@ -79,7 +79,7 @@ test("with SQLite, the mirror and each table but the audit log stop growing", ()
     return Number(rows);
   }));
 
-test("with PostgreSQL, the mirror and each table but the audit log stop growing", NEEDS_POSTGRES, async () => {
+test("with PostgreSQL, the mirror and each table but the audit log stop growing @long", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start();
   onTestFinished(() => server.remove());
   const url = await server.database("retention");

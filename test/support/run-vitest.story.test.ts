@@ -13,7 +13,7 @@ writeFileSync(
   join(folder, "run.mjs"),
   `import { closeWith, runVitest } from "${TESTS}/support/run-vitest.ts";
   import { parseSuiteArgs } from "${TESTS}/support/suite-args.ts";
-  closeWith(await runVitest("vitest.config.mjs", parseSuiteArgs({}).selection));`,
+  closeWith(await runVitest("vitest.config.mjs", { ...parseSuiteArgs({}).selection, skipsLong: true }));`,
 );
 writeFileSync(
   join(folder, "till.test.mjs"),
@@ -25,21 +25,27 @@ writeFileSync(
     test("cuts", () => {});
   });
   test("prints a copy", ({ skip }) => skip("there is no printer"));
-  test("weighs", skipUnless(false, "there is no scale"), () => {});`,
+  test("weighs", skipUnless(false, "there is no scale"), () => {});
+  test("counts all coins @long", () => {});`,
 );
 
 const run = (...args: string[]) => spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });
 
 test("a run ends with one line for each reason of skipping", () => {
-  expect(run("run.mjs").stdout.trimEnd().split("\n").slice(-3)).toEqual([
+  expect(run("run.mjs").stdout.trimEnd().split("\n").slice(-4)).toEqual([
     "skipped 3 tests: there is no printer",
     "skipped 1 test: there is no scale",
-    "2 passed, 0 failed, 4 skipped",
+    "skipped 1 test: slow tests of rare cases run only with --long",
+    "2 passed, 0 failed, 5 skipped",
   ]);
 });
 
 test("`-t` takes a name as it was printed, and the other tests do not count as skipped", () => {
   expect(run("run.mjs", "-t", "adds (with tax)").stdout).toMatch(/\n1 passed, 0 failed, 0 skipped\n$/);
+});
+
+test("`-t` finds a long test, too", () => {
+  expect(run("run.mjs", "-t", "coins").stdout).toMatch(/\n1 passed, 0 failed, 0 skipped\n$/);
 });
 
 test.each(globSync("{,*/}vitest.config.ts", { cwd: TESTS }).filter((config) => !config.startsWith("mutants/")))(

@@ -10,19 +10,19 @@ export interface Counts {
 }
 
 const ROOT = join(import.meta.dirname, "../..");
-const NO_REASON = "a program that they need is missing or not enabled here, see docs/develop/testing.md";
 
 /** Runs the tests of a configuration. No projects means all. */
 export async function runVitest(config: string, selection: Selection, projects: string[] = []): Promise<Counts> {
   // Runners that need only `closeWith` should not load vitest.
   const { startVitest } = await import("vitest/node");
-  const { filters, name, watch = false } = selection;
+  const { filters, name, watch = false, skipsLong = false } = selection;
   const vitest = await startVitest([...filters], {
     config,
     project: projects,
     watch,
     // Many tests start the built programs, so their imports do not show which sources they depend on.
     forceRerunTriggers: [join(ROOT, "{agent,cli,hub,shared}/**")],
+    ...(skipsLong && { testNamePattern: /^(?!.*@long)/s }),
     ...(name !== undefined && { testNamePattern: name, hideSkippedTests: true }),
   });
   if (watch) await rebuildUntilClosed(vitest);
@@ -61,7 +61,11 @@ function countsOf(vitest: Vitest, name: RegExp | undefined): Counts {
 function whySkipped(test: TestCase): string {
   const result = test.result();
   const note = result.state === "skipped" ? result.note : undefined;
-  return note ?? test.meta().skipReason ?? (test.module.ok() ? NO_REASON : "an earlier step of their file has failed");
+  const reason = note ?? test.meta().skipReason;
+  if (reason !== undefined) return reason;
+  if (!test.module.ok()) return "another step of their file has failed";
+  if (test.fullName.includes("@long")) return "slow tests of rare cases run only with --long";
+  return "a program that they need is missing or not enabled here, see docs/develop/testing.md";
 }
 
 /** Prints the counts and sets the exit code. A run without tests has failed. */

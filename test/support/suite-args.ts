@@ -6,6 +6,8 @@ export interface Selection {
   filters: readonly string[];
   name?: RegExp | undefined;
   watch?: boolean | undefined;
+  /** Skips the tests with `@long` in their name, unless `name` selects them. */
+  skipsLong?: boolean;
 }
 
 const COMMON = {

@@ -84,7 +84,7 @@ spec: { template: { spec: { restartPolicy: Never, containers: [{ name: a, image:
   );
 });
 
-test("a chart from a tag of another repository gets its values in Argo CD's order", async () => {
+test("a chart from a tag of another repository gets its values in Argo CD's order @long", async () => {
   const { ada, sh, write, follow, atSite, secretsAtSite, fleet } = await oldFleet({
     "../other/chart/Chart.yaml": `${chartYaml("till", "1.0.0")}dependencies: [{ name: db, version: 1.0.0, repository: "file://../db" }]\n`,
     "../other/chart/templates/all.yaml": object(

@@ -152,7 +152,7 @@ configMapGenerator: [{ name: values, files: [values.yaml], literals: [size=7] }]
   expect((await atSite("db"))["GatewayClass db"]?.metadata).toEqual({ name: "db" });
 });
 
-test("a chart sees the repository's APIs, may have a random order, and loses unknown fields", async () => {
+test("a chart sees the repository's APIs, may have a random order, and loses unknown fields @long", async () => {
   const route = object("Route {{$api}}", '"{{ $name }}"');
   const names = "abcdefghijkl".split("");
   const { ada, follow, atSite } = await oldFleet({
@@ -174,7 +174,7 @@ test("a chart sees the repository's APIs, may have a random order, and loses unk
   );
 });
 
-test("encrypted values reach the sites by one command, and no file or output has them", async () => {
+test("encrypted values reach the sites by one command, and no file or output has them @long", async () => {
   const long = `hidden-${"x".repeat(60)}`;
   const { ada, withoutKey, sh, follow, atSite, secretsAtSite, fleet } = await oldFleet({
     "cluster/all.yaml": kustomization("flux-system", "cluster") + kustomization("till", "till", FROM_SECRET),
@@ -338,7 +338,7 @@ test.each([
   ["install: { skipCRDs: true }", false],
   ["install: { crds: Skip }\n  upgrade: { crds: Create }", true],
   ["upgrade: { crds: Skip }", true],
-])("with %j, a site gets the CRDs of a chart: %s", async (settings, expected) => {
+])("with %j, a site gets the CRDs of a chart: %s @long", async (settings, expected) => {
   const spec = `spec:
   group: example.com
   scope: Namespaced

@@ -26,7 +26,7 @@ function verdict(name: string, notCompared?: string): string {
     : `${name}: 1 object, not fully compared with Flux. The dry run shows whether Pods restart.\n    Not compared: ${notCompared}.`;
 }
 
-test("writes what Flux applies, or names what it has not compared", async () => {
+test("writes what Flux applies, or names what it has not compared @long", async () => {
   const { ada, follow, atSite } = await oldFleet(FILES_OF_CASES);
   const output = await ada.ok(IMPORT);
   await follow(output);
@@ -79,7 +79,7 @@ test("an encrypted Secret is the same only for somebody who has the key", async 
   expect(await withoutKey.ok(IMPORT)).toContain(verdict("till", "encrypted values"));
 });
 
-test("a number that `secret set` would refuse stops only its application", async () => {
+test("a number that `secret set` would refuse stops only its application @long", async () => {
   const { ada, follow, secretsAtSite, sh } = await oldFleet({
     ...TILL,
     "cluster/door.yaml": kustomization("door", "door"),

@@ -151,7 +151,7 @@ describe("bundle publish", () => {
     await fleet.skerry("publish");
   };
 
-  test("keeps a long branch where origin allows no force push", async () => {
+  test("keeps a long branch where origin allows no force push @long", async () => {
     await publish100Versions();
     execFileSync("git", ["-C", fleet.origin, "config", "receive.denyNonFastForwards", "true"]);
     await release("1.5.0");
@@ -160,7 +160,7 @@ describe("bundle publish", () => {
     expect(JSON.parse(shown("bundles/pos~100:bundle.json"))).toMatchObject({ seq: 1 });
   });
 
-  test("restarts the branch after 100 versions", async () => {
+  test("restarts the branch after 100 versions @long", async () => {
     await publish100Versions();
     await release("1.5.0");
     expect((await publish("1.5.0")).err).toEqual([]);
@@ -318,7 +318,7 @@ describe("a killed process", () => {
     ["build.write", "after", ["bundle", "build", "bundles/pos"]],
     ["sign.write", "before", ["bundle", "sign", "pos@1.4.2", "--key", "../ada"]],
     ["sign.write", "after", ["bundle", "sign", "pos@1.4.2", "--key", "../ada"]],
-  ])("at %s %s can be repeated", async (effect, place, args) => {
+  ])("at %s %s can be repeated @long", async (effect, place, args) => {
     if (effect === "sign.write") await fleet.skerry("bundle", "build", "bundles/pos");
     const script = join(import.meta.dirname, "../killed.ts");
     const child = spawn(process.execPath, [script, effect, place, ...args], { cwd: fleet.folder });

@@ -200,7 +200,7 @@ describe("a version that is only in a folder", () => {
     for (const ref of ["skerry", "remotes/origin"]) fleet.git("update-ref", "-d", `refs/${ref}/reserved/pos`);
   };
 
-  test("keeps its number for all clones, and sites cannot get it from origin", async () => {
+  test("keeps its number for all clones, and sites cannot get it from origin @long", async () => {
     await release("1.0.0");
     await build("1.1.0");
     expect(await toMirror("1.1.0")).toMatchObject({ code: 0, err: [] });
@@ -219,7 +219,7 @@ describe("a version that is only in a folder", () => {
     expect((await toOrigin("1.1.0")).err).toEqual([expect.stringContaining("raise `version`")]);
   });
 
-  test("can go to origin later, but not with other content", async () => {
+  test("can go to origin later, but not with other content @long", async () => {
     await build("1.0.0");
     await toMirror("1.0.0");
     await build("1.0.0", "other");
@@ -229,7 +229,7 @@ describe("a version that is only in a folder", () => {
     expect((await toOrigin("1.0.0")).code).toBe(0);
   });
 
-  test("keeps its number without a network, and tells origin at the next call", async () => {
+  test("keeps its number without a network, and tells origin at the next call @long", async () => {
     renameSync(fleet.origin, `${fleet.origin}.away`);
     for (const version of ["1.0.0", "1.1.0"]) {
       await build(version);
@@ -330,7 +330,7 @@ describe("writes nothing", () => {
     expect(await toMirror("1.4.2")).toMatchObject({ out: ["already up to date"] });
   });
 
-  test("twice if two processes publish at once", async () => {
+  test("twice if two processes publish at once @long", async () => {
     await release("1.4.2");
     await build("1.5.0");
     await fleet.skerry("bundle", "publish", "pos@1.5.0");
@@ -361,7 +361,7 @@ describe("writes nothing", () => {
 });
 
 describe("after an interruption", () => {
-  test("at any point, a site reads the old or the new state, and the next call completes it", async () => {
+  test("at any point, a site reads the old or the new state, and the next call completes it @long", async () => {
     await release("1.4.2");
     const before = await shownBy(mirror);
     await build("1.5.0");
@@ -396,7 +396,7 @@ describe("after an interruption", () => {
   test.each([
     ["mirror.version", "between"],
     ["mirror.write", "between"],
-  ])("at %s %s, the next process takes over the lock", async (effect, place) => {
+  ])("at %s %s, the next process takes over the lock @long", async (effect, place) => {
     await build("1.4.2");
     const script = join(import.meta.dirname, "../killed.ts");
     const args = [script, effect, place, "bundle", "publish", "pos@1.4.2", "--to", "../mirror"];
@@ -409,7 +409,7 @@ describe("after an interruption", () => {
     expect(tree(mirror).filter((line) => line.includes("/."))).toEqual([]);
   });
 
-  test.each([0, 1, 2])("by a full disk (%i blocks per file), the next call completes it", async (blocks) => {
+  test.each([0, 1, 2])("by a full disk (%i blocks per file), the next call completes it @long", async (blocks) => {
     await release("1.4.2");
     const before = await shownBy(mirror);
     await build("1.5.0", randomBytes(3000).toString("base64"));

@@ -62,7 +62,7 @@ describe.each(["http", "oci"] as const)("a chart of a repository (%s)", (kind) =
     expect(fleet.pushed("main", "bundles/pos/bundle.yaml")).toMatch(/name: till, version: "?2\.0\.0/);
   });
 
-  test("follows its range, but not new content of the locked version", async () => {
+  test("follows its range, but not new content of the locked version @long", async () => {
     const { fleet, server, skerry, release, archives } = await fleetWithChart(kind, "1.x");
     expect(await release()).toMatchObject({ code: 0, err: [] });
     const replaced = server.publish("1.0.0", configMap("chart: replaced"));
@@ -105,7 +105,7 @@ test("a build refuses a chart that is not locked, or whose archive was changed",
   expect(await check()).toEqual([expect.stringMatching(/^digest: the archive has the digest /)]);
 });
 
-test("a private repository is read with the login of `helm repo add`", async () => {
+test("a private repository is read with the login of `helm repo add` @long", async () => {
   const { server, env, release } = await fleetWithChart("http", "1.x");
   server.login = "ada:secret";
   expect((await release()).err).toEqual([expect.stringMatching(/^unreachable: .*401.*`helm repo add`/)]);
@@ -115,7 +115,7 @@ test("a private repository is read with the login of `helm repo add`", async () 
   expect((await release()).out[0]).toContain("-> 1.1.0 ");
 });
 
-test("an archive that Git ignores is refused before the release, with the line to add", async () => {
+test("an archive that Git ignores is refused before the release, with the line to add @long", async () => {
   const { fleet, release } = await fleetWithChart("http", "1.0.0");
   await fleet.write(".gitignore", ".skerry\n*.tgz\n");
   const { err } = await release();
@@ -152,7 +152,7 @@ test("a release prints the faults of the chart, of the registry and of the objec
   ]);
 });
 
-test("an exact version is that version or an error, also where an older lock has another one", async () => {
+test("an exact version is that version or an error, also where an older lock has another one @long", async () => {
   const { fleet, server, skerry, release, archives } = await fleetWithChart("http", "3.0.0+up1.8.2");
   server.publish("3.0.0+up1.8.1", TEMPLATE);
   for (const version of ["3.0.0+up1.8.2", "3.0.0"]) {

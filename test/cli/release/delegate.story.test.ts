@@ -93,7 +93,7 @@ test("after init, the steps printed for a chart with RBAC end in a release", asy
   expect(JSON.parse(readFileSync(join(folder, "root/3.json"), "utf8"))).toMatchObject({ keys, bundles });
 });
 
-test("a released bundle gains RBAC with the public key of another person, who then signs", async () => {
+test("a released bundle gains RBAC with the public key of another person, who then signs @long", async () => {
   const fleet = await withSameOrigin(ONLY_ADA);
   await fleet.ok("release", "pos", ...ADA);
   await fleet.write("bundles/pos/manifests/role.yaml", ROLE);
@@ -135,7 +135,7 @@ test("the second signer of the root comes to the same root", async () => {
   expect(fleet.newest().version).toBe("1.4.2");
 });
 
-test("a release that is interrupted after it signed the root goes on", async () => {
+test("a release that is interrupted after it signed the root goes on @long", async () => {
   const fleet = await releaseFleet(ONLY_ADA);
   await fleet.ok("release", "pos", ...ADA);
   await fleet.write("bundles/pos/manifests/role.yaml", ROLE);
@@ -152,7 +152,7 @@ test("a release that is interrupted after it signed the root goes on", async () 
   expect(fleet.pushed("main", "keys/eve.pub")).toBe(fleet.read("../eve.pub"));
 });
 
-test("a Plan of k3s under a wildcard, as 0.2.0 built it, is released after the upgrade step", async () => {
+test("a Plan of k3s under a wildcard, as 0.2.0 built it, is released after the upgrade step @long", async () => {
   const fleet = await withSameOrigin(ONLY_ADA.replace('"*.apps"', '"*.apps", "*.upgrade.cattle.io"'));
   const spec = "{ concurrency: 1, version: v1.33.1+k3s1, upgrade: { image: rancher/k3s-upgrade } }";
   const plan = `{ apiVersion: upgrade.cattle.io/v1, kind: Plan, metadata: { name: k3s, namespace: shop }, spec: ${spec} }`;

@@ -85,7 +85,7 @@ test("a policy and --image leave other major versions alone, and keep a variant"
   ]);
 });
 
-test("a pattern that never ends is named with its line and the tag, and other bundles go on", async () => {
+test("a pattern that never ends is named with its line and the tag, and other bundles go on @long", async () => {
   const [fleet, { till, tags }] = await Promise.all([releaseFleet(), registryOfTills()]);
   await fleet.write("bundles/signage/screen.yaml", SIGNAGE_YAML);
   for (const name of ["pos", "signage"]) await fleet.ok("release", name, ...ADA);

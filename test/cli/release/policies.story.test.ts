@@ -87,7 +87,7 @@ test("no command signs a version that violates a policy, or that it cannot check
   await operator(fleet, "ada").ok(["bundle", "remove", "pos", "--dry-run"]);
 });
 
-test("an overlay counts without sites, warns while no site has it, and names the site that has it", async () => {
+test("an overlay counts without sites, warns while no site has it, and names the site that has it @long", async () => {
   const fleet = await releaseFleet();
   const ada = await withFiles(fleet, { ...NORTH, "policies/replicas.rego": REGO });
   expect(await ada.refused(CHECK)).toContain("fails for a new site with region=north");
@@ -226,7 +226,7 @@ test("Kyverno: each rule warns or refuses as it says, with exceptions, values an
   expect(output).toMatch(/the rule repair is not run.*unsupported: .* on the kind Printer/s);
 });
 
-test("Kyverno: each policy that it would skip is named, all at once", async () => {
+test("Kyverno: each policy that it would skip is named, all at once @long", async () => {
   const fleet = await releaseFleet();
   const ada = await withFiles(fleet, {
     "policies/api.yaml": { ...policy("api", rule("a")), apiVersion: "kyverno.oi/v1" },
@@ -250,7 +250,7 @@ test("Kyverno: each policy that it would skip is named, all at once", async () =
     expect(output).toContain(words);
 });
 
-test("Kyverno: rules for other kinds are named, and do not stop a strict release", async () => {
+test("Kyverno: rules for other kinds are named, and do not stop a strict release @long", async () => {
   const fleet = await releaseFleet();
   const ada = await withFiles(fleet, {
     ...STRICT,
@@ -380,7 +380,7 @@ const exceptionFor = (name: string, ...ruleNames: string[]) => ({
   spec: { exceptions: [{ policyName: name, ruleNames }], match: matching("Deployment") },
 });
 
-test("Kyverno: rules see Pods, and neither missing data nor a test's exception is a pass", async () => {
+test("Kyverno: rules see Pods, and neither missing data nor a test's exception is a pass @long", async () => {
   const selector = { matchLabels: { app: "till" } };
   const forPods = (more = {}) => rule("a", { pattern: { spec: { hostname: "x" } } }, { match: matching("Pod", more) });
   const cel = celPolicy("cel", "Deny", "", "pods");
@@ -414,7 +414,7 @@ test("Kyverno: rules see Pods, and neither missing data nor a test's exception i
   expect(output).toContain("unused: policies/tested/exception.yaml:1 (samples of a test)");
 });
 
-test("Kyverno: a ValidatingPolicy reads objects of the cluster from a context file", async () => {
+test("Kyverno: a ValidatingPolicy reads objects of the cluster from a context file @long", async () => {
   const fleet = await releaseFleet();
   const expression = 'object.spec.replicas <= int(resource.Get("v1", "configmaps", "shop", "limits").data.replicas)';
   const ada = await withFiles(fleet, {

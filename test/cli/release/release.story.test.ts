@@ -72,7 +72,7 @@ test("manifests alone get a delegation, a bundle.yaml and a rollout file", async
   expect(await fleet.ok("release", "signage")).toEqual(["signage@0.1.0: nothing is new"]);
 });
 
-test("a release after a new epoch says why it signs the same content again", async () => {
+test("a release after a new epoch says why it signs the same content again @long", async () => {
   const fleet = await released();
   await fleet.write("root.yaml", fleet.read("root.yaml").replaceAll("epoch: 1", "epoch: 2"));
   await fleet.ok("root", "rotate", "--from", "root.yaml");
@@ -104,7 +104,7 @@ test("a release that needs no new version says that it leaves bundle.yaml uncomm
   });
 });
 
-test("a release after a reverted one shows no change of the floor", async () => {
+test("a release after a reverted one shows no change of the floor @long", async () => {
   const fleet = await released();
   for (const replicas of [3, 4]) {
     await scale(fleet, replicas);
@@ -114,7 +114,7 @@ test("a release after a reverted one shows no change of the floor", async () => 
   }
 });
 
-test("a shallow clone continues the history, by a release and by the single steps", async () => {
+test("a shallow clone continues the history, by a release and by the single steps @long", async () => {
   const fleet = await released();
   const ci = fleet.clone("ci", "--depth=1");
   await scale(ci, 3);
@@ -182,7 +182,9 @@ test("each signer is told who is next: for the version, and for the rollout file
   expect(await fleet.ok("release", "pos")).toEqual(["pos@1.4.2: nothing is new"]);
 });
 
-test("a first release that stops after any effect is finished by the same command", { timeout: 300_000 }, async () => {
+test("a first release that stops after any effect is finished by the same command @long", {
+  timeout: 300_000,
+}, async () => {
   const fleet = await releaseFleet(ONE_SIGNER);
   await fleet.write("bundles/signage/manifests/screen.yaml", SIGNAGE_YAML);
   const stopAtFirstChange = (state: () => string) => {

@@ -80,7 +80,7 @@ test("a tag is locked by the release, builds offline, and moves on with one comm
   expect([existsSync(join(fleet.folder, COPIES)), fleet.git("status", "--porcelain")]).toEqual([false, ""]);
 });
 
-test("a range takes the highest tag, and a moved or deleted tag only after `bundle lock`", async () => {
+test("a range takes the highest tag, and a moved or deleted tag only after `bundle lock` @long", async () => {
   const { fleet, app, release, objects } = await setUp("manifests: { git: URL, semver: 1.x, path: deploy }", {
     old: true,
   });
@@ -100,7 +100,7 @@ test("a range takes the highest tag, and a moved or deleted tag only after `bund
   expect((await release("--dry-run")).out).toContain(`  ${change}`);
 });
 
-test("a branch stays at its commit until all have signed, and then follows a force push", async () => {
+test("a branch stays at its commit until all have signed, and then follows a force push @long", async () => {
   const root = ROOT_YAML.replace("roles:", "roles:\n  move: { keys: [ada, bob], threshold: 2 }");
   const { fleet, app, release, objects } = await setUp("manifests: { git: URL, branch: main, path: deploy }", { root });
   const base = app.commit(tills(1));

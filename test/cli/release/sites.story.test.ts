@@ -75,7 +75,7 @@ test("a bundle that stays behind at a site outside its scope is named, and can b
   expect(fleet.pushed("main", "rollouts/pos.yaml")).toContain("version: 1.4.2");
 });
 
-test("two signers add an application and relabel, each with the same command", async () => {
+test("two signers add an application and relabel, each with the same command @long", async () => {
   const fleet = await releaseFleet(ROOT_YAML.replace("keys: [ada], threshold: 1", "keys: [ada, bob], threshold: 2"));
   await addSites(fleet, SITES, [ADA, BOB]);
   await fleet.write("bundles/signage/screen.yaml", SIGNAGE_YAML);

@@ -13,7 +13,7 @@ import { boxOf, hubOf, operator, SET, secretFleet } from "./secret-fleet.ts";
 const GET = ["secret", "get", "pos", "DB_PASSWORD"];
 const KEYS = ".config/skerry/fleets/demo/keys";
 
-test("a value of a stolen site is listed as long as any site has it, however it was set", async () => {
+test("a value of a stolen site is listed as long as any site has it, however it was set @long", async () => {
   const { fleet, ada } = await secretFleet();
   const stillSet = async () => (await ada.run(["secret", "ls", "--site", "s-2"])).out.split("\n").at(-1);
   await ada.ok([...SET, ...ADA], "from-vault");
@@ -89,7 +89,7 @@ test("a database and its client get the same random value, also at a later site"
   expect(await ada.refused(["get", "secret", "PIN"])).toContain("no secret variable matches PIN");
 });
 
-test("after a reverted rotation, the values that the sites run can be read, and signed again", async () => {
+test("after a reverted rotation, the values that the sites run can be read, and signed again @long", async () => {
   const { fleet, values, recordOf } = await secretFleet();
   const { hub, url } = await hubOf(fleet);
   const ada = operator(fleet, "ada", { SKERRY_HUB: url });

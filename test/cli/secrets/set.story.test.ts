@@ -121,7 +121,7 @@ test("selected sites whose agent is too old are named before anything is signed"
   expect(err).toMatch(/an agent before 0\.4\.0, .*: s-1 \(0\.3\.0\); upgrade/);
 });
 
-test("values may fill a record, and a change that would overfill it is refused", async () => {
+test("values may fill a record, and a change that would overfill it is refused @long", async () => {
   const { fleet, ada, recordOf, valueAt } = await secretFleet();
   await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}secretVariables: [DB_PASSWORD, A, B, C]\n`);
   fleet.commit("more variables");
@@ -160,7 +160,7 @@ test("values follow the labels, and stay through other changes of a record", asy
   expect(fleet.read("sites/s-1.yaml")).not.toContain("skerry-secrets");
 });
 
-test("after a theft, one command names the secrets of the site, and a rotation sets a floor", async () => {
+test("after a theft, one command names the secrets of the site, and a rotation sets a floor @long", async () => {
   const { ada, values, recordOf } = await secretFleet();
   const stolen = async () => (await ada.run(["secret", "ls", "--site", "s-1"])).out.split("\n").at(-1);
   await ada.ok([...SET, "-l", "region=south", ...ADA], "leaked");
@@ -175,7 +175,7 @@ test("after a theft, one command names the secrets of the site, and a rotation s
   expect([recordFloor(recordOf("s-2"), "pos"), recordFloor(recordOf("s-3"), "pos")]).toEqual([number, 0]);
 });
 
-test("a second operator gets access, and its end names the values to rotate", async () => {
+test("a second operator gets access, and its end names the values to rotate @long", async () => {
   const { fleet, ada, values, recordOf } = await secretFleet();
   const bob = operator(fleet, "bob");
   const get = ["secret", "get", "pos", "DB_PASSWORD", "--site", "s-3"];
@@ -215,7 +215,7 @@ test("with a threshold of 2, the second signer comes to the same records", async
   expect(values()).toEqual(["of both", "of both", "of both"]);
 });
 
-test("`secret sign` completes a rotation whose push has failed", async () => {
+test("`secret sign` completes a rotation whose push has failed @long", async () => {
   const { fleet, ada, values, recordOf } = await secretFleet();
   await ada.ok([...SET, ...ADA], "old");
   fleet.git("remote", "set-url", "--push", "origin", join(fleet.base, "missing"));

@@ -25,6 +25,13 @@ const PAST_CLOCK = `--import=${join(import.meta.dirname, "past-clock.ts")}`;
 /** Later archives have the tokens in `tokens/`. */
 const TOKEN_OF_0_1_0 = "skerry_vQDt5dkVCouU812V0VasWP4YqySK1aZyek4FCbG0kxI";
 
+export const RELEASES = Object.keys(OPENED_AT) as Release[];
+
+/** The end of a test's name. Each change is tested with the last release, and each release with all. */
+export function longUnlessLast(release: Release): string {
+  return release === RELEASES.at(-1) ? "" : " @long";
+}
+
 /** A fleet of `test/golden/released` with new addresses. Its programs run in the past. */
 export interface StoredFleet {
   dir: string;

@@ -37,7 +37,7 @@ describe.each(files)("a key of ssh-keygen: $publicLine", ({ privateText, publicL
     expect(words(() => parsePrivateKey(encrypted))).toContain("ssh-agent");
   });
 
-  it("never becomes another key by a flipped bit", () => {
+  it("never becomes another key by a flipped bit @long", () => {
     const bytes = bytesOf(privateText);
     const key = parsePublicKey(publicLine);
     // Tests fewer bytes of RSA keys, which take milliseconds each.
