@@ -35,6 +35,7 @@ const CHANGES: Record<Release, { underWay: string[]; waiting: string[] }> = {
     underWay: ["s-2 kiosk 1.0.0"],
     waiting: ["s-2 loyalty 1.0.0", "s-2 menu 1.1.0", "s-4 loyalty 1.0.0", "s-4 pos 1.2.0", "s-4 signage 1.2.0"],
   },
+  "0.6.0": { underWay: [], waiting: [] },
 };
 
 const undo = new Undo();

@@ -48,7 +48,7 @@ async function rollOut(stage: Stage, version: string): Promise<void> {
   await runIs(stage, version, "completed");
 }
 
-test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"])(
+test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])(
   "agents of %s with this hub",
   { timeout: LONG_MS },
   async (release) => {
@@ -86,7 +86,7 @@ async function expectObjects({ hub }: Stage): Promise<void> {
   );
 }
 
-test.each(["0.2.0", "0.3.0", "0.4.0", "0.5.0"])(
+test.each(["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])(
   "these agents with the hub %s, and its upgrade",
   { timeout: LONG_MS },
   async (release) => {

@@ -138,6 +138,24 @@ const USES: Record<Release, { site: string; uses: readonly string[] }> = {
       ...json(...["x", "x", "y"].map((reason) => `skerry fleet resume --reason ${reason}`)),
     ],
   },
+  "0.6.0": {
+    site: "s-3",
+    uses: [
+      ...SINCE_0_2_0.map((use) => use.replace("pos-3", "pos-2").replace("pos@1.2.0", "pos@1.1.0")),
+      ...gets("fleet/export?with=scope", "sites/s-2", "sites/s-4", "rollouts/menu", "rollouts/screens/runs/screens-2"),
+      ...json(
+        ...["kiosk", "kiosk-remove", "menu", "screens"].map((name) => `skerry rollout status ${name}`),
+        "skerry rollout history signage",
+        "skerry bundle show pos@1.1.0",
+        "skerry site show s-2",
+        "skerry site show s-4",
+        "skerry network status",
+      ),
+      "skerry network set s-1 --keepalive 30s --dry-run",
+      ...CHANGES_SINCE_0_2_0,
+      ...json("skerry fleet resume --reason x", "skerry rollout revert pos --reason x"),
+    ],
+  },
 };
 
 /** Uses a stored fleet as scripts do, and notes what they get. Its clock must stand still. */
