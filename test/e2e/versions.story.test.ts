@@ -7,6 +7,7 @@ import { startProgram } from "../lab/demo/program.ts";
 import { type Stage, type StageOptions, setStage, until } from "../lab/demo/stage.ts";
 import { everySiteRuns, hubKilled, join1, ROLLOUT, runIs, unhealthy, waves } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
+import { longUnlessLast, RELEASES } from "../lab/released/stored-fleet.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
 /**
@@ -48,10 +49,8 @@ async function rollOut(stage: Stage, version: string): Promise<void> {
   await runIs(stage, version, "completed");
 }
 
-test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])(
-  "agents of %s with this hub",
-  { timeout: LONG_MS },
-  async (release) => {
+for (const release of RELEASES) {
+  test(`agents of ${release} with this hub${longUnlessLast(release)}`, { timeout: LONG_MS }, async () => {
     const old = releasedPrograms(release, undo);
     const stage = await play({ agentPrograms: old, hubConfig: [TLS] });
     if (release !== "0.1.0") await expectObjects(stage);
@@ -69,8 +68,8 @@ test.each(["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])(
     }
     expect(stage.sites.flatMap(({ logFile }) => errorsIn(logFile))).toEqual([]);
     expect(refusalsIn(stage)).toEqual([]);
-  },
-);
+  });
+}
 
 /** Released programs refuse a message that has a field or a code which they do not know. */
 function refusalsIn({ dir, sites }: Stage): string[] {
@@ -86,10 +85,9 @@ async function expectObjects({ hub }: Stage): Promise<void> {
   );
 }
 
-test.each(["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])(
-  "these agents with the hub %s, and its upgrade",
-  { timeout: LONG_MS },
-  async (release) => {
+for (const release of RELEASES.slice(1)) {
+  const name = `these agents with the hub ${release}, and its upgrade${longUnlessLast(release)}`;
+  test(name, { timeout: LONG_MS }, async () => {
     const stage = await play({ hubPrograms: releasedPrograms(release, undo) });
     await expectObjects(stage);
     await stage.hub.kill();
@@ -97,10 +95,10 @@ test.each(["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])(
     await stage.hub.start();
     await rollOut(stage, "1.4.0");
     expect(refusalsIn(stage)).toEqual([]);
-  },
-);
+  });
+}
 
-test("these agents with the hub 0.1.0, its upgrade, and the way back", { timeout: LONG_MS }, async () => {
+test("these agents with the hub 0.1.0, its upgrade, and the way back @long", { timeout: LONG_MS }, async () => {
   const old = releasedPrograms("0.1.0", undo);
   const stage = await play({ hubPrograms: old });
   expect(refusalsIn(stage)).toEqual([]);
