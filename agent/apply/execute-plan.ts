@@ -191,9 +191,13 @@ async function executeStep(
     case "finish":
       results.jobs.push({ object: step.ref, result: step.result });
       break;
-    case "forget":
+    case "forget": {
+      const row = previous.get(formatRef(step.ref));
+      if (row !== undefined && step.servedAs !== undefined)
+        results.applied.push({ ...row, object: { ...step.ref, apiVersion: step.servedAs } });
       results.untracked.push(step.ref);
       break;
+    }
   }
   results.completed.push({ step });
 }

@@ -29,12 +29,12 @@ export class CheckRunner {
   }
 
   /**
-   * Does nothing if the checks are already running. The initial delay applies only during an
-   * update.
+   * Runs exactly these checks, and leaves those alone that are already running. The initial delay
+   * applies only during an update.
    */
   start(checks: readonly HealthCheck[], isUpdating: boolean, podOf: RunningCheck["podOf"]): void {
-    if (this.running.size > 0) return;
-    for (const check of checks) {
+    for (const name of this.running.keys()) if (!checks.some((check) => check.name === name)) this.stopCheck(name);
+    for (const check of checks.filter(({ name }) => !this.running.has(name))) {
       const state: RunningCheck = { podOf, history: NOT_RUN, abort: new AbortController(), cancelTimer: () => {} };
       this.running.set(check.name, state);
       this.schedule(check, state, isUpdating ? initialDelayMs(check) : 0);
@@ -43,15 +43,17 @@ export class CheckRunner {
 
   /** Discards all results, including those of requests that are still in flight. */
   stop(): void {
-    for (const { abort, cancelTimer } of this.running.values()) {
-      cancelTimer();
-      abort.abort();
-    }
-    this.running.clear();
+    for (const name of this.running.keys()) this.stopCheck(name);
   }
 
   verdictOf(check: HealthCheck, isUpdating: boolean): HealthVerdict {
     return checkVerdict(check, this.running.get(check.name)?.history ?? NOT_RUN, isUpdating);
+  }
+
+  private stopCheck(name: string): void {
+    this.running.get(name)?.cancelTimer();
+    this.running.get(name)?.abort.abort();
+    this.running.delete(name);
   }
 
   private schedule(check: HealthCheck, state: RunningCheck, ms: number): void {

@@ -6,7 +6,7 @@ import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { compareVersionOrder, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
-import { formatRef, type LiveView } from "../../shared/kubernetes/kube-object.ts";
+import { type LiveView } from "../../shared/kubernetes/kube-object.ts";
 import type { Log } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
@@ -20,7 +20,15 @@ import { LiveState } from "../observe/live-state.ts";
 import type { ApplyPlan } from "../plan/apply-plan.ts";
 import { type CommittedObjects, committedObjects } from "../plan/committed-objects.ts";
 import { withReruns } from "../plan/job-reruns.ts";
-import { type BundleOwnership, type OwnershipByBundle, without } from "../plan/ownership.ts";
+import { findMoves, movesAfterStart } from "../plan/moves.ts";
+import {
+  type BundleOwnership,
+  type HeldObjects,
+  heldObjects,
+  type OwnershipByBundle,
+  objectsOf,
+  without,
+} from "../plan/ownership.ts";
 import { evaluate } from "../reconcile/evaluate.ts";
 import { newTrialState } from "../reconcile/trial-state.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
@@ -61,6 +69,7 @@ interface Candidate {
   state: BundleState | null;
   running: Rendered | null;
   committed: CommittedObjects;
+  held: HeldObjects;
   /** The desired revision if its content is on disk, and otherwise the running revision. */
   revision: Revision;
   content: Rendered;
@@ -100,7 +109,7 @@ export async function planSite(deps: PlanSiteDeps, only: string | null): Promise
 }
 
 async function planBundle(
-  { bundle, state, running, committed, revision, content }: Candidate,
+  { bundle, state, running, committed, held, revision, content }: Candidate,
   { store, kube }: PlanSiteDeps,
   live: LiveView,
   ownership: OwnershipByBundle,
@@ -110,6 +119,9 @@ async function planBundle(
   const jobs = isUpdate ? jobRecordsAtStart(state, revision, up) : { up: state.up ?? false, jobs: state.jobs ?? [] };
   const next = isUpdate ? { ...startUpdate(state, bundle, { state: revision, run: "look", up }, ""), ...jobs } : state;
   const inventory = store.inventory(bundle);
+  const moves = isUpdate
+    ? movesAfterStart(content.rendered, held, ownership, live)
+    : findMoves(content.rendered, held, ownership, live);
   const { plan } = evaluate(next, content, {
     live,
     inventory,
@@ -117,6 +129,7 @@ async function planBundle(
     backoff: new Map(),
     toleratedDrift: new Map(),
     ownership,
+    moves,
     trial: newTrialState(process.env[DEPLOYMENT_VARIABLE] ?? null),
     now: systemClock.monotonic(),
   });
@@ -129,6 +142,7 @@ async function planBundle(
     committed,
     jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, state, committed),
     others: ownership,
+    moves,
     kube,
     isCancelled: () => false,
   });
@@ -143,12 +157,14 @@ function candidatesOf(deps: PlanSiteDeps, trust: Trust, contents: RenderedBundle
     const state = states.get(bundle) ?? null;
     const running = state === null ? null : render(state.running);
     const committed = committedObjects(state, (each) => contents.get(each, trust));
+    const held = heldObjects(state, (each) => contents.get(each, trust));
     const revision = desired.get(bundle);
     const content = revision === undefined ? null : render(revision);
-    if (revision !== undefined && content !== null) return [{ bundle, state, running, committed, revision, content }];
+    if (revision !== undefined && content !== null)
+      return [{ bundle, state, running, committed, held, revision, content }];
     return running === null || state === null
       ? []
-      : [{ bundle, state, running, committed, revision: state.running, content: running }];
+      : [{ bundle, state, running, committed, held, revision: state.running, content: running }];
   });
 }
 
@@ -198,9 +214,8 @@ function renderedOrThrow(content: BundleContent | null): Rendered | null {
   return content;
 }
 
-function ownershipOf({ content, running }: Candidate): BundleOwnership {
-  const names = ({ rendered }: Rendered) => new Set(rendered.objects.map(({ ref }) => formatRef(ref)));
-  return { runs: running === null ? null : names(running), wants: names(content), isComing: false };
+function ownershipOf({ content, held }: Candidate): BundleOwnership {
+  return { ...held, wants: objectsOf(content.rendered), isComing: false };
 }
 
 /** After the timeout, the plan reports the kinds that have not been listed as not visible. */

@@ -7,6 +7,7 @@ import type { PlanInput } from "../plan/apply-plan.ts";
 import { immutableRemedy } from "../plan/committed-objects.ts";
 import { isJobDue } from "../plan/job-reruns.ts";
 import { isJobOfVersion } from "../plan/jobs.ts";
+import { type Moves, NO_MOVES, ownedPart } from "../plan/moves.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { prune } from "../plan/prune.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
@@ -36,6 +37,8 @@ export interface DryRunInput {
   /** The Job records as they would be at the start of the update. */
   jobs: PlanInput["jobs"];
   others: OwnershipByBundle;
+  /** The owners of the version's moving objects, as they would be at the start of the update. */
+  moves?: Moves;
   kube: Pick<Kube, "get" | "list" | "apply">;
   isCancelled(): boolean;
 }
@@ -49,7 +52,8 @@ export interface DryRunResult {
 }
 
 /** Finds out what an update to `desired` would change in the cluster, without changing it. */
-export async function dryRunBundle(input: DryRunInput): Promise<DryRunResult> {
+export async function dryRunBundle({ moves = NO_MOVES, ...whole }: DryRunInput): Promise<DryRunResult> {
+  const input = { ...whole, moves, desired: ownedPart(whole.desired, moves) };
   const { desired, live, inventory, isCancelled } = input;
   const plan = planInput(input);
   const rows = new Map(inventory.map((row) => [formatRef(row.object), row]));
@@ -57,7 +61,7 @@ export async function dryRunBundle(input: DryRunInput): Promise<DryRunResult> {
   const newNamespaces = new Set<string>();
   const context = {
     ...input,
-    provided: providedBy(desired.objects.map(({ object }) => object)),
+    provided: providedBy(whole.desired.objects.map(({ object }) => object)),
     allow: plan.allow,
     newNamespaces,
     hasNewWebhooks: false,
@@ -110,7 +114,8 @@ function summarise(results: readonly DryRunOutcome[]): DryRunResult {
 }
 
 /** Returns the input for planning the update, assuming that nothing fails. */
-function planInput({ manifest, desired, live, inventory, committed, jobs, others: ownership }: DryRunInput): PlanInput {
+function planInput(input: Required<DryRunInput>): PlanInput {
+  const { manifest, desired, live, inventory, committed, jobs, others: ownership, moves } = input;
   const { prune: rules } = manifest;
   return {
     desired,
@@ -123,6 +128,7 @@ function planInput({ manifest, desired, live, inventory, committed, jobs, others
     phases: [],
     jobs,
     ownership,
+    moves,
     backoff: new Map(),
     pruneShare: manifest.remove === true ? 1 : percentToFraction(rules.share),
     toleratedDrift: new Map(),
@@ -154,7 +160,7 @@ async function prunedObjects(plan: PlanInput, context: DryRunContext): Promise<D
         : { again: `${object}: ${message}` },
   );
   const deleted = [
-    ...steps.flatMap((step) => (step.do === "delete" ? [step.ref] : [])),
+    ...steps.flatMap((step) => (step.do === "delete" || "servedAs" in step ? [step.ref] : [])),
     ...leftOver.flatMap(({ reason, object }) => (reason === "order" ? (rows.get(object)?.object ?? []) : [])),
   ];
   for (const ref of deleted) {

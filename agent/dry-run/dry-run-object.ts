@@ -24,6 +24,7 @@ import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
 import { withUnpinnedImages } from "../apply/unpinned-images.ts";
 import { type Applied, type Kube, KubeError } from "../kube/kube.ts";
+import type { Moves } from "../plan/moves.ts";
 import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { type BundleProvides, isCheckedBy } from "./bundle-provides.ts";
@@ -39,6 +40,7 @@ export interface DryRunContext {
   live: LiveView;
   inventory: readonly InventoryRow[];
   others: OwnershipByBundle;
+  moves: Moves;
   kube: Pick<Kube, "get" | "list" | "apply">;
   allow: PruneAllow;
   provided: BundleProvides;
@@ -150,7 +152,8 @@ async function askServer(
   const live = first?.created === true ? null : await kube.get(ref);
   const owner = live === null ? undefined : objectAt(live.metadata, "labels")[BUNDLE_LABEL];
   if (typeof owner === "string" && owner !== "" && owner !== bundle.bundle) {
-    if (isOwnedBy(owner, formatRef(ref), others)) return refused(ref, `belongs to bundle ${owner}`);
+    if (!context.moves.has(formatRef(ref)) && isOwnedBy(owner, ref, others))
+      return refused(ref, `belongs to bundle ${owner}`);
   }
   if (live?.metadata["deletionTimestamp"] !== undefined) {
     return { again: `${formatRef(ref)}: the old object is still being deleted` };

@@ -1,5 +1,11 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { formatRef, type LiveView, type ObjectRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import {
+  formatRef,
+  type LiveView,
+  type ObjectRef,
+  servedInstead,
+  unseenReason,
+} from "../../shared/kubernetes/kube-object.ts";
 import type { InventoryRow } from "../store/store.ts";
 
 /**
@@ -12,7 +18,8 @@ export function dryRunInputsHash(
   live: LiveView,
 ): string | null {
   const rows = new Map(inventory.map((row) => [formatRef(row.object), row]));
-  if (inventory.some(({ object }) => unseenReason(live, object) !== undefined)) return null;
+  const isUnknown = (ref: ObjectRef) => unseenReason(live, ref) !== undefined && servedInstead(live, ref) === undefined;
+  if (inventory.some(({ object }) => isUnknown(object))) return null;
   const names = [...new Set([...rows.keys(), ...wanted.map(formatRef)])].toSorted();
   const lines = names.map((name) => {
     const row = rows.get(name);

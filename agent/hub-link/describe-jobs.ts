@@ -1,3 +1,4 @@
+import { shortenMessage } from "../../shared/shorten-message.ts";
 import type { BundleState, JobRecord } from "../store/store.ts";
 import type { GiveUpReason } from "../target/bundle-state.ts";
 
@@ -27,5 +28,5 @@ export function withIrreversibleEffects(
   if (completedJobs.length > 0) effects.push(`Jobs that ran: ${completedJobs.join(", ")}`);
   if (passed !== undefined) effects.push(`no rollback: phase ${passed.phase} of ${passed.version} is irreversible`);
   else if (awaitedJob !== undefined) effects.push(`no rollback while ${awaitedJob} may still succeed`);
-  return effects.length === 0 ? reason : [reason.slice(0, MAX_REASON_LENGTH), ...effects].join("; ");
+  return effects.length === 0 ? reason : [shortenMessage(reason, MAX_REASON_LENGTH), ...effects].join("; ");
 }

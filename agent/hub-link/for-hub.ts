@@ -1,9 +1,11 @@
 import { ERROR_CODES, type ErrorCode } from "../../shared/errors.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import { type EventKind, MAX_EVENT_TEXT, type SiteEvent } from "../../shared/messages/event.ts";
+import { describeKept } from "../../shared/messages/kept-objects.ts";
 import { type PreparedRevision } from "../../shared/messages/report.ts";
 import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { isAtLeast } from "../../shared/semver.ts";
+import { shortenMessage } from "../../shared/shorten-message.ts";
 import { VERSION } from "../../shared/version.ts";
 import { type UnnumberedReport, withoutHealth } from "./report.ts";
 
@@ -19,11 +21,22 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
-  if (!isAtLeast(hub ?? "", "0.7.0")) known = withoutItemField(known, "crashes");
+  if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutItemField(known, "crashes"));
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutItemField(known, "awaitedNode"));
   if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
   return known;
+}
+
+/** Hubs before 0.7.0 learn of the first kept object of each bundle from `waitingOn`. */
+function before070(report: UnnumberedReport): UnnumberedReport {
+  const { kept, ...known } = report;
+  if (kept === undefined) return report;
+  const items = known.items.map((item) => {
+    const first = item.waitingOn === undefined ? kept.find(({ bundle }) => bundle === item.bundle) : undefined;
+    return first === undefined ? item : { ...item, waitingOn: cutWaitingText(describeKept(first)) };
+  });
+  return { ...known, items };
 }
 
 function before060(report: UnnumberedReport): UnnumberedReport {
@@ -115,7 +128,7 @@ export function eventForHub(event: SiteEvent, hub: HubVersion): SiteEvent {
     ...(digest !== undefined && { digest }),
     ...(code !== undefined && isCodeKnown && { code }),
     ...(object !== undefined && { object }),
-    ...(text !== "" && { words: text.slice(0, MAX_EVENT_TEXT).toWellFormed() }),
+    ...(text !== "" && { words: shortenMessage(text, MAX_EVENT_TEXT) }),
   };
 }
 

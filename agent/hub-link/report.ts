@@ -4,6 +4,7 @@ import type { ErrorCode } from "../../shared/errors.ts";
 import { type BlockedVersion, type BlockReason, cutWaitingText } from "../../shared/messages/blocked.ts";
 import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { FACT_MAX_LENGTH } from "../../shared/messages/facts.ts";
+import { KEPT_NAME_MAX_LENGTH, type KeptObject, MAX_KEPT_OBJECTS } from "../../shared/messages/kept-objects.ts";
 import {
   type AgentProblem,
   type BundleFlag,
@@ -20,6 +21,7 @@ import {
 import { MAX_SUSPENSIONS, type ReportedSuspension } from "../../shared/messages/suspension.ts";
 import type { ImageState } from "../images/image-state.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
+import type { WaitingObject } from "../plan/apply-plan.ts";
 import type { BundleState, VersionMarks } from "../store/store.ts";
 import { isSameRevision } from "../target/bundle-state.ts";
 import type { Decision } from "../target/decide.ts";
@@ -74,6 +76,8 @@ export interface BundleReportInput {
   waitingOn: string | null;
   awaitedNode?: string | null;
   crashes?: ReportedCrashes | undefined;
+  /** The objects that the running version does not have, and that the site keeps. */
+  kept?: readonly WaitingObject[];
 }
 
 export type UnnumberedReport = Omit<Report, "number">;
@@ -90,6 +94,7 @@ export function buildReport(input: ReportInput): UnnumberedReport {
   const blocked = blocks.slice(0, MAX_BLOCKED_ENTRIES).map(({ entry }) => entry);
   const failedBefore = new Map(blocks.map(({ entry, failure }) => [entry.bundle, failure]));
   const refused = [...input.refused, ...blocks.flatMap(({ refusal }) => refusal ?? [])];
+  const kept = input.bundles.flatMap(keptOf).slice(0, MAX_KEPT_OBJECTS);
   const images: ReportedImages[] = [];
   for (const { bundle, digest, state, message } of input.images?.slice(0, MAX_IMAGE_ENTRIES) ?? []) {
     if (state === "refused") refused.push({ bundle, digest, code: "image" });
@@ -119,7 +124,16 @@ export function buildReport(input: ReportInput): UnnumberedReport {
     ...(blocked.length === 0 ? {} : { blocked }),
     ...(prepared.length === 0 ? {} : { prepared: [...prepared] }),
     ...(images.length === 0 ? {} : { images }),
+    ...(kept.length === 0 ? {} : { kept }),
   };
+}
+
+function keptOf({ bundleState: { bundle }, kept = [] }: BundleReportInput): KeptObject[] {
+  return kept.map(({ object, message }) => ({
+    bundle,
+    object: object.slice(0, KEPT_NAME_MAX_LENGTH),
+    message: cutWaitingText(message.replace(`${object}: `, "")),
+  }));
 }
 
 function blockedVersionOf({ bundle, desired, decision }: BundleDecision, bundles: readonly BundleReportInput[]) {

@@ -1,6 +1,6 @@
 import { asWaitingOn, type BlockReason } from "../../shared/messages/blocked.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
-import { type ApplyPlan, describeWaiting } from "../plan/apply-plan.ts";
+import { type ApplyPlan, describeWaiting, isKept } from "../plan/apply-plan.ts";
 import type { Blocked } from "../target/blocked.ts";
 import type { Decision } from "../target/decide.ts";
 
@@ -13,7 +13,7 @@ export function blockOf(decision: Decision | null): (Blocked & { reason: BlockRe
 
 /**
  * Returns the most important reason why a bundle waits. In order, these are a refused target, the
- * plan, health, a blocked update, and an object that is left over.
+ * plan, health, a blocked update, and an object that is yet to be deleted.
  */
 export function waitingReason(
   evaluation: { plan: ApplyPlan; summary: HealthSummary; awaitedNode?: string | null } | null,
@@ -26,6 +26,8 @@ export function waitingReason(
   const verdict = evaluation?.summary.verdict;
   if (verdict !== undefined && verdict.health !== "healthy") return verdict.reason;
   if (block !== null) return asWaitingOn(block);
-  const leftOver = evaluation?.plan.leftOver.find((entry) => entry.reason !== "apply" && entry.reason !== "order");
+  const leftOver = evaluation?.plan.leftOver.find(
+    (entry) => entry.reason !== "apply" && entry.reason !== "order" && !isKept(entry),
+  );
   return leftOver === undefined ? null : describeWaiting(leftOver);
 }

@@ -41,6 +41,7 @@ export function withCircuitBreaker<K extends Kube>(kube: K, deps: BreakerDeps): 
     get: (ref) => guarded(() => kube.get(ref)),
     remove: (ref, options) => guarded(() => kube.remove(ref, options)),
     setManagedFields: (of, ownership) => guarded(() => kube.setManagedFields(of, ownership)),
+    servedVersion: (kind) => guarded(() => kube.servedVersion(kind)),
     list: (kind, options) => guarded(() => kube.list(kind, options)),
   };
   return Object.assign(Object.create(kube) as K, methods);

@@ -14,7 +14,8 @@ export interface Kube {
   /**
    * Deletes the object with this UID, and throws `conflict` if the object has another UID. Returns
    * `deleting` while a finalizer or a grace period keeps the object. If `graceSeconds` is 0, a Pod
-   * is removed without confirmation from its node.
+   * is removed without confirmation from its node. An object whose kind is gone counts as `gone`.
+   * Throws `missing-kind` if only its API version is gone.
    */
   remove(
     ref: ObjectRef,
@@ -25,6 +26,11 @@ export interface Kube {
    * was read.
    */
   setManagedFields(of: KubeObject, ownership: Ownership): Promise<KubeObject>;
+  /**
+   * Returns an API version in which the server offers the kind, or null if its API group has no
+   * such kind any more. Throws unless a ready server has answered for each version of the group.
+   */
+  servedVersion(kind: KindRef): Promise<string | null>;
   list(kind: KindRef, options: Selection): Promise<{ objects: KubeObject[]; resourceVersion: string }>;
   /**
    * Watches from `resourceVersion`. Without that option, it first reports all objects, and then
@@ -191,4 +197,8 @@ export class KubeError extends AppError {
     this.retryAfter = details.retryAfter;
     this.refusal = details.refusal;
   }
+}
+
+export function isMissingKind(error: unknown): boolean {
+  return error instanceof KubeError && error.errorClass === "missing-kind";
 }

@@ -1,4 +1,10 @@
-import { formatRef, type JsonObject, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import {
+  apiGroupOf,
+  formatRef,
+  type JsonObject,
+  type ObjectRef,
+  objectsAt,
+} from "../../shared/kubernetes/kube-object.ts";
 import { type Answer, errorFromAnswer, invalidAnswer } from "./classify-api-error.ts";
 import { type KindRef, KubeError } from "./kube.ts";
 import { asJsonObject, parseJsonObject } from "./rest-body.ts";
@@ -45,6 +51,31 @@ export class ApiPaths {
   async collection(kind: KindRef, namespace: string | undefined): Promise<string> {
     const where = `${kind.apiVersion} ${kind.kind}`;
     return collection(await this.resource(kind, where), namespace ?? "", where);
+  }
+
+  /**
+   * A 404 does not prove that a kind is gone, because it can come from a proxy or from a server that
+   * is starting. So only the lists of a ready server count.
+   */
+  async servedVersion(kind: KindRef): Promise<string | null> {
+    const where = `${kind.apiVersion} ${kind.kind}`;
+    const ready = await this.get("/readyz");
+    if (ready.status !== 200) throw errorFromAnswer(ready, where);
+    const group = apiGroupOf(kind);
+    for (const apiVersion of group === "" ? ["v1"] : await this.versionsOf(group, where)) {
+      if ((await this.fetch(apiVersion)).has(kind.kind)) return apiVersion;
+    }
+    return null;
+  }
+
+  /** The server lists the versions of a group with the preferred version first. */
+  private async versionsOf(group: string, where: string): Promise<string[]> {
+    const answer = await this.get("/apis");
+    if (answer.status !== 200) throw errorFromAnswer(answer, where);
+    const groups = objectsAt(parseJsonObject(answer.body) ?? {}, "groups");
+    if (groups.length === 0) throw invalidAnswer("no list of API groups", where);
+    const versions = objectsAt(groups.find(({ name }) => name === group) ?? {}, "versions");
+    return versions.map(({ groupVersion }) => String(groupVersion));
   }
 
   /** Call this when a path of the group version has answered with 404. */

@@ -23,7 +23,7 @@ import type {
   Servers,
   WatchOptions,
 } from "./kube.ts";
-import { KubeError } from "./kube.ts";
+import { isMissingKind, KubeError } from "./kube.ts";
 import { applyBody, asJsonObject, asKubeObject, parseJsonObject } from "./rest-body.ts";
 import { ApiPaths } from "./rest-paths.ts";
 import type { ApiRequest, Transport } from "./rest-transport.ts";
@@ -66,7 +66,10 @@ export class RestKube implements Kube, Rights, Servers {
   }
 
   async get(ref: ObjectRef): Promise<KubeObject | null> {
-    const answer = await this.requestOrNull({ method: "GET" }, ref);
+    const answer = await this.requestOrNull({ method: "GET" }, ref).catch((error: unknown) => {
+      if (isMissingKind(error)) return null;
+      throw error;
+    });
     if (answer === null) return null;
     const object = asKubeObject(parseJsonObject(answer.body));
     if (object === undefined) throw invalidAnswer("no object in the answer to a get", formatRef(ref));
@@ -115,7 +118,11 @@ export class RestKube implements Kube, Rights, Servers {
         ({ gracePeriodSeconds: options.graceSeconds } satisfies AsJson<V1DeleteOptions>)),
       preconditions: { uid: options.uid },
     } satisfies AsJson<V1DeleteOptions>);
-    const answer = await this.requestOrNull({ method: "DELETE", contentType: "application/json", body }, ref);
+    const request = { method: "DELETE", contentType: "application/json", body } as const;
+    const answer = await this.requestOrNull(request, ref).catch(async (error: unknown) => {
+      if (isMissingKind(error) && (await this.servedVersion(ref)) === null) return null;
+      throw error;
+    });
     if (answer === null) return "gone";
     const object = parseJsonObject(answer.body);
     if (object === undefined) throw invalidAnswer("no object in the answer to a delete", formatRef(ref));
@@ -136,6 +143,10 @@ export class RestKube implements Kube, Rights, Servers {
     const owned = asKubeObject(parseJsonObject(answer.body));
     if (owned === undefined) throw invalidAnswer("no object in the answer to a patch", formatRef(ref));
     return owned;
+  }
+
+  servedVersion(kind: KindRef): Promise<string | null> {
+    return this.paths.servedVersion(kind);
   }
 
   async list(kind: KindRef, options: Selection): Promise<{ objects: KubeObject[]; resourceVersion: string }> {
@@ -245,15 +256,15 @@ export class RestKube implements Kube, Rights, Servers {
   }
 
   /**
-   * Returns null if the object, its namespace or its kind does not exist. Throws for a 404 in plain
-   * text, which may come from a proxy, or from a server that does not serve the kind yet.
+   * Returns null if the object or its namespace does not exist. Throws for a 404 in plain text,
+   * which may come from a proxy, or from a server that does not serve the kind yet.
    */
   private async requestOrNull(request: Omit<ApiRequest, "path">, ref: ObjectRef): Promise<Answer | null> {
     try {
       return await this.request({ ...request, path: await this.paths.object(ref) }, ref);
     } catch (error) {
-      if (!(error instanceof KubeError)) throw error;
-      if (error.errorClass === "missing-kind" || (error.status === 404 && error.reason === "NotFound")) return null;
+      if (!(error instanceof KubeError) || isMissingKind(error)) throw error;
+      if (error.status === 404 && error.reason === "NotFound") return null;
       throw error;
     }
   }

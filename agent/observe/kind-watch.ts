@@ -3,6 +3,7 @@ import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
 import {
+  isMissingKind,
   type KindRef,
   type Kube,
   KubeError,
@@ -56,6 +57,11 @@ export interface WatchHandlers {
  * possible.
  */
 export class KindWatch {
+  /**
+   * If the server does not offer the watched API version, this is another version of the kind, or
+   * null if the kind is gone. It is undefined otherwise, and while the server does not say.
+   */
+  servedAs: string | null | undefined;
   private readonly kind: KindRef;
   private readonly selection: Selection;
   private readonly deps: WatchDeps;
@@ -114,12 +120,24 @@ export class KindWatch {
         log.debug({ kind: this.kind, because: this.reason }, "watch ended");
         this.warnOfServer(error);
         if (this.isReplaced(error instanceof KubeError ? error.errorClass : undefined)) return;
+        this.servedAs = isMissingKind(error) ? await this.findServedVersion() : undefined;
+        if (this.isStopped) return;
         this.handlers.onVisibilityChange();
       }
       if (this.isStopped) return;
       this.attempts = isRelisting || clock.monotonic() - startedAt >= MIN_WATCH_MS ? 0 : this.attempts + 1;
       const delay = isRelisting ? 0 : watchDelayMs(this.attempts, retryAfter, random());
       await sleep(clock, delay);
+    }
+  }
+
+  private async findServedVersion(): Promise<KindWatch["servedAs"]> {
+    try {
+      const served = await this.deps.kube.servedVersion(this.kind);
+      return served === this.kind.apiVersion ? undefined : served;
+    } catch (error) {
+      this.deps.log.debug({ kind: this.kind, because: formatError(error) }, "cannot tell whether the kind is gone");
+      return undefined;
     }
   }
 
@@ -219,6 +237,7 @@ export class KindWatch {
 
   private markVisible(): void {
     this.forbiddenCount = 0;
+    this.servedAs = undefined;
     if (this.brokenAt === null) return;
     this.brokenAt = null;
     if (this.hasWarned) this.deps.log.info({ kind: this.kind.kind }, "the API server can be watched again");

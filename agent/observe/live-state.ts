@@ -129,8 +129,10 @@ export class LiveState {
 
   view(): LiveView {
     const unseen = new Map<string, string>();
+    const unserved = new Map<string, string | null>();
     for (const [kind, { watches }] of this.kinds) {
       for (const [namespace, watch] of watches) {
+        if (watch.servedAs !== undefined) unserved.set(kind, watch.servedAs);
         const reason = watch.unseenReason();
         if (reason !== undefined) unseen.set(namespace === "" ? kind : `${kind} ${namespace}`, reason);
       }
@@ -138,6 +140,7 @@ export class LiveState {
     return {
       objects: this.objects,
       unseen,
+      unserved,
       pods: this.pods.byWorkload(),
       podsForbidden: this.pods.forbidden,
       downNodes: this.pods.downNodes,

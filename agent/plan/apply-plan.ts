@@ -9,6 +9,7 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { CaBundles } from "../observe/ca-bundles.ts";
 import type { InventoryRow, JobRecord } from "../store/store.ts";
 import type { CommittedObjects } from "./committed-objects.ts";
+import type { Moves } from "./moves.ts";
 import type { OwnershipByBundle } from "./ownership.ts";
 
 /**
@@ -124,7 +125,17 @@ export type Step =
    * Deletes only the inventory row, and leaves the cluster as it is. `gone` is true if the object
    * was already deleted.
    */
-  | { readonly do: "forget"; readonly stage: number; readonly ref: ObjectRef; readonly gone: boolean };
+  | {
+      readonly do: "forget";
+      readonly stage: number;
+      readonly ref: ObjectRef;
+      readonly gone: boolean;
+      /**
+       * If the object's API version is gone, the row is stored again with this version, through
+       * which a later plan deletes the object.
+       */
+      readonly servedAs?: string;
+    };
 
 export function isPruning(step: Step): boolean {
   return step.do === "delete" && step.because === "pruned";
@@ -149,6 +160,13 @@ export interface WaitingObject {
     | "job"; // A person must check what a Job has done.
   readonly object: string;
   readonly message: string;
+  /** This is set if a deletion was refused, and retrying does not help. */
+  readonly isRefused?: true;
+}
+
+/** Returns true if an object that the version does not have stays until a person acts. */
+export function isKept({ reason, isRefused }: WaitingObject): boolean {
+  return reason === "protected" || isRefused === true;
 }
 
 /** A message about an error of the API server already starts with the name of the object. */
@@ -179,8 +197,10 @@ export interface PlanInput {
   caBundles?: Readonly<Record<string, CaBundles>>;
   /** The objects that the other bundles own. */
   ownership: OwnershipByBundle;
+  /** The owners of the version's moving objects. `desired` lacks those that other bundles own. */
+  moves?: Moves;
   /** The objects that failed in the last apply, by name. `until` is a monotonic time in ms. */
-  backoff: ReadonlyMap<string, { until: number; message: string }>;
+  backoff: ReadonlyMap<string, { until: number; message: string; isPermanent?: boolean }>;
   /** Drifted objects that are not healed now, by name. */
   toleratedDrift: ReadonlyMap<string, ToleratedDrift>;
   /** The share of the inventory that one plan may delete, from 0 to 1. */

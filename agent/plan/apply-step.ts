@@ -1,9 +1,9 @@
-import { type ObservedObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
+import { type ObservedObject, objectAt, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { ApplyPlan, ApplyReason, PlanInput, Step, ToleratedDrift, WaitingObject } from "./apply-plan.ts";
 import { immutableRemedy } from "./committed-objects.ts";
 import type { ObjectContext } from "./object-context.ts";
-import { isOwnedBy } from "./ownership.ts";
+import { isOwnedBy, owningBundle } from "./ownership.ts";
 import { stageOf } from "./stages.ts";
 
 /**
@@ -42,11 +42,15 @@ export function deletionMessage({ finalizers }: ObservedObject): string {
   return `is being deleted${finalizers === undefined ? "" : `, and waits for the finalizer ${finalizers.join(", ")}`}`;
 }
 
-function waitingReason({ name, observed }: ObjectContext, input: PlanInput): WaitingObject | null {
-  const { backoff, now, desired, ownership } = input;
+function waitingReason({ wanted: { ref }, name, observed }: ObjectContext, input: PlanInput): WaitingObject | null {
+  const { backoff, now, desired, ownership, moves, live } = input;
+  // If another bundle has the object too, only its label tells who may apply it.
+  const unseen = unseenReason(live, ref);
+  if (unseen !== undefined && owningBundle(ref, ownership) !== null)
+    return { reason: "watch", object: name, message: unseen };
   if (observed?.deleting === true) return { reason: "deletion", object: name, message: deletionMessage(observed) };
   const owner = observed?.bundle ?? "";
-  if (owner !== "" && owner !== desired.bundle && isOwnedBy(owner, name, ownership))
+  if (owner !== "" && owner !== desired.bundle && moves?.has(name) !== true && isOwnedBy(owner, ref, ownership))
     return { reason: "taken", object: name, message: `belongs to bundle ${owner}` };
   const retry = backoff.get(name);
   return retry !== undefined && retry.until > now ? { reason: "backoff", object: name, message: retry.message } : null;

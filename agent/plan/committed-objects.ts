@@ -1,4 +1,5 @@
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import { movesToOf } from "../../shared/kubernetes/moves-to.ts";
 import { isProtected } from "../../shared/render/data-protection.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
@@ -32,7 +33,7 @@ export function committedObjects(
  * because the committed version could not have foreseen that change.
  */
 export function immutableRemedy(
-  { ref, hash, recreate }: RenderedObject,
+  { ref, object, hash, recreate }: RenderedObject,
   row: InventoryRow | undefined,
   committed: CommittedObjects,
 ): "recreate" | "keep" | null {
@@ -40,6 +41,8 @@ export function immutableRemedy(
   if (committed === null || row === undefined || row.fields === null || row.desired === hash) return null;
   const committedHash = committed.get(formatRef(ref));
   if (row.desired === committedHash) return null;
+  // A moving object is older than the version that took it over.
+  if (committedHash === undefined && movesToOf(object) !== undefined) return null;
   if (!isProtected(ref)) return "recreate";
   return hash === committedHash ? "keep" : null;
 }

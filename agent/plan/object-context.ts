@@ -20,14 +20,17 @@ export interface ObjectContext {
 
 /** The result is in the order of the bundle's objects. */
 export function objectContexts(
-  { desired, live, health }: PlanInput,
+  { desired, live, health, moves }: PlanInput,
   rows: ReadonlyMap<string, InventoryRow>,
 ): ObjectContext[] {
   return desired.objects.map((wanted, index) => {
     const [name, verdict] = health[index] as PlanInput["health"][number];
     const row = rows.get(name);
     const observed = live.objects.get(name);
-    return { wanted, name, row, observed, verdict, because: applyReason(wanted, row, observed, live) };
+    // An object that comes back from another bundle has not drifted, even if it still has a row.
+    const isHandedOver = observed !== undefined && observed.bundle !== desired.bundle && moves?.has(name) === true;
+    const because = isHandedOver ? "changed" : applyReason(wanted, row, observed, live);
+    return { wanted, name, row, observed, verdict, because };
   });
 }
 

@@ -1,10 +1,19 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import { formatRef, groupKindOf, isJob, type ObjectRef, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import {
+  formatRef,
+  groupKindOf,
+  identityOf,
+  isJob,
+  type ObjectRef,
+  servedInstead,
+  unseenReason,
+} from "../../shared/kubernetes/kube-object.ts";
 import { scaleTargetOf } from "../../shared/kubernetes/replicas.ts";
 import { isProtected, mayDelete } from "../../shared/render/data-protection.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
+import { countLeftToOthers } from "./moves.ts";
 import { owningBundle, pendingBundle } from "./ownership.ts";
 import { isCustomResource, isUsedByPods, stageOf } from "./stages.ts";
 
@@ -77,11 +86,6 @@ export function prune(
   return result;
 }
 
-/** An object keeps its identity when a version writes it with another `apiVersion`. */
-export function identityOf(ref: ObjectRef): string {
-  return `${groupKindOf(ref)} ${ref.namespace}/${ref.name}`;
-}
-
 /**
  * Returns the identities of desired objects that may be among the rows under another `apiVersion`.
  */
@@ -106,8 +110,9 @@ function breakerOf(objects: readonly PrunedObject[], input: PlanInput): WaitingO
   // The total counts the objects of both versions, so it is the same in a dry run, and before and
   // after the site commits the version.
   const kept = objects.filter(({ step, isAbandoned }) => !("do" in step || isAbandoned)).length;
-  const total = desired.objects.length + count + kept;
-  if (count === 0 || ((desired.objects.length > 0 || removesBundle) && count <= pruneShare * total)) return null;
+  const remaining = desired.objects.length + countLeftToOthers(desired.bundle, input.moves);
+  const total = remaining + count + kept;
+  if (count === 0 || ((remaining > 0 || removesBundle) && count <= pruneShare * total)) return null;
   const limit = `the bundle allows ${Math.round(pruneShare * 100)} % (prune.share)`;
   return { reason: "breaker", object: "", message: `${count} of ${total} objects would be deleted, ${limit}` };
 }
@@ -133,6 +138,8 @@ function stepNow(object: PrunedObject, input: PlanInput, reached: Milestone, las
 function dueAt(object: PrunedObject, { live, removesBundle }: PlanInput): Milestone {
   const { name, ref, isAbandoned, isInTheWay, step } = object;
   if (isJob(ref) || isInTheWay || "releases" in step) return "started";
+  // Under its new API version, the object would look like one that the committed version lacks.
+  if ("servedAs" in step && !removesBundle) return "committed";
   if (removesBundle || !isDeletion(object)) return "applied";
   if (live.objects.get(name)?.mayBeInTheWay === true) return isAbandoned ? "started" : "applied";
   if (!isAbandoned) return "committed";
@@ -145,14 +152,18 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   const wait = (reason: WaitingObject["reason"], message: string): WaitingObject => ({ reason, object: name, message });
   if (isAgentDeployment(ref) && ref.name === ownDeployment)
     return wait("handover", "stays until the new agent has taken over, because this agent runs in it");
+  const stage = PRUNE_STAGE - stageOf(ref);
+  const servedAs = servedInstead(live, ref);
+  if (servedAs === null) return { do: "forget", stage, ref, gone: row.uid !== null };
+  if (servedAs !== undefined) return { do: "forget", stage, ref, gone: false, servedAs };
   const unseen = unseenReason(live, ref);
   if (unseen !== undefined) return wait("watch", unseen);
   const observed = live.objects.get(name);
-  const stage = PRUNE_STAGE - stageOf(ref);
   const isOwn = observed?.bundle === desired.bundle && (row.uid === null || observed.uid === row.uid);
   if (observed === undefined || !isOwn)
     return { do: "forget", stage, ref, gone: observed === undefined && row.uid !== null };
-  const nextOwner = owningBundle(name, ownership);
+  // A Job never moves. Another bundle can run its own Job of this name only after the deletion.
+  const nextOwner = isJob(ref) ? null : owningBundle(ref, ownership);
   if (nextOwner !== null) return wait("handover", `stays for bundle ${nextOwner}, which takes it over`);
   const pending = isJob(ref) ? null : pendingBundle(ownership);
   if (pending !== null)
@@ -163,7 +174,8 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   const resident = objectToKeepIn(ref, input);
   if (resident !== null) return wait("protected", `is kept: it contains ${resident}`);
   const retry = backoff.get(name);
-  if (retry !== undefined && retry.until > now) return wait("backoff", retry.message);
+  if (retry !== undefined && retry.until > now)
+    return { ...wait("backoff", retry.message), ...(retry.isPermanent === true && { isRefused: true }) };
   const releases = releasedWorkload(observed.scaleTarget, input);
   return { do: "delete", stage, ref, uid: observed.uid, because: "pruned", ...(releases && { releases }) };
 }

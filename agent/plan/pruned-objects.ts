@@ -1,6 +1,5 @@
-import { formatRef, type LiveView } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, identityOf, type LiveView } from "../../shared/kubernetes/kube-object.ts";
 import type { BundleState, DeletedObject, InventoryRow } from "../store/store.ts";
-import { identityOf } from "./prune.ts";
 
 /**
  * The datastore of k3s loses its last writes in a power cut, and etcd can be restored from a

@@ -6,16 +6,19 @@ import { CheckRunner } from "../checks/check-runner.ts";
 import { type EventDraft, eventOf } from "../hub-link/events.ts";
 import type { BundleReportInput } from "../hub-link/report.ts";
 import { waitingReason } from "../hub-link/waiting-on.ts";
+import { isKept } from "../plan/apply-plan.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
+import { findMoves, type Moves } from "../plan/moves.ts";
+import { heldObjects } from "../plan/ownership.ts";
 import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
-import type { BundleState, InventoryRow } from "../store/store.ts";
+import type { BundleState, InventoryRow, Revision } from "../store/store.ts";
 import type { Decision, DecisionInput } from "../target/decide.ts";
 import { BundleImages } from "./bundle-images.ts";
 import { BundleResolver, type DecisionContext } from "./bundle-resolver.ts";
 import { type BundleView, emptyView, withDecision, withEvaluation } from "./bundle-view.ts";
 import { CauseTracker } from "./cause-tracker.ts";
-import { podToAsk, withCheckHealth } from "./check-health.ts";
+import { ownChecks, podToAsk, withCheckHealth } from "./check-health.ts";
 import { type Evaluation, evaluate, isMoving, isUpdating } from "./evaluate.ts";
 import { Handover, type HandoverInput } from "./handover.ts";
 import type { ImageLoop } from "./image-loop.ts";
@@ -183,19 +186,22 @@ export class BundleReconciler {
     live.watchKinds(pruned.map(({ object }) => object));
     const view = live.view();
     const now = clock.monotonic();
+    const contentOf = (revision: Revision) => this.resolver.content(revision, trust);
+    const moves = findMoves(rendered, heldObjects(state, contentOf), ownership, view);
     const ofObjects = evaluate(state, content, {
       live: view,
       inventory: [...stored, ...returnedObjects(this.bundle, pruned, stored, view)],
-      committed: committedObjects(state, (revision) => this.resolver.content(revision, trust)),
+      committed: committedObjects(state, contentOf),
       backoff: retries.waiting,
       toleratedDrift: drift.toleratedDrift,
       ownership,
+      moves,
       trial,
       now,
       updateBeganAt: this.progress.beganAt,
     });
     retries.forgetUnneeded(ofObjects.plan.steps, now);
-    const checked = this.withChecks(ofObjects, rendered, isUpdating(state));
+    const checked = this.withChecks(ofObjects, moves, isUpdating(state));
     return isUpdating(state) ? checked : drift.otherTools.withHealth(checked, now);
   }
 
@@ -203,15 +209,15 @@ export class BundleReconciler {
    * During an update, checks start only when the objects are healthy. Before that, Pods of the old
    * version could answer them.
    */
-  private withChecks(evaluation: Evaluation, rendered: RenderedBundle, updates: boolean): Evaluation {
-    const { manifest, isApplied, summary } = evaluation;
-    if (!updates || (isApplied && summary.verdict.health === "healthy"))
-      this.checks.start(manifest.health.checks ?? [], updates, (check) =>
-        podToAsk(check, rendered, this.deps.live.view()),
-      );
+  private withChecks(evaluation: Evaluation, moves: Moves, updates: boolean): Evaluation {
+    const { manifest, desired, isApplied, summary } = evaluation;
     const live = this.deps.live.view();
+    const checks = ownChecks(manifest, moves, live);
+    if (!updates || (isApplied && summary.verdict.health === "healthy"))
+      this.checks.start(checks, updates, (check) => podToAsk(check, desired, this.deps.live.view()));
     return withCheckHealth(evaluation, {
-      objects: rendered.objects,
+      checks,
+      objects: desired.objects,
       live,
       verdictOf: (check) => this.checks.verdictOf(check, updates),
     });
@@ -280,6 +286,7 @@ export class BundleReconciler {
       healthyForMs: healthyForMs(this.progress, this.deps.clock.monotonic()),
       waitingOn: evaluation === null ? this.missingContent(bundleState, trust) : waitingReason(evaluation, decision),
       awaitedNode: evaluation?.awaitedNode ?? null,
+      kept: evaluation?.plan.leftOver.filter(isKept) ?? [],
     };
   }
 

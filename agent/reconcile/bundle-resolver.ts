@@ -1,15 +1,19 @@
 import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { isRefusal } from "../../shared/errors.ts";
-import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import type { Assignment } from "../../shared/messages/assignment.ts";
-import type { RenderedBundle } from "../../shared/render/render.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { earliestStart, isInScope } from "../../shared/verify/bundle.ts";
 import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../shared/verify/requirements.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { EventDraft } from "../hub-link/events.ts";
-import { type BundleOwnership, findOwnershipConflict, type OwnershipByBundle } from "../plan/ownership.ts";
+import {
+  type BundleOwnership,
+  findOwnershipConflict,
+  heldObjects,
+  type OwnershipByBundle,
+  objectsOfContent,
+} from "../plan/ownership.ts";
 import { type BundleContent, RenderedBundleCache, type RevisionKey } from "../sources/rendered-bundles.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
 import { deleteOldVersions } from "../store/delete-old-versions.ts";
@@ -145,13 +149,13 @@ export class BundleResolver {
    */
   ownershipOf(state: BundleState | null, context: DecisionContext): BundleOwnership {
     const { trust } = context;
-    const runs = state === null ? new Set<string>() : objectNames(this.content(state.running, trust));
+    const held = heldObjects(state, (revision) => this.content(revision, trust));
     const desired = this.resolve(context);
     if (desired === null || (state !== null && !mayStillStart(state, desired)))
-      return { runs, wants: null, isComing: false };
+      return { ...held, wants: null, isComing: false };
     const content = this.content(desired, trust);
     const isComing = content === null && !this.store.refusals().some(({ digest }) => digest === desired.digest);
-    return { runs, wants: objectNames(content), isComing };
+    return { ...held, wants: objectsOfContent(content), isComing };
   }
 
   /**
@@ -187,7 +191,7 @@ export class BundleResolver {
       earliestStart: earliestStart(manifest, trust.record, time.now),
       maxHoldMs: maxHoldMs(manifest),
       requirementMessage: requirementMessage(manifest, committedByOthers) ?? this.agentConflict(content, context),
-      ownershipConflict: findOwnershipConflict(objectNames(content) ?? new Set(), this.bundle, ownership),
+      ownershipConflict: "rendered" in content ? findOwnershipConflict(content.rendered, ownership) : null,
       renderError: "renderError" in content ? content.renderError : null,
     };
   }
@@ -224,15 +228,4 @@ export function mayStillStart({ running, failed }: BundleState, desired: Desired
   if (isSameRevision(running, desired)) return false;
   if (compareVersionOrder(desired.pair, running.pair) < 0 && !desired.back) return false;
   return desired.retry || !failed.some((revision) => isSameRevision(revision, desired));
-}
-
-const OBJECT_NAMES = new WeakMap<RenderedBundle, ReadonlySet<string>>();
-
-/** Returns null if the content is not on disk, or cannot be rendered. */
-function objectNames(content: BundleContent | null): ReadonlySet<string> | null {
-  if (content === null || "renderError" in content) return null;
-  const { rendered } = content;
-  const names = OBJECT_NAMES.get(rendered) ?? new Set(rendered.objects.map(({ ref }) => formatRef(ref)));
-  OBJECT_NAMES.set(rendered, names);
-  return names;
 }

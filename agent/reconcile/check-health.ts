@@ -4,12 +4,27 @@ import { formatRef, type LiveView, type ObjectRef, objectAt } from "../../shared
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import { summariseHealth } from "../observe/observe-object.ts";
 import type { Suspect } from "../observe/pod-health.ts";
+import type { Moves } from "../plan/moves.ts";
 import type { Evaluation } from "./evaluate.ts";
 
 interface CheckContext {
+  checks: readonly HealthCheck[];
   verdictOf(check: HealthCheck): HealthVerdict;
   objects: readonly RenderedObject[];
   live: LiveView;
+}
+
+/**
+ * Returns the checks that the bundle runs now. An HTTP check may ask only the bundle's own Service,
+ * so it is left out while a moving Service is with another bundle.
+ */
+export function ownChecks({ name, health }: Evaluation["manifest"], moves: Moves, live: LiveView): HealthCheck[] {
+  return (health.checks ?? []).filter(({ http, service }) => {
+    const owner = http && moves.get(`v1 Service ${service}`);
+    return (
+      owner === undefined || (owner === name && (live.objects.get(`v1 Service ${service}`)?.bundle ?? name) === name)
+    );
+  });
 }
 
 /**
@@ -17,8 +32,8 @@ interface CheckContext {
  * unhealthy object takes precedence, because it is the likely cause of a failing check.
  */
 export function withCheckHealth(evaluation: Evaluation, context: CheckContext): Evaluation {
-  const { manifest, summary, health, suspects } = evaluation;
-  const checks = (manifest.health.checks ?? []).map((check) => ({ check, verdict: context.verdictOf(check) }));
+  const { summary, health, suspects } = evaluation;
+  const checks = context.checks.map((check) => ({ check, verdict: context.verdictOf(check) }));
   if (checks.length === 0) return evaluation;
   const own = summariseHealth(checks.map(({ check, verdict }) => [`check ${check.name}`, verdict]));
   const areObjectsHealthy = summary.verdict.health === "healthy";
@@ -68,7 +83,7 @@ export function podToAsk(
  */
 function checkedWorkloads(
   { service, http }: HealthCheck,
-  { objects, live }: Omit<CheckContext, "verdictOf">,
+  { objects, live }: Pick<CheckContext, "objects" | "live">,
 ): Pick<Suspect, "name" | "workload" | "pod">[] {
   const asked = http && objects.find(({ ref }) => formatRef(ref) === `v1 Service ${service}`);
   const selector = Object.entries(objectAt(objectAt(asked?.object ?? {}, "spec"), "selector"));

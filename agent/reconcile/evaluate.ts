@@ -10,6 +10,7 @@ import { type HealthSummary, healthOfObjects, summariseHealth } from "../observe
 import { type PodHealth, withPodHealth } from "../observe/pod-health.ts";
 import { type ApplyPlan, type PlanInput } from "../plan/apply-plan.ts";
 import { withReruns } from "../plan/job-reruns.ts";
+import { type Moves, ownedPart } from "../plan/moves.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { plan } from "../plan/plan.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
@@ -20,6 +21,7 @@ import type { TrialState } from "./trial-state.ts";
 export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
   manifest: BundleContent["manifest"];
   flags: BundleContent["flags"];
+  /** The version without the objects that other bundles own during a move. */
   desired: RenderedBundle;
   plan: ApplyPlan;
   summary: HealthSummary;
@@ -52,6 +54,7 @@ export interface EvaluationContext {
   backoff: PlanInput["backoff"];
   toleratedDrift: PlanInput["toleratedDrift"];
   ownership: OwnershipByBundle;
+  moves: Moves;
   /** A monotonic time in ms. */
   now: number;
   /** The monotonic time in ms when this process began the last update. */
@@ -63,7 +66,7 @@ export function evaluate(
   { manifest, flags, rendered }: Exclude<BundleContent, { renderError: unknown }>,
   context: EvaluationContext,
 ): Evaluation {
-  const moves = isUpdating(state);
+  const updates = isUpdating(state);
   const removesBundle = manifest.remove === true;
   const isRollback = state.state === "reverting" || state.state === "stuck";
   const newAgent = newAgentOf(rendered, context.trial);
@@ -71,11 +74,16 @@ export function evaluate(
   // The agent that `skerry-agent install` started keeps running. So a failed successor has no
   // version to roll back to, and its Deployment is deleted.
   const isFailedAgent = newAgent !== null && state.state === "failed";
-  const desired = isFailedAgent ? { ...rendered, objects: [] } : rendered;
+  const desired = isFailedAgent ? { ...rendered, objects: [] } : ownedPart(rendered, context.moves);
   const recorded = { run: state.up === true, records: state.jobs ?? [] };
-  const jobs = moves ? withReruns(recorded, desired, state, context.committed) : recorded;
-  const verdicts = healthOfObjects(desired, context.live, recordedJobHealth(desired, jobs), moves ? context.now : null);
-  const startedAt = (moves ? context.updateBeganAt : undefined) ?? Number.POSITIVE_INFINITY;
+  const jobs = updates ? withReruns(recorded, desired, state, context.committed) : recorded;
+  const verdicts = healthOfObjects(
+    desired,
+    context.live,
+    recordedJobHealth(desired, jobs),
+    updates ? context.now : null,
+  );
+  const startedAt = (updates ? context.updateBeganAt : undefined) ?? Number.POSITIVE_INFINITY;
   const {
     health: observed,
     awaited,
@@ -91,7 +99,7 @@ export function evaluate(
     inventory: context.inventory.filter(({ object }) => !isAgentIn(object, context.trial.predecessor)),
     desired,
     health: observed,
-    isUpdating: moves,
+    isUpdating: updates,
     isSettled: isSettled(state),
     // Once the version is committed, the objects to prune are those of the previous version, so
     // none of them is abandoned.

@@ -2,7 +2,7 @@ import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
-import type { ObservedPod } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type ObjectRef, type ObservedPod } from "../../shared/kubernetes/kube-object.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, PreparedRevision } from "../../shared/messages/report.ts";
@@ -140,7 +140,7 @@ export class ReconcileLoop {
     const { store, trust, crashCounter } = this.deps;
     return store.bundleStates().map((state) => {
       const crashLog = crashCounter?.lastLog(state.bundle) ?? null;
-      return logSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust(), crashLog);
+      return this.withOwnWorkloads(logSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust(), crashLog));
     });
   }
 
@@ -156,7 +156,16 @@ export class ReconcileLoop {
     const { store, trust } = this.deps;
     return store
       .bundleStates()
-      .map((state) => operableBundleOf(state, this.reconcilerOf(state.bundle).resolver, trust()));
+      .map((state) =>
+        this.withOwnWorkloads(operableBundleOf(state, this.reconcilerOf(state.bundle).resolver, trust())),
+      );
+  }
+
+  /** While a workload moves, both bundles list it, but only its owner's permissions count. */
+  private withOwnWorkloads<Source extends LogSource | OperableBundle>(source: Source): Source {
+    const { objects } = this.deps.live.view();
+    const isOwn = (ref: ObjectRef) => (objects.get(formatRef(ref))?.bundle ?? source.bundle) === source.bundle;
+    return { ...source, workloads: source.workloads.filter(isOwn) };
   }
 
   /**
@@ -348,12 +357,13 @@ export class ReconcileLoop {
   }
 
   /**
-   * A bundle may have waited for a version that another bundle committed later in the same cycle.
+   * A bundle may have waited for a version that another bundle committed later in the same cycle,
+   * or may get an object back from a version that has failed.
    */
   private wakeIfCommitsChanged(): void {
     const commits = this.deps.store
       .bundleStates()
-      .map(({ bundle, running, committed }) => `${bundle} ${running.digest} ${committed?.digest}`)
+      .map(({ bundle, state, running, committed }) => [bundle, running.digest, committed?.digest, state === "failed"])
       .join();
     if (commits !== this.lastCommits) this.wake();
     this.lastCommits = commits;

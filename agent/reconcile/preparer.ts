@@ -16,6 +16,7 @@ import { type Kube, KubeError } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
 import { withReruns } from "../plan/job-reruns.ts";
+import { movesAfterStart } from "../plan/moves.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
@@ -146,6 +147,7 @@ export class Preparer {
         committed,
         jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, bundleState, committed),
         others: ownership,
+        moves: movesAfterStart(content.rendered, resolver.ownershipOf(bundleState, context), ownership, live.view()),
       });
     }
     return stored;
@@ -154,7 +156,7 @@ export class Preparer {
   private startDryRun(
     target: Target,
     basis: string,
-    input: Pick<DryRunInput, "manifest" | "desired" | "running" | "committed" | "jobs" | "others">,
+    input: Pick<DryRunInput, "manifest" | "moves" | "desired" | "running" | "committed" | "jobs" | "others">,
   ): void {
     const { store, live, kube, log, onChange } = this.deps;
     const { bundle } = target;

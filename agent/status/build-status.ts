@@ -79,6 +79,7 @@ function bundleStatus(
   const refusal = isMissing ? store.refusals().findLast(({ digest }) => digest === assigned?.digest) : undefined;
   const images = agent?.latest?.images?.find((entry) => entry.bundle === bundle);
   const crashes = agent?.crashesOf?.(bundle);
+  const kept = (agent?.latest?.kept ?? []).filter((entry) => entry.bundle === bundle);
   const nameOf = (digest: string) =>
     store.versions().find((version) => version.digest === digest)?.version ?? digest.slice(0, 12);
   return {
@@ -92,6 +93,7 @@ function bundleStatus(
     ...(block !== undefined && refusal === undefined && { blocked: { reason: block.reason, message: block.message } }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
     ...(crashes !== undefined && { crashes }),
+    ...(kept.length > 0 && { kept: kept.map(({ object, message }) => ({ object, message })) }),
     committed: state?.committed?.version ?? null,
     previous: state?.previous?.version ?? null,
     failed: (state?.failed ?? []).slice(-5).map(({ digest, code, words }) => ({

@@ -2,6 +2,7 @@ import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BlockedVersion } from "../../shared/messages/blocked.ts";
 import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
+import type { KeptObject } from "../../shared/messages/kept-objects.ts";
 import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
 import type { TransportName } from "../../shared/messages/site-network.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
@@ -86,6 +87,8 @@ export interface BundleStatus {
   images?: Pick<ReportedImages, "state" | "message">;
   /** This is left out if no agent runs, or if it cannot count the crashes of the bundle. */
   crashes?: ReportedCrashes;
+  /** Objects that the bundle no longer has, and that stay. It is left out if there are none. */
+  kept?: readonly Omit<KeptObject, "bundle">[];
   committed: string | null;
   previous: string | null;
   failed: readonly { version: string; code: ErrorCode; words?: string }[];

@@ -1,6 +1,7 @@
 import { formatDuration } from "../../shared/format-duration.ts";
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { describeCrash, type ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { describeKept } from "../../shared/messages/kept-objects.ts";
 import { describeImages, describeProblem } from "../../shared/messages/report.ts";
 import type { FailureCause } from "../store/store.ts";
 import {
@@ -125,6 +126,7 @@ export function bundleRows(bundle: BundleStatus): Row[] {
     rows.push(["objects", `${objects.healthy} of ${objects.total} healthy${drifted}`]);
   }
   if (bundle.crashes !== undefined) rows.push(...crashRows(bundle.crashes));
+  for (const object of bundle.kept ?? []) rows.push(["kept", describeKept(object)]);
   if (committed !== null && committed !== version) rows.push(["committed", committed]);
   if (previous !== null) rows.push(["previous", previous]);
   for (const { version: failedVersion, code, words } of failed)

@@ -1,6 +1,7 @@
 import { bytesOf } from "../../shared/database/rows.ts";
 import type { Database } from "../../shared/database/sqlite.ts";
 import { MAX_EVENT_TEXT, type NewEvent, type SiteEvent } from "../../shared/messages/event.ts";
+import { shortenMessage } from "../../shared/shorten-message.ts";
 import { limitOutbox, MAX_PENDING, type PendingEvent } from "./outbox-limit.ts";
 import type { AgentStore, Counters } from "./store.ts";
 
@@ -86,7 +87,7 @@ export function outboxStore(database: Database) {
 
 /** The hub refuses longer texts, and with them the whole batch of events. */
 function withShortText(event: NewEvent): NewEvent {
-  return event.words === undefined ? event : { ...event, words: event.words.slice(0, MAX_EVENT_TEXT) };
+  return event.words === undefined ? event : { ...event, words: shortenMessage(event.words, MAX_EVENT_TEXT) };
 }
 
 function pendingEvent({ id, body }: { id: number; body: string }): PendingEvent {

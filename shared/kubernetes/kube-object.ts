@@ -47,6 +47,11 @@ export function groupKindOf({ apiVersion, kind }: { apiVersion: string; kind: st
   return slash === -1 ? kind : `${kind}.${apiVersion.slice(0, slash)}`;
 }
 
+/** An object keeps its identity when a version writes it with another `apiVersion`. */
+export function identityOf(ref: ObjectRef): string {
+  return `${groupKindOf(ref)} ${ref.namespace}/${ref.name}`;
+}
+
 /** Returns the empty string for the core group. */
 export function apiGroupOf({ apiVersion }: { apiVersion: string }): string {
   const slash = apiVersion.indexOf("/");
@@ -215,6 +220,11 @@ export interface LiveView {
    * Deployment`, or `apps/v1 Deployment shop` for one namespace.
    */
   unseen: ReadonlyMap<string, string>;
+  /**
+   * The kinds that the API server does not offer in the watched API version. The value is an API
+   * version in which it offers the kind, or null if the kind is gone.
+   */
+  unserved?: ReadonlyMap<string, string | null>;
   /** The Jobs with which k3s installs charts, if a bundle has charts. They lack Skerry's label. */
   helmJobs?: LiveView;
   /** The Pods, grouped by the name of their workload. */
@@ -231,6 +241,14 @@ export function unseenReason({ unseen }: LiveView, ref: ObjectRef): string | und
   if (unseen.size === 0) return undefined;
   const kind = `${ref.apiVersion} ${ref.kind}`;
   return unseen.get(kind) ?? unseen.get(`${kind} ${ref.namespace}`);
+}
+
+/**
+ * Returns null if the object's kind is gone, and another API version if only the object's version
+ * is gone. Returns undefined if the server offers that version, or has not said otherwise.
+ */
+export function servedInstead({ unserved }: LiveView, ref: ObjectRef): string | null | undefined {
+  return unserved?.size ? unserved.get(`${ref.apiVersion} ${ref.kind}`) : undefined;
 }
 
 export function isSecret({ apiVersion, kind }: Pick<ObjectRef, "apiVersion" | "kind">): boolean {

@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { dnsLabel, shortDigest, timestamp } from "../documents/schema-types.ts";
 import { ERROR_CODES, type RefusalCode } from "../errors.ts";
+import { shortenMessage } from "../shorten-message.ts";
 
 /** Why a site does not start the version that it should run. */
 
@@ -66,7 +67,7 @@ export type BlockedVersion = z.infer<typeof blockedVersion>;
 type Explained = Pick<BlockedVersion, "reason" | "message">;
 
 export function cutWaitingText(text: string): string {
-  return text.slice(0, WAITING_MAX_LENGTH).toWellFormed();
+  return shortenMessage(text, WAITING_MAX_LENGTH);
 }
 
 /** Formats a block for the field `waitingOn`, because programs before 0.4.0 read nothing else. */

@@ -16,6 +16,7 @@ import { ERROR_CODES } from "../errors.ts";
 import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
 import { reportedCrashes } from "./crashes.ts";
 import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
+import { keptObject, MAX_KEPT_OBJECTS } from "./kept-objects.ts";
 import { siteNetwork } from "./site-network.ts";
 import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
 
@@ -180,6 +181,8 @@ export const report = z.strictObject({
   blocked: z.optional(z.array(blockedVersion).check(z.maxLength(MAX_BLOCKED_ENTRIES))),
   /** Only hubs from 0.3.0 on get this field. */
   images: z.optional(z.array(reportedImages).check(z.maxLength(MAX_IMAGE_ENTRIES))),
+  /** Objects that stay although their bundle dropped them. Only hubs from 0.7.0 on get this. */
+  kept: z.optional(z.array(keptObject).check(z.maxLength(MAX_KEPT_OBJECTS))),
   /** Only hubs from 0.3.0 on get this field. */
   problem: z.optional(agentProblem),
   /**

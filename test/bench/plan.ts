@@ -8,6 +8,7 @@ import { formatRef, type KubeObject, type ObservedObject } from "../../shared/ku
 import { NO_RULES } from "../../shared/render/health-rules.ts";
 import { BUNDLE_LABEL, type RenderedBundle } from "../../shared/render/render.ts";
 import { observed } from "../agent/observe/sample.ts";
+import { NOTHING_OWNED } from "../agent/plan/sample.ts";
 import { configMap } from "../support/fleet.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
 
@@ -79,7 +80,7 @@ function inputOf(size: number): PlanInput {
     isUpdating: true,
     phases: PHASES,
     jobs: { run: true, records: [] },
-    ownership: new Map([["base", { runs: new Set<string>(), wants: null, isComing: false }]]),
+    ownership: new Map([["base", NOTHING_OWNED]]),
     backoff: new Map(),
     toleratedDrift: new Map(),
     pruneShare: 0.5,

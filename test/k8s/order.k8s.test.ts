@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
+import { GONE_KIND_SCRIPTS } from "../agent/reconcile/gone-kinds.ts";
 import { siteOn } from "../agent/reconcile/lab-site.ts";
 import { ORDER_ROOT, ownWebhook, restoredWebhook, SCRIPTS } from "../agent/reconcile/order.ts";
 import { RECOVERY_SCRIPTS } from "../agent/reconcile/recovery.ts";
@@ -39,6 +40,7 @@ describe("in order, on a real server", { timeout: 180_000 }, () => {
     Object.entries({
       ...SCRIPTS,
       ...RECOVERY_SCRIPTS,
+      ...GONE_KIND_SCRIPTS,
       "a bundle brings the webhook that its own pods are asked about": ownWebhook,
       "a restored webhook has the caBundle that a hook had filled in": restoredWebhook,
     }),

@@ -7,6 +7,7 @@ import { closeWith } from "../support/run-vitest.ts";
 import { CASES } from "./cases.ts";
 import { describe, describeClusters, describeHistory } from "./describe.ts";
 import { everySequence, playEach, type Result, seededSequences, sequencesInMotion } from "./explore.ts";
+import { exploreMoves, playOneMove } from "./moves/explore.ts";
 import { PROPERTIES } from "./oracle/properties.ts";
 import { pairsOfFeatures } from "./pairs.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
@@ -38,8 +39,13 @@ export async function main(args: string[]): Promise<void> {
       motion: { type: "string" },
       length: { type: "string" },
       play: { type: "string" },
+      moves: { type: "string" },
+      "play-move": { type: "string" },
     },
   });
+  if (values.moves !== undefined)
+    return exploreMoves(Number(values.seed), Number(values.moves), Number(values.length ?? 10));
+  if (values["play-move"] !== undefined) return playOneMove(values["play-move"]);
   rememberWindows();
   leaveOutSignatures();
   if (values.play !== undefined) return playOne(values.play);

@@ -13,6 +13,10 @@ it("the oracle notices each planted bug", async () => {
   expect(await promises("--planted")).toContain(`\n${PLANTED_BUGS.length} passed, 0 failed`);
 });
 
+it("an object that moves to another bundle always has one owner, and is never deleted", async () => {
+  expect(await promises("--moves", "60")).toBe("60 passed, 0 failed, 0 skipped\n");
+});
+
 it("the oracle imports nothing from outside its folder", () => {
   const folder = join(import.meta.dirname, "oracle");
   const imports = readdirSync(folder).flatMap(

@@ -7,6 +7,8 @@
  *  npm run promises -- --seeds N [--length N]                    longer sequences, each from one seed
  *  npm run promises -- --motion N [--length N]                   the same for two regions in motion
  *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
+ *  npm run promises -- --moves N [--length N]                    an object moves to another bundle, at one site
+ *  npm run promises -- --play-move "ACTION, ACTION"              one such sequence
  *  npm run promises -- --cases                                   sequences with a written result
  *  npm run promises -- --planted                                 the oracle must notice each planted bug
  *

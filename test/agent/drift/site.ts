@@ -50,6 +50,7 @@ export function driftSite({ kube, namespace }: Cluster, journal: Journal = noJou
       requests.apply.push(object.metadata.name);
       return answered(written(kube.apply(object, options)));
     },
+    servedVersion: (kind) => kube.servedVersion(kind),
     readLog: (pod, options) => kube.readLog(pod, options),
     setManagedFields: (of, ownership) => {
       requests.reown.push(of.metadata.name);

@@ -12,7 +12,7 @@ import { ALL_OF_CONFIG, reader } from "../drift/restarts.ts";
 import { placed } from "../drift/site.ts";
 import { nodePortService } from "../drift/successors.ts";
 import { observed } from "../observe/sample.ts";
-import { bundleOf, KINDS, liveOf, rowsOf, seen } from "../plan/sample.ts";
+import { bundleOf, KINDS, liveOf, NOTHING_OWNED, rowsOf, seen } from "../plan/sample.ts";
 import { deployment, labSite } from "../reconcile/lab-site.ts";
 
 const NOTHING: LiveView = { objects: new Map(), unseen: new Map() };
@@ -273,7 +273,7 @@ describe("a bundle is refused", () => {
     await site.kube.apply(taken, FORCED);
     const wanted = bundleOf([configMap("a")]);
     expect((await dryRun(site, wanted)).refused?.message).toBe("v1 ConfigMap shop/a: belongs to bundle other");
-    const others = new Map([["other", { runs: new Set<string>(), wants: null, isComing: false }]]);
+    const others = new Map([["other", NOTHING_OWNED]]);
     expect((await dryRun(site, wanted, { others })).refused).toBe(null);
   });
 

@@ -3,6 +3,7 @@ import { eventForHub } from "../../../agent/hub-link/for-hub.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { eventBatch, type NewEvent } from "../../../shared/messages/event.ts";
 import { report } from "../../../shared/messages/report.ts";
+import { reportOf } from "../../hub/rollout/samples.ts";
 import { reportWith, talkingSite } from "./session-site.ts";
 
 const HOUR = 3_600_000;
@@ -42,6 +43,17 @@ it.each([
   await site.talk.sendReport(reportWith({ held: "stock-taking", suspended }), HOUR);
   const body = validate(report, site.said("up/report")[0]?.body, "report");
   expect([body.held, body.suspended?.length]).toEqual([held, entries]);
+});
+
+it.each([
+  ["0.7.0", 1, undefined],
+  ["0.6.0", undefined, "v1 Namespace shop is kept"],
+])("hub %s learns of an object that the site keeps", async (hub, entries, waitingOn) => {
+  const site = await connectedTo(hub);
+  const kept = [{ bundle: "pos", object: "v1 Namespace shop", message: "is kept" }];
+  await site.talk.sendReport(reportWith({ kept, items: reportOf({}, undefined).items }), HOUR);
+  const body = validate(report, site.said("up/report")[0]?.body, "report");
+  expect([body.kept?.length, body.items[0]?.waitingOn]).toEqual([entries, waitingOn]);
 });
 
 it.each([

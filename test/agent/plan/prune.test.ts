@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import type { PlanInput } from "../../../agent/plan/apply-plan.ts";
-import type { OwnershipByBundle } from "../../../agent/plan/ownership.ts";
+import { type OwnershipByBundle, type VersionObjects } from "../../../agent/plan/ownership.ts";
 import type { KubeObject, ObservedObject } from "../../../shared/kubernetes/kube-object.ts";
 import { object } from "../../shared/render/sample.ts";
 import { configMap } from "../../support/fleet.ts";
 import { observed } from "../observe/sample.ts";
-import { bundleOf, inWords, liveOf, planned, refName, row, rowsOf } from "./sample.ts";
+import { bundleOf, inWords, liveOf, NOTHING_OWNED, objectsIn, planned, refName, row, rowsOf } from "./sample.ts";
 
 const [till, old] = [configMap("till"), configMap("old")];
 const bundle = bundleOf([till]);
@@ -94,26 +94,25 @@ describe("an object of a failed version", () => {
 });
 
 describe("an object that moves to another bundle", () => {
-  const names = (...of: KubeObject[]) => new Set(of.map(refName));
-  const base = (runs: ReadonlySet<string> | null, wants: ReadonlySet<string> | null = null): OwnershipByBundle =>
-    new Map([["base", { runs, wants, isComing: false }]]);
+  const base = (runs: VersionObjects | null, wants: VersionObjects | null = null): OwnershipByBundle =>
+    new Map([["base", { ...NOTHING_OWNED, runs, wants }]]);
   const left = ["waits for handover: v1 ConfigMap shop/old stays for bundle base, which takes it over"];
 
   it("is not deleted in between", () => {
-    expect(leaving(observed(old), { ownership: base(names(), names(old)) })).toEqual(left);
-    expect(leaving(observed(old), { ownership: base(names(old)) })).toEqual(left);
-    expect(leaving(observed(old, { bundle: "base" }), { ownership: base(names(old)) })).toEqual([
+    expect(leaving(observed(old), { ownership: base(objectsIn(), objectsIn(old)) })).toEqual(left);
+    expect(leaving(observed(old), { ownership: base(objectsIn(old)) })).toEqual(left);
+    expect(leaving(observed(old, { bundle: "base" }), { ownership: base(objectsIn(old)) })).toEqual([
       "forget ConfigMap old",
     ]);
   });
 
   it("is deleted where the other bundle does not have it", () => {
-    expect(leaving(observed(old), { ownership: base(names(), names(till)) })).toEqual(["delete ConfigMap old"]);
+    expect(leaving(observed(old), { ownership: base(objectsIn(), objectsIn(till)) })).toEqual(["delete ConfigMap old"]);
     expect(leaving(observed(old), { ownership: base(null) })).toEqual(["delete ConfigMap old"]);
   });
 
   it("stays while the next version of the other bundle is unknown", () => {
-    const ownership: OwnershipByBundle = new Map([["base", { runs: names(), wants: null, isComing: true }]]);
+    const ownership: OwnershipByBundle = new Map([["base", { ...NOTHING_OWNED, isComing: true }]]);
     const words = "stays until the next version of base is on disk, which may take it over";
     const found = planned(bundle, {
       inventory: rowsOf(before),
@@ -129,9 +128,9 @@ describe("an object that moves to another bundle", () => {
   const held = ["waits for taken: v1 ConfigMap shop/till belongs to bundle base"];
 
   it("is taken over when its old bundle runs without it", () => {
-    expect(take(base(names(till)))).toEqual(held);
-    expect(take(base(names(old)))).toEqual(["apply ConfigMap till: changed"]);
-    expect(take(base(names()))).toEqual(["apply ConfigMap till: changed"]);
+    expect(take(base(objectsIn(till)))).toEqual(held);
+    expect(take(base(objectsIn(old)))).toEqual(["apply ConfigMap till: changed"]);
+    expect(take(base(objectsIn()))).toEqual(["apply ConfigMap till: changed"]);
   });
 
   it("is not taken over from a bundle with unknown content", () => {

@@ -1,6 +1,7 @@
 import { recordedJobHealth } from "../../../agent/observe/job-health.ts";
 import { healthOfObjects } from "../../../agent/observe/observe-object.ts";
 import { type ApplyPlan, type PlanInput } from "../../../agent/plan/apply-plan.ts";
+import { type BundleOwnership, heldObjects, objectsOf, type VersionObjects } from "../../../agent/plan/ownership.ts";
 import { plan } from "../../../agent/plan/plan.ts";
 import type { InventoryRow } from "../../../agent/store/store.ts";
 import { formatRef, type KubeObject, type ObservedObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
@@ -17,8 +18,15 @@ export const KINDS = [
   "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
 ];
 
+/** A bundle that the site knows, and that runs nothing. */
+export const NOTHING_OWNED: BundleOwnership = { ...heldObjects(null, () => null), wants: null, isComing: false };
+
 export function bundleOf(objects: readonly KubeObject[]): RenderedBundle {
   return rendered(objects, { kinds: KINDS, namespaces: ["shop", "shop-2"] });
+}
+
+export function objectsIn(...objects: KubeObject[]): VersionObjects {
+  return objects.length === 0 ? { all: new Set(), movesTo: new Map() } : objectsOf(bundleOf(objects));
 }
 
 /** The inventory row of an applied object. */

@@ -106,8 +106,8 @@ export const SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise<void>>> 
       await committed(site, "1.0.0");
       site.assign(2, [], { remove: true, files: [], prune: { share: "0%" } });
       await site.until("all but those are gone", async () => {
-        const waits = (await site.run())?.waitingOn ?? "";
-        return waits.includes("(prune.allow)") && site.state() === "committed 1.1.0";
+        const { waitingOn, kept } = (await site.run()) ?? {};
+        return waitingOn === null && kept?.length === 2 && site.state() === "committed 1.1.0";
       });
       expect(await site.kube.get(refOf(till))).toBeNull();
       expect(await uidOf(site, refOf(definition))).not.toBe("");
@@ -236,9 +236,13 @@ export const SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise<void>>> 
       await site.data("taken"),
       await uidOf(site, ref),
     ]).toEqual([{ v: "1" }, { v: "1" }, { v: "theirs" }, theirs]);
-    expect((await site.run())?.waitingOn).toBe(
-      `v1 ConfigMap ${namespace}/kept is kept: it has the annotation skerry.dev/prune: never`,
-    );
+    expect(await site.run()).toMatchObject({
+      waitingOn: null,
+      kept: [
+        { object: `v1 ConfigMap ${namespace}/kept`, message: "is kept: it has the annotation skerry.dev/prune: never" },
+        { object: `v1 ConfigMap ${namespace}/kept-by-chart` },
+      ],
+    });
     await sleep(1);
   },
 };

@@ -1,5 +1,6 @@
 import { expect } from "vitest";
 import { dryRunBundle } from "../../../agent/dry-run/dry-run-bundle.ts";
+import { describeWaiting } from "../../../agent/plan/apply-plan.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import {
   type JsonObject,
@@ -88,7 +89,10 @@ export async function untilStuckPod(site: OrderSite, namespace: string): Promise
 }
 
 export async function untilSays(site: OrderSite, words: string): Promise<void> {
-  await site.until(words, async () => (await site.run())?.waitingOn?.includes(words) === true);
+  await site.until(words, async () => {
+    const { waitingOn, kept = [] } = (await site.run()) ?? {};
+    return [waitingOn, ...kept.map(describeWaiting)].some((text) => text?.includes(words));
+  });
 }
 
 /** The UIDs of the claims that are not being deleted. */
