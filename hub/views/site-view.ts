@@ -74,6 +74,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     ...(reconnects !== null && { reconnectSeconds: reconnects }),
     ...(facts && { facts }),
     bundles: bundlesOf(member, context),
+    ...(body?.kept !== undefined && { kept: body.kept }),
     behind: behindViews(member, context.lagging),
   };
 }
@@ -105,6 +106,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs,
     digest: item?.digest ?? null,
     values: item?.values ?? null,
     record: item?.record ?? null,
+    ...(item?.previous !== undefined && { previous: item.previous }),
     state: item?.state ?? "none",
     since: item?.since ?? null,
     healthyFor: item?.healthyFor ?? 0,

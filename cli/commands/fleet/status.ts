@@ -15,6 +15,7 @@ import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind
 import { usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { describeConditions, fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
 import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
+import { type KeptGroup, keptGroups, keptGroupText } from "../../../hub/common/texts/kept-objects.ts";
 import { CONDITION, failedFirst, formatCount, phaseLabel, runVersion } from "../../../hub/common/texts/labels.ts";
 import { describeHealth, isOrAre } from "../../../hub/common/texts/site-health.ts";
 import { delaysOf } from "../../../hub/common/texts/site-problems.ts";
@@ -66,6 +67,7 @@ export function fleetStatusCommand(context: CliContext): Command {
       context.print("");
       context.printTable(rolloutRows(status, fleet, { keys, sites }));
     }
+    context.print(keptLines(status.kept ?? []));
     context.print("", ending.length === 0 ? "nothing ends soon" : "ends soon:");
     context.printDetails(
       ending.map(({ what, until, fix }) => [`  ${what}`, until === status.now ? fix : `${until}: ${fix}`]),
@@ -100,6 +102,14 @@ function behindLines(delayed: readonly SiteView[], { sites, runs }: FleetView): 
   ];
 }
 
+const MAX_KEPT_LINES = 10;
+
+function keptLines(groups: readonly KeptGroup[]): string[] {
+  if (groups.length === 0) return [];
+  const lines = groups.slice(0, MAX_KEPT_LINES).map((group) => `  ${keptGroupText(group)}`);
+  return ["", "kept after a removal:", ...lines, "  To see all objects and their sites, add `-o json`."];
+}
+
 /** Returns the command that lists the sites of an item, if the item is about a condition. */
 function listCommand(key: string): string | undefined {
   if (!Object.hasOwn(CONDITION, key)) return undefined;
@@ -130,6 +140,8 @@ export interface FleetStatus {
   versions: { bundle: string; version: string | null; sites: number }[];
   /** Lists the sites that run neither the stable version nor the candidate of their rollout. */
   behind: BehindGroup[];
+  /** Lists the objects that sites keep in spite of a removal. It is left out if there are none. */
+  kept?: KeptGroup[];
   rollouts: (Pick<RolloutView, "stable" | "candidate" | "behind"> & {
     name: string;
     run: string | null;
@@ -145,6 +157,7 @@ export interface FleetStatus {
 export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, freezes = [] }: FleetView): FleetStatus {
   const byCondition = Map.groupBy(sites, ({ condition }) => condition);
   const retired = new Set(byCondition.get("retired")?.map(({ id }) => id));
+  const kept = keptGroups(sites);
   const running = sites
     .filter(({ id }) => !retired.has(id))
     .flatMap(({ bundles }) => bundles.filter(({ digest }) => digest !== null));
@@ -159,6 +172,7 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, f
     freezes,
     versions: versionCounts(running),
     behind: behindGroups(sites),
+    ...(kept.length > 0 && { kept }),
     rollouts: rollouts.map(({ name, version, refused, deleted, stable, candidate, behind }) => {
       const run = runs.findLast((each) => each.rollout === name);
       const ofRun = run?.waves.flatMap((wave) => wave.sites).filter(({ site }) => !retired.has(site)) ?? [];

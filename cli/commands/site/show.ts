@@ -11,6 +11,7 @@ import {
 } from "../../../hub/common/contract/site.ts";
 import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts/crash-text.ts";
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
+import { keptText } from "../../../hub/common/texts/kept-objects.ts";
 import { CONDITION, CONNECTION, flagText, headText, podText } from "../../../hub/common/texts/labels.ts";
 import { networkRows, reconnectText } from "../../../hub/common/texts/network-text.ts";
 import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
@@ -156,6 +157,7 @@ function siteRows(site: Site): Cell[][] {
       : [["site record", `${record.number}, for the bundles ${record.bundles.join(", ")}`]]),
     ...(held === null ? [] : [["held", held]]),
     ...(site.suspended ?? []).map((each) => ["suspended", { text: describeSuspension(each), tone: "warn" as const }]),
+    ...(site.kept ?? []).map((each) => ["kept", keptText(each)]),
     ...(barred === null ? [] : [["gets nothing new", barred]]),
     ...(head === null ? [] : [["versions", head]]),
   ];

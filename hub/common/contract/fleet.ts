@@ -15,6 +15,7 @@ import {
 import { ERROR_CODES } from "../../../shared/errors.ts";
 import { BLOCK_REASONS } from "../../../shared/messages/blocked.ts";
 import { EVENT_KINDS } from "../../../shared/messages/event.ts";
+import { keptObject } from "../../../shared/messages/kept-objects.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/messages/report.ts";
 import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
@@ -107,6 +108,11 @@ export const bundleView = z.object({
    */
   values: z.nullable(valuesHash),
   record: z.nullable(positiveInteger),
+  /**
+   * This is the version that the site had committed before. It is left out if there is none, and by
+   * hubs before 0.7.0.
+   */
+  previous: z.optional(shortDigest),
   state: z.enum(BUNDLE_STATES),
   since: z.nullable(timestamp),
   /** Says for how many seconds the bundle had been healthy at the time of the report. */
@@ -215,6 +221,11 @@ export const siteView = z.object({
   /** This is left out if the agent or the hub is older than 0.4.0. */
   facts: z.optional(factsView),
   bundles: z.array(bundleView),
+  /**
+   * Lists the objects that the site keeps although their bundle no longer has them. It is left out
+   * if there are none, and if the agent or the hub is older than 0.7.0.
+   */
+  kept: z.optional(z.array(z.object(keptObject.shape))),
   /** Has an entry for each bundle in which the site is behind. Hubs before 0.6.0 leave it out. */
   behind: z.optional(z.array(behindView)),
 });

@@ -63,6 +63,8 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   const obstacle = obstacleOf(member.site, bundle, assigned);
   if (obstacle?.kind === "waits") return assignedAs("deferred", obstacle.code ?? "claimed");
   const refused = refusalCode(member.site, bundle, assigned.digest);
+  // The site keeps its assignment, so that it starts by itself when the other bundle lets go.
+  if (refused === "claimed") return assignedAs("deferred", refused);
   if (refused !== undefined) return assignedAs("failed", refused);
   if (item === undefined || !isReportOf(item, assigned)) return runsAnotherVersion(item, assigned, obstacle);
   if (item.state === "failed" || item.state === "stuck") return assignedAs("failed", failureOf(item, assigned));

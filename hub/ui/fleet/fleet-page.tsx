@@ -2,10 +2,12 @@ import type { FleetView } from "../../common/contract/fleet.ts";
 import { attentionItems } from "../../common/texts/attention.ts";
 import type { AttentionItem } from "../../common/texts/attention-item.ts";
 import { fleetHealth } from "../../common/texts/fleet-health.ts";
+import { keptGroups, keptGroupText } from "../../common/texts/kept-objects.ts";
 import { formatCount, hasFailed } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { AttentionRows } from "../parts/attention-row.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { KeptList } from "../parts/kept-list.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
 import { HealthLine } from "../parts/summary.tsx";
@@ -34,6 +36,7 @@ export function FleetPage({ fleet }: { fleet: FleetView }) {
       <RunList fleet={fleet} told={toldRuns} />
       <WaitingList />
       <Sites fleet={fleet} told={toldCauses} />
+      <KeptList texts={keptGroups(fleet.sites).map(keptGroupText)} />
       <DependencyList fleet={fleet} />
     </>
   );

@@ -1,6 +1,7 @@
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
 import type { EventList as Events, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
+import { keptText } from "../../common/texts/kept-objects.ts";
 import { CONDITION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { type Reason, reasonsOf } from "../../common/texts/site-reason.ts";
@@ -8,6 +9,7 @@ import { hasCrashes, shownCondition } from "../../common/texts/site-warnings.ts"
 import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Badge } from "../parts/icon.tsx";
+import { KeptList } from "../parts/kept-list.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { SiteConnection } from "../parts/site-connection.tsx";
 import { Notice } from "../parts/states.tsx";
@@ -65,6 +67,7 @@ export function SitePage({ id }: { id: string }) {
           />
         ))}
       </section>
+      <KeptList texts={(site.kept ?? []).map(keptText)} />
       {site.facts !== undefined && <SiteMachines facts={site.facts} />}
       <SiteNetwork site={site} />
       {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}

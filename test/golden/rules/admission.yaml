@@ -51,6 +51,12 @@
     - rule: A site that failed keeps its failure during the pause
       when: north names v2, b refuses
       expect: { b is: failed, b is assigned: v2 ended, north has reached: failed }
+    - rule: A site keeps its assignment while another bundle has one of the objects
+      when: north names v2, b has a conflict
+      expect: { b is: deferred, b is assigned: v2 }
+    - rule: Such a site goes on without a person when the conflict has ended
+      when: north names v2, a commits, b has a conflict, b commits
+      expect: { b is: succeeded }
     - rule: A stuck site is not asked to start its version again
       when: north names v2, b gets stuck, b accepts
       expect: { b is assigned: v2 ended }

@@ -42,6 +42,11 @@ const OF_SITE: Events<TableSite> = {
     site.accept();
   },
   refuses: (site) => site.accept({ refused: [{ ...site.wanted(), code: "digest" }] }),
+  "has a conflict": (site) =>
+    site.accept({
+      refused: [{ ...site.wanted(), code: "claimed" }],
+      blocked: [{ bundle: "pos", reason: "claimed", code: "claimed" }],
+    }),
   "is blocked by (.+)": (site, reason) => site.accept({ blocked: [{ bundle: "pos", reason: reason as BlockReason }] }),
   downloads: (site) => site.accept({ images: [{ ...site.wanted(), state: "downloading", message: "" }] }),
   "is ready": (site) => site.accept({ prepared: [site.wanted()] }),
