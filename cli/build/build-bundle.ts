@@ -41,6 +41,7 @@ import { phasesWithHooks } from "./hook-phases.ts";
 import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
 import { markReruns } from "./job-reruns.ts";
 import { highestMinAgent, minAgentForKeys, minAgentForPatches } from "./min-agent.ts";
+import { addMoveAnnotations, checkMoves, movePatches } from "./moves.ts";
 import { readOverlays } from "./overlays.ts";
 import { withPortPatches } from "./port-patches.ts";
 import { checkCiphertext } from "./secrets/ciphertext.ts";
@@ -120,7 +121,7 @@ export async function tryBuild(
   errors.add(reruns.faults);
   const annotated = source.restartOnChange ? addRestartAnnotations(reruns.files, bundle.overlays) : reruns.files;
   const compiled = compileVariables(
-    annotated.map(addPruneAnnotation),
+    addMoveAnnotations(annotated.map(addPruneAnnotation), source, bundle.overlays),
     source.policy.variables,
     bundle.overlays,
     (...field) => validator.typeAt(...field),
@@ -129,14 +130,16 @@ export async function tryBuild(
   const declared = Object.keys(allVariables(source.policy.variables, source.policy.secretVariables));
   errors.add(missingQuoteErrors(open, declared));
   const patched = variantsToPatches(compiled.files, bundle.variants ?? []);
-  const files = [...patched.files, ...encrypted];
-  const overlays = [...patched.overlays, ...bundle.overlays];
+  const ofSecrets = movePatches(encrypted, source);
+  const files = [...patched.files, ...encrypted, ...ofSecrets.files];
+  const overlays = [...patched.overlays, ...ofSecrets.overlays, ...bundle.overlays];
   const ciphertext = await checkCiphertext(folder, { open, encrypted }, (file) =>
     mayBePublic(file, source.plainSecrets),
   );
   const plainSecrets = checkPlainSecrets([...open, ...readableParts(encrypted)], source, ciphertext.refused);
   const marks = checkMarksOfOtherTools(open);
-  errors.add([...ciphertext.faults, ...plainSecrets.faults, ...marks.faults]);
+  const moves = checkMoves([...open, ...encrypted], source);
+  errors.add([...ciphertext.faults, ...plainSecrets.faults, ...marks.faults, ...moves.faults]);
   const phases = phasesWithHooks({ ...source.policy, overlays }, files);
   const policy = {
     name: source.name,
@@ -166,6 +169,7 @@ export async function tryBuild(
     ...reruns.warnings,
     ...plainSecrets.warnings,
     ...marks.warnings,
+    ...moves.warnings,
     // These warnings are dropped after an error, which may be the only reason why files are
     // missing.
     ...(errors.sorted().length === 0 ? ciphertext.warnings : []),

@@ -111,6 +111,7 @@ export const bundleSource = z.strictObject({
       ),
     ),
   ),
+  movesTo: z.optional(dnsLabel),
   restartOnChange: z.optional(z.boolean()),
   rerunOnSecretChange: z.optional(z.record(z.string(), z.boolean())),
   phases,
@@ -192,6 +193,8 @@ export interface BundleSource {
   /** `file` is relative to bundle.yaml, and `signed.job` is its path in the version. */
   actions: readonly { name: string; file: string; signed: ActionDeclaration }[];
   clusterScoped: readonly string[];
+  /** Names the bundle that receives all objects. */
+  movesTo: string | undefined;
   restartOnChange: boolean;
   /** The keys are the names of Jobs. */
   rerunOnSecretChange: Readonly<Record<string, boolean>>;
@@ -267,6 +270,7 @@ export function readBundleSource(text: string, file: string): BundleSource {
     plainSecrets: value.plainSecrets ?? [],
     actions,
     clusterScoped: value.clusterScoped ?? [],
+    movesTo: value.movesTo,
     rerunOnSecretChange: value.rerunOnSecretChange ?? {},
     restartOnChange: value.restartOnChange ?? value.secretVariables !== undefined,
     floor: value.floor ?? "previous",

@@ -177,10 +177,35 @@ export async function readSignedManifest(folder: string, commit: string): Promis
 }
 
 /** Returns the sorted names of all bundles that are published or were built here. */
-export async function listBundles({ folder, origin }: Repository): Promise<string[]> {
+export async function listBundles(repository: Repository): Promise<string[]> {
+  const built = (await listFolder(join(repository.folder, ".skerry"))).filter((name) => !name.startsWith("."));
+  return [...new Set([...(await bundleBranches(repository)).keys(), ...built])].toSorted();
+}
+
+/**
+ * Returns the manifest at the top of each bundle's branch, without checking its signatures. A
+ * branch without a readable manifest is left out.
+ */
+export async function readNewestManifests(repository: Repository): Promise<BundleManifest[]> {
+  const branches = [...(await bundleBranches(repository))];
+  const bodies = await findBlobs(
+    repository.folder,
+    branches.map(([, ref]) => `${ref}:bundle.json`),
+  );
+  return branches.flatMap(([name, ref], index) => {
+    try {
+      const { manifest } = parsePublished(ref, bodies[index] ?? null, name);
+      return manifest.name === name ? [manifest] : [];
+    } catch (error) {
+      if (error instanceof AppError) return [];
+      throw error;
+    }
+  });
+}
+
+/** Returns the ref of each published bundle, by the bundle's name. */
+async function bundleBranches({ folder, origin }: Repository): Promise<Map<string, string>> {
   const base = origin === "" ? "refs/heads/bundles/" : "refs/remotes/origin/bundles/";
   const refs = await gitText(folder, ["for-each-ref", "--format=%(refname)", base]);
-  const published = refs.split("\n").flatMap((ref) => (ref === "" ? [] : [ref.slice(base.length)]));
-  const built = (await listFolder(join(folder, ".skerry"))).filter((name) => !name.startsWith("."));
-  return [...new Set([...published, ...built])].toSorted();
+  return new Map(refs.split("\n").flatMap((ref) => (ref === "" ? [] : [[ref.slice(base.length), ref]])));
 }

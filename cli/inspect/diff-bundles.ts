@@ -36,11 +36,15 @@ export function changesBetween(before: BundleVersion, after: BundleVersion): Obj
 
 /**
  * Returns one line for each object, marked `+` if added, `-` if removed and `~` if changed. The
- * changed fields follow below the object.
+ * changed fields follow below the object. `notes` has remarks for these lines, by object.
  */
-export function diffBundles(before: BundleVersion, after: BundleVersion): string[] {
+export function diffBundles(
+  before: BundleVersion,
+  after: BundleVersion,
+  notes: ReadonlyMap<string, string> = new Map(),
+): string[] {
   return changesBetween(before, after).flatMap(({ name, action, fields }) => [
-    `${SIGNS[action]} ${name}`,
+    `${SIGNS[action]} ${name}${notes.has(name) ? ` (${notes.get(name)})` : ""}`,
     ...fields.map((field) => `    ${formatDifference(field)}`),
   ]);
 }

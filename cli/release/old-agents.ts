@@ -60,7 +60,7 @@ export async function warnOfNewerBundles(
  * Only the hub knows the sites, so without the hub the warning says that they cannot be named.
  * `which` follows the words "the sites" in that warning.
  */
-async function warnOfSites(
+export async function warnOfSites(
   context: CliContext,
   which: string,
   warningsOf: (sites: readonly SiteView[]) => Promise<string[]>,

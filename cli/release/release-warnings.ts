@@ -10,6 +10,7 @@ import { isAtLeast } from "../../shared/semver.ts";
 import { readSiteRecord, readSiteRecords } from "../sign/write-site-records.ts";
 import { nameSites } from "./change-records.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
+import { immutableChanges } from "./immutable-changes.ts";
 import { warnOfNewerBundles, warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
@@ -26,7 +27,8 @@ const RERUNNING_AGENT = "0.5.0";
 export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
   const { name, built, before } = plan;
   const { minAgent, scope } = built.manifest;
-  if (before !== null) context.printNotes("warning", unseenChanges(before, built));
+  if (before !== null)
+    context.printNotes("warning", [...unseenChanges(before, built), ...immutableChanges(before, built)]);
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   context.printNotes("warning", await hotfixWarnings(checkout, plan));
   const isConcerned = async ({ id }: SiteView): Promise<boolean> => {

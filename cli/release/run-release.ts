@@ -33,6 +33,8 @@ import { editYaml, withVersion } from "./edit-yaml.ts";
 import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
 import { firstRolloutYaml } from "./first-files.ts";
 import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
+import { diffNotes } from "./moves/diff-notes.ts";
+import { confirmMoves, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
 import { type MissingSigners, missingSigners, type SigningRule, signersOf, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import { printCommit } from "./print-commit.ts";
@@ -89,9 +91,11 @@ export async function release(
     context.printNotes("warning", [note]);
   }
   await warnOfLostEffects(signing, plan);
-  await printPlan(signing, plan);
+  const review = await reviewMoves(signing, plan);
+  await printPlan(signing, plan, review);
   await printRollouts(signing, plan, toSign, sites);
   if (signing.dryRun) return plan;
+  await confirmMoves(signing, plan, review);
   if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
   else if (!plan.isPublished) await keys.require(bundleRule(root, name), `${name}@${version}`);
   await requireRolloutsForOthers(signing, plan);
@@ -125,7 +129,7 @@ function withRights(command: string, { delegates, secondKey }: ReleasePlan): str
   return `${command} --delegate${secondKey === undefined ? "" : ` --second-key ${keyPath(secondKey)}`}`;
 }
 
-async function printPlan({ context }: SigningContext, plan: ReleasePlan): Promise<void> {
+async function printPlan({ context }: SigningContext, plan: ReleasePlan, { moves }: MoveReview): Promise<void> {
   const { name, version, built, before } = plan;
   const { manifest } = built;
   context.printNotes("warning", built.warnings);
@@ -139,9 +143,13 @@ async function printPlan({ context }: SigningContext, plan: ReleasePlan): Promis
   // The version's place in the history is not final here, so the diff leaves it out.
   const { epoch, seq, prev, floor } = manifest;
   const base = { manifest: { ...(before ?? built).manifest, epoch, seq, prev, floor }, files: before?.files ?? [] };
-  const lines = diffBundles(base, built);
+  const lines = diffBundles(base, built, diffNotes(before, built, moves));
   context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
-  if (manifest.remove === true) context.print(`  ${removalEffect([base], built)}`);
+  if (manifest.remove !== true) return;
+  const isHandedOver = moves.some(({ stage }) => stage === "handed-over");
+  context.print(
+    `  ${isHandedOver ? "the sites delete only the objects that are not marked to stay" : removalEffect([base], built)}`,
+  );
 }
 
 /** Anyone who can push can change a rollout file, so its signers are shown the whole file. */

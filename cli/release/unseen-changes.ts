@@ -1,8 +1,4 @@
-import { equalJson, stringifySorted } from "../../shared/documents/canonical-json.ts";
-import type { LabelSelector } from "../../shared/documents/schema-types.ts";
-import { AppError } from "../../shared/errors.ts";
-import { formatRef, type Json, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
-import { actionOfFile } from "../../shared/render/action-jobs.ts";
+import { formatRef, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import {
   ALL_KEYS,
   type ConfigRead,
@@ -10,29 +6,18 @@ import {
   isRestartable,
   restartAnnotationOf,
 } from "../../shared/render/config-readers.ts";
-import { redactSecret } from "../../shared/render/encrypted-secret.ts";
 import { rerunAnnotationOf } from "../../shared/render/job-reruns.ts";
-import { applyOverlays } from "../../shared/render/overlays.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
+import { type Content, contentOf, contentPairs } from "./site-content.ts";
 
 /** These kinds create new Pods at each run, and so see new configuration. */
 const RUN_AGAIN: ReadonlySet<string> = new Set(["Job", "CronJob"]);
 
-/** Describes a version as the sites of one overlay get it, before their values are filled in. */
-interface Content {
-  objects: ReadonlyMap<string, KubeObject>;
-  /** The returned text differs if the value differs, or if the default of a variable in it does. */
-  textOf(value: Json): string;
-}
-
 /** Warns about workloads whose Pods keep running with configuration that `after` has changed. */
 export function unseenChanges(before: BundleVersion, after: BundleVersion): string[] {
-  const selectors = [before, after].flatMap(({ manifest }) => (manifest.overlays ?? []).map(({ sites }) => sites));
-  const distinct = new Map([{}, ...selectors].map((sites) => [stringifySorted(sites), sites]));
-  const warnings = [...distinct.values()].flatMap((sites) => {
-    const [old, next] = [contentOf(before, sites), contentOf(after, sites)];
-    return [...next.objects.values()].flatMap((workload) => warningsOf(workload, old, next));
-  });
+  const warnings = contentPairs(before, after).flatMap(([old, next]) =>
+    [...next.objects.values()].flatMap((workload) => warningsOf(workload, old, next)),
+  );
   return [...new Set(warnings)];
 }
 
@@ -81,25 +66,4 @@ function dataOf({ ref, key }: ConfigRead, { objects, textOf }: Content): string 
   if (config === undefined) return "";
   const data = { ...objectAt(config, "data"), ...objectAt(config, "binaryData"), ...objectAt(config, "stringData") };
   return textOf(key === ALL_KEYS ? data : (data[key] ?? null));
-}
-
-function contentOf({ manifest, files }: BundleVersion, selector: LabelSelector): Content {
-  const { overlays = [], variables = {}, secrets = [] } = manifest;
-  const parsed = files.map(({ path, bytes }) => {
-    const object = JSON.parse(Buffer.from(bytes).toString()) as KubeObject;
-    return { path, object: secrets.includes(path) ? redactSecret(object, path) : object };
-  });
-  const selected = overlays.filter(({ sites }) => equalJson(sites, {}) || equalJson(sites, selector));
-  const textOf = (value: Json): string =>
-    stringifySorted(value).replaceAll(/\$\{(\w+)\}/g, (text, name: string) => text + (variables[name]?.default ?? ""));
-  try {
-    const patched = applyOverlays(parsed, overlays, selected).filter(
-      ({ path }) => actionOfFile(manifest.actions, path) === undefined,
-    );
-    return { objects: new Map(patched.map(({ object }) => [formatRef(refOf(object)), object])), textOf };
-  } catch (error) {
-    // A patch may depend on another overlay that its sites always have.
-    if (error instanceof AppError) return { objects: new Map(), textOf };
-    throw error;
-  }
 }

@@ -92,7 +92,7 @@ codes:
       cure: Raise `version` in `bundle.yaml`, or run `git pull`, then build and sign again.
   claimed:
     - cause: An object of the version belongs to another bundle of the site.
-      cure: Remove the object from one of the two bundles.
+      cure: Remove the object from one of the two bundles, or [move it](../operate/reorganize.md#move-an-object-to-another-bundle). The site then starts the version by itself.
   requires:
     - cause: The site does not run a bundle that this version requires, or runs an older version of it.
       cure: Roll out the required bundle first. The site then starts automatically.

@@ -27,7 +27,7 @@ export function addRestartAnnotations(files: readonly ObjectFile[], overlays: re
   });
 }
 
-function withAnnotation(file: ObjectFile, name: string, value: string): ObjectFile {
+export function withAnnotation(file: ObjectFile, name: string, value: string): ObjectFile {
   const { metadata } = file.object;
   const annotations = { ...objectAt(metadata, "annotations"), [name]: value };
   const object = { ...file.object, metadata: { ...metadata, annotations } };

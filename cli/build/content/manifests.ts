@@ -62,6 +62,14 @@ interface SourceObject extends SourceLocation {
   value: JsonObject;
 }
 
+/** Returns the part of an object's file name that follows its number. */
+export function fileTitle({ kind, metadata }: KubeObject): string {
+  return `${kind}-${metadata.name}`
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9.-]/g, "-")
+    .slice(0, 200);
+}
+
 /** Makes one JSON file of each object, in the order of the files. Reads YAML as kubectl does. */
 export function readManifests(files: readonly { path: string; text: string }[]): ParsedManifests {
   const warnings: YamlWarning[] = [];
@@ -94,8 +102,7 @@ export function readManifests(files: readonly { path: string; text: string }[]):
       requireIdentity(value, source.where);
       const bytes = Buffer.from(canonicalJson(value));
       const object = parseManifestObject(bytes, source.where(""));
-      const title = `${object.kind}-${object.metadata.name}`.toLowerCase().replaceAll(/[^a-z0-9.-]/g, "-");
-      const path = `${String(index).padStart(digits, "0")}-${title.slice(0, 200)}.json`;
+      const path = `${String(index).padStart(digits, "0")}-${fileTitle(object)}.json`;
       return [{ path, bytes, object, ...source }];
     }),
   );

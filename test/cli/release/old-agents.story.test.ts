@@ -1,25 +1,12 @@
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
-import { apiServer } from "../../../hub/http/server.ts";
-import { systemClock } from "../../../shared/process/system-clock.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
-import { siteJoins } from "../../hub/http/joins.ts";
 import { digestOf, memberOf, reportOf, targetOf, withReport } from "../../hub/rollout/samples.ts";
-import { quiet } from "../../support/quiet-log.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, ONE_SIGNER, releaseFleet } from "./release-fleet.ts";
-
-/** Starts the hub's API until the test ends, and returns its address. */
-async function serve(hub: ReturnType<typeof rollingHub>, assets: string): Promise<string> {
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(assets, file), "");
-  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets };
-  const connections = () => new Map();
-  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
-  onTestFinished(() => api.stop());
-  return api.url;
-}
+import { serveHub } from "./serve-hub.ts";
 
 test("a release of the agent names the sites that run a version which it cannot render", async () => {
   const delegation =
@@ -37,7 +24,7 @@ test("a release of the agent names the sites that run a version which it cannot 
     withReport(memberOf(id), reportOf({ digest: digestOf(number).slice(0, 32) }, undefined), 0),
   );
   hub.show({ members });
-  const url = await serve(hub, fleet.base);
+  const url = await serveHub(hub, fleet.base);
   const warnings = async (version: string, env: Record<string, string>): Promise<string[]> => {
     await writeAgent(version);
     const err: string[] = [];
@@ -63,7 +50,7 @@ test("a release names the sites whose agent is too old, or says that it cannot",
     memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
   );
   hub.show({ members, runs: [] });
-  const url = await serve(hub, fleet.base);
+  const url = await serveHub(hub, fleet.base);
   const warnings = async (lines: string, env: Record<string, string> = { SKERRY_HUB: url }): Promise<string[]> => {
     await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + lines);
     const err: string[] = [];
@@ -100,7 +87,7 @@ test.each([
     const fleet = await releaseFleet();
     const hub = rollingHub();
     hub.show({ members: [memberOf("s-1", {}, { site: { ...memberOf("s-1").site, agent } })], runs: [] });
-    const url = await serve(hub, fleet.base);
+    const url = await serveHub(hub, fleet.base);
     rmSync(join(fleet.folder, "bundles/pos"), { recursive: true, force: true });
     if (command === "release") await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML);
     const err: string[] = [];

@@ -1,0 +1,119 @@
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/documents/site-record.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
+import { confirm } from "../../output/confirm.ts";
+import { readSiteRecords } from "../../sign/write-site-records.ts";
+import { warnOfOldAgents, warnOfSites } from "../old-agents.ts";
+import type { ReleasePlan } from "../plan-release.ts";
+import { rolloutsOf } from "../rollout-files.ts";
+import type { SigningContext } from "../signing-context.ts";
+import { copyIn, findMoves, type Move, objectChanges } from "./find-moves.ts";
+import { groupMoves, type MoveGroup, moveWarnings } from "./move-warnings.ts";
+import { findNeededCopies, neededCopyWarnings } from "./needed-copies.ts";
+import { findOtherBundles, type OtherBundle } from "./other-bundles.ts";
+
+/** This is the first agent that hands objects over by their annotation. */
+const MOVING_AGENT = "0.7.0";
+
+export interface MoveReview {
+  moves: readonly Move[];
+  /** This is true if sites may delete an object that a person seems to want in another bundle. */
+  mayLoseObjects: boolean;
+}
+
+/** Finds the objects that move to or from the released bundle, and warns of what can go wrong. */
+export async function reviewMoves(signing: SigningContext, plan: ReleasePlan): Promise<MoveReview> {
+  const { context, checkout } = signing;
+  const { before, built } = plan;
+  const changes = objectChanges(before, built);
+  const { dropped, added, annotated } = changes;
+  const concerned = [...dropped, ...added, ...annotated];
+  if (concerned.length === 0) return { moves: [], mayLoseObjects: false };
+  const found = await findOtherBundles(checkout.repository, plan, concerned, dropped.length + annotated.length > 0);
+  // Bundles for different sites may well have objects of the same name.
+  const sharedSites = await findSharedSites(signing, plan, found);
+  const isNamed = ({ name, next }: OtherBundle) =>
+    concerned.some((object) => movesToOf(object) === name || movesToOf(copyIn(next, object) ?? object) === plan.name);
+  const others = found.filter((other) => sharedSites.get(other.name)?.size !== 0 || isNamed(other));
+  const moves = findMoves(built, changes, others);
+  let mayLoseObjects = false;
+  for (const group of groupMoves(moves)) {
+    const { stage, other } = group;
+    context.printNotes(
+      "warning",
+      moveWarnings(
+        group,
+        built,
+        others.find(({ name }) => name === other),
+      ),
+    );
+    if (stage === "gives" || stage === "receives") {
+      const [giver, receiver] = stage === "gives" ? [plan.name, other] : [other, plan.name];
+      const effect = `they do not know moves, and refuse ${receiver} as \`claimed\` while ${giver} has the objects`;
+      const isConcerned = ({ id }: { id: string }) => sharedSites.get(other)?.has(id) === true;
+      await warnOfOldAgents(context, { needed: MOVING_AGENT, isConcerned, effect });
+    }
+    const isNeeded = stage === "handed-over" && (await warnOfNeededCopies(signing, plan, group));
+    mayLoseObjects ||= isNeeded || stage === "leaves" || stage === "arrives" || stage === "lost";
+  }
+  return { moves, mayLoseObjects };
+}
+
+/** Asks a person in a terminal. A pipeline goes on, because the deletion may be intended. */
+export async function confirmMoves(
+  { context }: SigningContext,
+  { name, version }: ReleasePlan,
+  { mayLoseObjects }: MoveReview,
+): Promise<void> {
+  if (!mayLoseObjects || context.isInteractive !== true) return;
+  if (await confirm(context, `Sites may delete the objects in the warning above. Release ${name} ${version}?`)) return;
+  throw new AppError("usage", `${name} ${version} was not released`, {
+    fix: "follow the advice in the warning, and release again",
+  });
+}
+
+/** Returns true if a site needs the dropped copies now. */
+async function warnOfNeededCopies(
+  { context, checkout }: SigningContext,
+  plan: ReleasePlan,
+  group: MoveGroup,
+): Promise<boolean> {
+  let isNeeded = false;
+  await warnOfSites(context, `that still need the copies in ${plan.name}`, async (sites) => {
+    const updated = sites.filter(
+      ({ labels }) => isSelected(plan.rollouts, labels) && isSelected(plan.built.manifest.scope, labels),
+    );
+    const needed = await findNeededCopies(checkout.repository, plan.name, group, updated);
+    isNeeded = needed.now.length > 0;
+    return neededCopyWarnings(plan.name, group, needed);
+  });
+  return isNeeded;
+}
+
+/** Returns, for each other bundle, the sites that can get both it and the released bundle. */
+async function findSharedSites(
+  { checkout }: SigningContext,
+  plan: ReleasePlan,
+  others: readonly OtherBundle[],
+): Promise<Map<string, Set<string>>> {
+  const records = others.length === 0 ? [] : await readSiteRecords(checkout.repository.folder);
+  const gets = (record: SiteRecord, name: string, ...selections: readonly (readonly { sites: LabelSelector }[])[]) =>
+    record.retired !== true &&
+    matchesAnyPattern(record.bundles, name) &&
+    selections.every((each) => isSelected(each, record.labels));
+  const own = records.filter((record) => gets(record, plan.name, plan.built.manifest.scope, plan.rollouts));
+  const shared = new Map<string, Set<string>>();
+  for (const { name, next } of others) {
+    // A broken rollout file of another bundle must not stop this release.
+    const rollouts = await rolloutsOf(checkout, name).catch(() => []);
+    shared.set(name, new Set(own.filter((record) => gets(record, name, next.scope, rollouts)).map(({ id }) => id)));
+  }
+  return shared;
+}
+
+/** An empty list selects all sites, as the first rollout file of a bundle does. */
+function isSelected(selections: readonly { sites: LabelSelector }[], labels: SiteRecord["labels"]): boolean {
+  return selections.length === 0 || selections.some(({ sites }) => matchesLabels(sites, labels));
+}

@@ -1,0 +1,144 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { runSkerry } from "../../../cli/program.ts";
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import type { ReportItem } from "../../../shared/messages/report.ts";
+import { rollingHub } from "../../hub/http/hub.ts";
+import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";
+import { BUNDLE_YAML, SITE_YAML } from "../fleet-fixture.ts";
+import { ADA, ONE_SIGNER, preparedFleet, type ReleaseFleet } from "./release-fleet.ts";
+import { serveHub } from "./serve-hub.ts";
+
+const SPOOLER = "v1 ConfigMap shop/spooler";
+const MOVES = "annotations: { skerry.dev/moves-to: printer }";
+const map = (name: string, more = "", value = "1") =>
+  `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name}, namespace: shop, ${more} }\ndata: { v: "${value}" }\n`;
+
+/** The bundle `pos` has the ConfigMap `spooler`. Both it and `printer` are released. */
+function twoBundles(): Promise<ReleaseFleet> {
+  return preparedFleet(ONE_SIGNER.replace("pattern: pos", 'pattern: "p*"'), "two bundles", async (fleet) => {
+    for (const id of ["a", "b", "c"]) await fleet.write(`sites/${id}.yaml`, SITE_YAML.replace("s-0017", id));
+    await fleet.ok("site", "sign", "sites/a.yaml", "sites/b.yaml", "sites/c.yaml", ...ADA);
+    fleet.commit("sites");
+    await fleet.write("bundles/pos/manifests/spooler.yaml", map("spooler"));
+    await fleet.write("bundles/printer/bundle.yaml", BUNDLE_YAML.replace("pos", "printer"));
+    await fleet.write("bundles/printer/manifests/paper.yaml", map("paper"));
+    await fleet.ok("release", "pos", "printer", ...ADA);
+  });
+}
+
+async function release(fleet: ReleaseFleet, args: string[], { hub = "", answer = "" } = {}) {
+  const [out, err, questions]: [string[], string[], string[]] = [[], [], []];
+  const code = await runSkerry([...args, ...ADA], {
+    folder: fleet.folder,
+    now: Date.parse("2026-11-21T08:00:00Z"),
+    env: hub === "" ? {} : { SKERRY_HUB: hub },
+    print: (line) => out.push(line),
+    printError: (line) => err.push(line),
+    isInteractive: answer !== "",
+    readLine: async (question) => {
+      questions.push(question);
+      return answer;
+    },
+  });
+  return { code, out, questions, warnings: err.filter((line) => line.startsWith("warning: ")).join("\n") };
+}
+
+const dropSpooler = (fleet: ReleaseFleet) => rmSync(join(fleet.folder, "bundles/pos/manifests/spooler.yaml"));
+
+test("an object that simply changes its bundle gets a warning with the steps, and a question", async () => {
+  const fleet = await twoBundles();
+  await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler"));
+  const shared = await release(fleet, ["release", "printer", "--dry-run"]);
+  expect(shared.warnings).toContain(`the bundle pos has these objects too: ${SPOOLER}. Sites that run it refuse`);
+  dropSpooler(fleet);
+  const refs = fleet.refs();
+  const refused = await release(fleet, ["release", "--all"], { answer: "n" });
+  expect([refused.code === 0, refused.questions.length, fleet.refs()]).toEqual([false, 2, refs]);
+  expect(refused.warnings).toContain(
+    `leave the bundle pos and appear in printer: ${SPOOLER}. A site that updates pos first may delete them.`,
+  );
+  expect(refused.warnings).toContain("add the annotation `skerry.dev/moves-to: printer`");
+  const inPipeline = await release(fleet, ["release", "pos"]);
+  expect([inPipeline.code, inPipeline.questions]).toEqual([0, []]);
+  expect(inPipeline.out).toContain(`  - ${SPOOLER} (may be deleted before the bundle printer takes it over)`);
+});
+
+test("a move names different copies, old agents, and the sites that still need the giver's copy", async () => {
+  const fleet = await twoBundles();
+  const hub = rollingHub();
+  const url = await serveHub(hub, fleet.base);
+  const newest = (bundle: string) =>
+    sha256Hex(Buffer.from(fleet.pushed(`bundles/${bundle}`, "bundle.json"))).slice(0, 32);
+  const show = (sites: Record<string, Partial<ReportItem> & { agent?: string }>) => {
+    const members = Object.entries(sites).map(([id, { agent = "0.7.0", ...printer }]) => {
+      const report = reportOf({ digest: newest("pos") }, undefined);
+      const items = [...report.items, ...reportOf({ ...printer, bundle: "printer" }, undefined).items];
+      const member = memberOf(id, { ring: "lab" });
+      return withReport({ ...member, site: { ...member.site, agent } }, { ...report, items }, 0);
+    });
+    hub.show({ members, runs: [] });
+  };
+  const without = newest("printer");
+  show({ a: { digest: without }, b: { digest: without, agent: "0.6.0" } });
+
+  await fleet.write("bundles/pos/manifests/spooler.yaml", map("spooler", MOVES));
+  expect((await release(fleet, ["release", "pos", "--dry-run"])).warnings).toContain(
+    "printer, which does not have them",
+  );
+  await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler", "", "2"));
+  const careless = await release(fleet, ["release", "pos", "--dry-run"], { hub: url });
+  expect(careless.warnings).toContain(`these objects differ between pos and printer: ${SPOOLER}.`);
+  expect(careless.warnings).toContain("in both pos and printer, but have it in only one");
+  expect(careless.warnings).toMatch(/agent before 0\.7\.0, so they do not know moves.*: b \(0\.6\.0\);/);
+
+  await fleet.write("bundles/printer/manifests/spooler.yaml", map("spooler", MOVES));
+  show({ a: { digest: without } });
+  const both = await release(fleet, ["release", "--all"], { hub: url, answer: "n" });
+  expect([both.code, both.warnings, both.questions]).toEqual([0, "", []]);
+  expect(both.out).toContain(`  ~ ${SPOOLER} (moves to the bundle printer)`);
+  expect(both.out).toContain(`  + ${SPOOLER} (moves here from the bundle pos)`);
+  expect([fleet.newest("pos").minAgent, fleet.newest("printer").minAgent]).toEqual([undefined, undefined]);
+
+  dropSpooler(fleet);
+  const digest = newest("printer");
+  show({ a: { digest, previous: without }, b: { digest: without }, c: { digest, state: "verifying" } });
+  const early = await release(fleet, ["release", "pos"], { hub: url, answer: "n" });
+  expect([early.code === 0, early.questions.length]).toEqual([false, 1]);
+  expect(early.warnings).toContain("so they may delete the objects: b, c.");
+  expect(early.warnings).toMatch(/a revert of printer would delete .*: a\./);
+  show({ a: { digest } });
+  const last = await release(fleet, ["release", "pos"], { hub: url, answer: "n" });
+  expect([last.code, last.warnings]).toEqual([0, ""]);
+  expect(last.out).toContain(`  - ${SPOOLER} (stays with the bundle printer)`);
+});
+
+test("`movesTo` moves a whole bundle to a new one, and the diff of a removal marks what stays", async () => {
+  const fleet = await twoBundles();
+  const claim =
+    "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: rolls, namespace: shop }\nspec: { accessModes: [ReadWriteOnce] }\n";
+  await fleet.write(
+    "bundles/printer/manifests/more.yaml",
+    `${claim}---\n${map("log", "annotations: { skerry.dev/prune: never }")}`,
+  );
+  await fleet.ok("release", "printer", ...ADA);
+  const marks = async () =>
+    (await release(fleet, ["bundle", "remove", "printer", "--dry-run"])).out.filter((line) => line.startsWith("  - "));
+  expect(await marks()).toEqual([
+    "  - v1 ConfigMap shop/log (stays, because it has skerry.dev/prune: never)",
+    "  - v1 ConfigMap shop/paper",
+    "  - v1 PersistentVolumeClaim shop/rolls (stays, because prune.allow does not name it)",
+  ]);
+
+  const source = `${fleet.read("bundles/printer/bundle.yaml")}movesTo: labels\n`;
+  await fleet.write("bundles/printer/bundle.yaml", source);
+  await fleet.write("bundles/labels/bundle.yaml", source.replace("name: printer", "name: labels"));
+  for (const file of ["manifests/more.yaml", "manifests/paper.yaml"])
+    await fleet.write(`bundles/labels/${file}`, fleet.read(`bundles/printer/${file}`));
+  const hub = rollingHub();
+  hub.show({ members: [], runs: [] });
+  const both = await release(fleet, ["release", "printer", "labels"], { hub: await serveHub(hub, fleet.base) });
+  expect([both.code, both.warnings]).toEqual([0, ""]);
+  expect((await marks()).filter((line) => line.endsWith("(stays with the bundle labels)"))).toHaveLength(3);
+});
