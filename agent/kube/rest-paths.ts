@@ -54,8 +54,8 @@ export class ApiPaths {
   }
 
   /**
-   * A 404 does not prove that a kind is gone, because it can come from a proxy or from a server that
-   * is starting. So only the lists of a ready server count.
+   * A 404 does not prove that a kind is gone, because it can come from a proxy or from a server
+   * that is starting. So only the lists of a ready server count.
    */
   async servedVersion(kind: KindRef): Promise<string | null> {
     const where = `${kind.apiVersion} ${kind.kind}`;

@@ -140,7 +140,7 @@ export interface FleetStatus {
   versions: { bundle: string; version: string | null; sites: number }[];
   /** Lists the sites that run neither the stable version nor the candidate of their rollout. */
   behind: BehindGroup[];
-  /** Lists the objects that sites keep in spite of a removal. It is left out if there are none. */
+  /** Lists the objects that sites keep after a removal. It is left out if there are none. */
   kept?: KeptGroup[];
   rollouts: (Pick<RolloutView, "stable" | "candidate" | "behind"> & {
     name: string;

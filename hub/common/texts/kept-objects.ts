@@ -26,7 +26,7 @@ export function keptText({ bundle, object, message }: Omit<KeptGroup, "sites">):
   return `${object} of ${bundle} ${message}`;
 }
 
-/** Counts the sites instead of naming them, because an ordinary removal concerns the whole fleet. */
+/** Counts the sites instead of naming them, because most removals concern the whole fleet. */
 export function keptGroupText(group: KeptGroup): string {
   return `${keptText(group)} (${formatCount(group.sites.length, "site")})`;
 }
