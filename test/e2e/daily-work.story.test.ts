@@ -51,7 +51,7 @@ test("a fleet with this hub", async () => {
   expect((await skerry("fleet pause --reason x")).err).toMatch(/^sender: the request carries no token/);
 });
 
-test("a fleet with a hub of 0.1.0", async () => {
+test("a fleet with a hub of 0.1.0 @long", async () => {
   const skerry = await fleet(releasedPrograms("0.1.0", undo));
   expect((await skerry("site ls --version pos@1.0.0")).out).toMatch(/\ns-1 +healthy +pos 1\.0\.0 +-\ns-2 /);
   expect((await skerry("site show s-1")).out).toMatch(/\nbundle +pos 1\.0\.0, committed since/);

@@ -190,7 +190,7 @@ test("a hub that is lost without a backup starts no aborted version", LONG, asyn
   await arrives("rebuilt");
 });
 
-test("a new laptop works with the backup of the keys, and replaces the release key", LONG, async () => {
+test("a new laptop works with the backup of the keys, and replaces the release key @long", LONG, async () => {
   await run("rm -r ~/backup/shops; cp -r ~/.config/skerry/fleets/shops ~/backup/; rm -r ~/.config");
   expect(await run("git config --unset skerry.root; skerry init")).toContain("This machine has none of its keys");
   await run(commandsOf("A laptop is lost").join(""));
@@ -206,7 +206,7 @@ test("a new laptop works with the backup of the keys, and replaces the release k
   await arrives("rebuilt");
 });
 
-test("the hub notices a damaged version and a damaged layer in its mirror", LONG, async () => {
+test("the hub notices a damaged version and a damaged layer in its mirror @long", LONG, async () => {
   await agent.stop();
   await release("mended");
   const version = /^version: (\S+)/m.exec(readFileSync(join(clone, "rollouts/pos.yaml"), "utf8"))?.[1];
@@ -235,14 +235,14 @@ test("the hub notices a damaged version and a damaged layer in its mirror", LONG
   expect(await run(doctor)).toContain("no file is damaged");
 });
 
-test("a new root key signs without the old one", LONG, async () => {
+test("a new root key signs without the old one @long", LONG, async () => {
   await run(commandsOf("The root key was stolen").join(""));
   rmSync(join(home, "backup"), { recursive: true });
   await run("skerry root rotate --from root.yaml && skerry root sign && skerry root verify");
   await run("git add root && git commit -m 'Next root' && git push && skerry publish");
 });
 
-test("a site that is offline while the hub moves is named, and finds it with a new join file", LONG, async () => {
+test("a site that is offline while the hub moves is named, and finds it with a new join file @long", LONG, async () => {
   const [publish = "", install = ""] = commandsOf("The hub moves");
   await agent.kill();
   await hub.stop();

@@ -9,7 +9,7 @@ it("each written case ends as people expect", async () => {
   expect(await promises("--cases")).toBe(`${CASES.length} passed, 0 failed, 0 skipped\n`);
 });
 
-it("the oracle notices each planted bug", async () => {
+it("the oracle notices each planted bug @long", async () => {
   expect(await promises("--planted")).toContain(`\n${PLANTED_BUGS.length} passed, 0 failed`);
 });
 

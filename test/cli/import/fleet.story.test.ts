@@ -80,7 +80,7 @@ test.each<[string, Record<string, string>]>([
       ),
     })),
   ],
-])("clusters that are %s give one bundle, and each site its own value", async (_, files) => {
+])("clusters that are %s give one bundle, and each site its own value @long", async (_, files) => {
   const { ada, follow, atSite, settings } = await oldFleet({ ...TILL, ...files });
   const output = await ada.ok(IMPORT);
   expect(output).toMatch(/Found 3 clusters.*till in s-1, s-2, s-3: 1 object.*Imported 1 of 1 /s);
@@ -117,7 +117,7 @@ configMapGenerator: [{ name: env, namespace: shop, literals: [STORE=${site}] }]`
   expect(JSON.parse(fleet.read("sites/s-3.json")).bundles).toEqual(["pos", "till"]);
 });
 
-test("charts keep their differences as variables, as values files, or else as patches", async () => {
+test("charts keep their differences as variables, as values files, or else as patches @long", async () => {
   const templates = {
     passes: 'data: { store: "{{ .Values.store }}", large: "{{ .Values.large }}" }',
     computes: 'data: { store: "{{ required "store" .Values.store | upper }}" }',
@@ -154,7 +154,7 @@ test("charts keep their differences as variables, as values files, or else as pa
   }
 });
 
-test("Argo CD's generators take the clusters from a file", async () => {
+test("Argo CD's generators take the clusters from a file @long", async () => {
   const spec = `spec:
   goTemplate: true
   generators:

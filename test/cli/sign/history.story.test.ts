@@ -50,7 +50,7 @@ test("a stolen site gets no new value after its retirement was reverted on both 
   expect([values(), recordOf("s-2").retired]).toEqual([["new", "old", "new"], true]);
 });
 
-test("a retirement counts that was only published, or that a merge has dropped", async () => {
+test("a retirement counts that was only published, or that a merge has dropped @long", async () => {
   const { fleet, ada } = await secretFleet();
   await fleet.clone("other").ok("site", "retire", "s-2", "--reason", "stolen", ...ADA);
   onBranch(fleet, BRANCH, REVERT);
@@ -63,7 +63,7 @@ test("a retirement counts that was only published, or that a merge has dropped",
   expect(await ada.refused(ROTATE, "newer")).toContain("retires s-1");
 });
 
-test("a deleted record is noticed, unless its site is retired", async () => {
+test("a deleted record is noticed, unless its site is retired @long", async () => {
   const { fleet, ada, values } = await secretFleet();
   await ada.ok([...SET, ...ADA], "leaked");
   const remove = [
@@ -145,7 +145,7 @@ test("a root that removed a stolen key cannot be reverted, or replaced with that
   expect(await signRoot(fleet, ONE_SIGNER, ADA)).toContain("root 2 removed the key bob, and this root brings it back");
 });
 
-test("versions, orders and heads continue above those that were reverted", async () => {
+test("versions, orders and heads continue above those that were reverted @long", async () => {
   const roles =
     "  move: { keys: [ada], threshold: 1 }\n  head: { keys: [ada], threshold: 1 }\nhead: { freshFor: 2d }\n";
   const fleet = await releaseFleet(ONE_SIGNER.replace("hubs:", `${roles}hubs:`));

@@ -120,7 +120,7 @@ describe.each([
   ["whole", whole],
   ["by a delta", byDelta],
 ])("an update %s, interrupted at every byte", (_, update) => {
-  test("fails or is complete, and works when the connection is back", async () => {
+  test("fails or is complete, and works when the connection is back @long", async () => {
     let size = 0;
     await using(async (source) => {
       const { down } = line.counted;
