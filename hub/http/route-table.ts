@@ -50,8 +50,9 @@ export const API_ROUTES: readonly ApiRoute[] = [
   {
     name: "exportFleet",
     path: "/api/v1/fleet/export",
-    summary: "What `skerry rollout plan` needs to work without a hub; `?with=scope` adds the signed scopes",
-    query: z.object({ with: z.optional(z.literal("scope")) }),
+    summary:
+      "What `skerry rollout plan` needs to work without a hub; `?with=scope` adds the signed scopes, and `health=true` the health of bundles",
+    query: z.object({ with: z.optional(z.literal("scope")), health: z.optional(z.literal("true")) }),
     answer: fleetExport,
   },
   {

@@ -98,7 +98,14 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   });
   app.get("/api/v1/fleet", (context) => json(context, currentFleet(seenBy(context))));
   app.get("/api/v1/fleet/export", (context) =>
-    json(context, exportFleet(seenBy(context).hub.read(), context.req.query("with") === "scope")),
+    json(
+      context,
+      exportFleet(
+        seenBy(context).hub.read(),
+        context.req.query("with") === "scope",
+        context.req.query("health") === "true",
+      ),
+    ),
   );
   app.get("/api/v1/rollouts/:name/runs/:id/diffs/:hash", async (context) => {
     const { name, id, hash } = context.req.param();

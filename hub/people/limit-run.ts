@@ -56,6 +56,7 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
       waves: plan.waves.map((wave) => ({ ...wave, sites: wave.sites.filter((site) => ids.has(site)) })),
       left,
       doubly: plan.doubly.filter(({ site }) => ids.has(site)),
+      ...(plan.passedOver && { passedOver: plan.passedOver.filter((site) => ids.has(site)) }),
       ...(plan.own && { own: plan.own.filter(({ site }) => ids.has(site)) }),
     },
   };

@@ -1,10 +1,17 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
-import type { Failure, NotCounted, PauseReason, RunStatus, SiteSample } from "../common/contract/run-status.ts";
+import {
+  type Failure,
+  type NotCounted,
+  namesExcusedSites,
+  type PauseReason,
+  type RunStatus,
+  type SiteSample,
+} from "../common/contract/run-status.ts";
 import type { Blocker } from "../rollout/blockers.ts";
-import { NEVER_COUNTED, UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
+import { UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
 import type { Run } from "../rollout/run.ts";
-import { FAILURES, type SiteProgress } from "../rollout/sites/site-progress.ts";
+import { FAILURES, NEVER_COUNTED, type SiteProgress } from "../rollout/sites/site-progress.ts";
 
 const SAMPLE_SIZE = 10;
 /** Replaces the name of a rollout, run or site that the person may not see. */
@@ -29,6 +36,14 @@ type Status<Kind extends RunStatus["kind"]> = Extract<RunStatus, { kind: Kind }>
  * unchanged. Any other status is marked as `partial`, and counts only the visible sites.
  */
 export function limitStatus(status: RunStatus, limits: StatusLimits): RunStatus {
+  const limited = limitCounts(status, limits);
+  if (!("excused" in status) || !namesExcusedSites(limited)) return limited;
+  const { excused: _, ...rest } = limited;
+  const excused = status.excused?.filter((site) => limits.run.sites.has(site)) ?? [];
+  return excused.length === 0 ? rest : { ...rest, excused };
+}
+
+function limitCounts(status: RunStatus, limits: StatusLimits): RunStatus {
   const { run, isVisibleRollout } = limits;
   if (status.kind === "after") return isVisibleRollout(status.rollout) ? status : { ...status, rollout: ANOTHER };
   if (status.kind === "queued") return limitQueued(status, limits);
@@ -46,13 +61,16 @@ export function limitStatus(status: RunStatus, limits: StatusLimits): RunStatus 
     }
     case "moving":
     case "soaking": {
-      const sites = countSites(run, status.wave);
+      const sites = countSites(run, status.wave, status.excused);
       const counts = {
         healthy: sites.of("succeeded").count,
         of: sites.counted,
         needed: leastNeeded(status, sites.counted),
       };
-      const waitingFor = sites.of("pending", "preparing", "ready", "notified", "applying", "verifying");
+      const waitingFor =
+        "broken" in status
+          ? sites.where(({ isBroken, isWaived }) => isBroken === true && !isWaived)
+          : sites.of("pending", "preparing", "ready", "notified", "applying", "verifying");
       return { ...status, ...counts, waitingFor, ...sites.notCounted, ...PARTIAL };
     }
     case "quorum": {
@@ -181,8 +199,10 @@ function limitReason(why: PauseReason, limits: StatusLimits): PauseReason {
         needed: leastNeeded({ ...why, of: why.counted }, counted),
       };
     }
-    case "nobody":
-      return { ...why, sites: sites.of(...NEVER_COUNTED).count };
+    case "nobody": {
+      const unhealthyBefore = why.unhealthyBefore?.filter((site) => run.sites.has(site));
+      return { ...why, sites: sites.of(...NEVER_COUNTED).count, ...(unhealthyBefore && { unhealthyBefore }) };
+    }
     case "silent":
       return {
         ...why,
@@ -197,8 +217,8 @@ function sitesOf(run: Run, wave: string | null): (readonly [string, SiteProgress
   return [...run.sites].filter(([, progress]) => wave === null || progress.wave === index);
 }
 
-function countSites(run: Run, wave: string | null) {
-  const inWave = sitesOf(run, wave);
+function countSites(run: Run, wave: string | null, excused: readonly string[] = []) {
+  const inWave = sitesOf(run, wave).filter(([site]) => !excused.includes(site));
   const where = (matches: (progress: SiteProgress) => boolean): SiteSample => {
     const found = inWave.filter(([, progress]) => matches(progress));
     const first = found.slice(0, SAMPLE_SIZE).map(([site, { outcome, code }]) => ({ site, outcome, code }));

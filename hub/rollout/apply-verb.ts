@@ -55,7 +55,7 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
       return { run: approved, news: approved === run ? null : `${id}: ${wave} approved` };
     }
     case "promote":
-      return { run: enterWave(pastItsGate(), (openWave(run) ?? -1) + 1, now), news: `${id} promoted` };
+      return { run: promoted(pastItsGate(), now), news: `${id} promoted` };
     case "skip": {
       const before = run.sites.get(site);
       if (before === undefined || before.outcome === "skipped") return { run, news: null };
@@ -91,6 +91,18 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
 }
 
 /**
+ * Opens the next wave. The person has seen the broken sites of the earlier waves and goes on anyway,
+ * so these sites must not stop the run again.
+ */
+function promoted(run: Run, now: number): Run {
+  const open = openWave(run);
+  if (open === null) return enterWave(run, 0, now);
+  const broken = [...run.sites].filter(([, { wave, isBroken }]) => isBroken && wave < open);
+  const sites = run.sites.with(broken.map(([site, progress]) => [site, { ...progress, isWaived: true }]));
+  return enterWave({ ...run, sites, promotedWaves: [...(run.promotedWaves ?? []), open] }, open + 1, now);
+}
+
+/**
  * Ends all blockers of the first kind that pauses the run. Other kinds must be ended separately.
  */
 function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: BundleFacts, fleet: Fleet): Run {
@@ -104,7 +116,7 @@ function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: Bund
 
 function retried(
   run: Run,
-  { wave, notReady, askedAgain = 0 }: SiteProgress,
+  { wave, notReady, askedAgain = 0, isBroken, unhealthyBefore }: SiteProgress,
   id: string,
   facts: BundleFacts,
   fleet: Fleet,
@@ -113,7 +125,9 @@ function retried(
   const member = fleet.get(id);
   if (notReady === true || (member && isGuardedTakeover(run, siteState(member, bundle), facts)))
     return { ...pendingProgress(wave, now), askedAgain: Math.max(now, askedAgain + 1) };
-  return { ...pendingProgress(wave, now), retriedAt: member ? nextRetry(siteState(member, bundle), now) : now };
+  const retriedAt = member ? nextRetry(siteState(member, bundle), now) : now;
+  const marks = { ...(isBroken && { isBroken }), ...(unhealthyBefore && { unhealthyBefore }) };
+  return { ...pendingProgress(wave, now), retriedAt, ...marks };
 }
 
 export function supersededBy(run: Run, { id, startedAt }: Run): Run {

@@ -5,7 +5,7 @@
  */
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { isSettled } from "../../shared/messages/report.ts";
-import { exceeds } from "../common/waves/percent.ts";
+import { exceeds, tolerableUnhealthy } from "../common/waves/percent.ts";
 import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import { completedRecord, runsNothing } from "./admission.ts";
 import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
@@ -13,7 +13,7 @@ import { compareRunning, selects } from "./membership.ts";
 import { isFinal, isForCrashes, isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "./sites/evidence.ts";
-import type { SiteCounts } from "./sites/site-counts.ts";
+import type { LateResults, SiteCounts } from "./sites/site-counts.ts";
 import type { Wait } from "./wait.ts";
 
 /** Returns the superseded run whose stable version the site lacks, if there is one. */
@@ -97,12 +97,19 @@ export function followFile(run: Run, facts: BundleFacts): Run | null {
  */
 export function judgeLateSites(run: Run, counts: SiteCounts): Run | null {
   const { over, minSample } = rulesOf(run).failure;
-  const { failed, ended } = counts.lateResults();
+  const { failed, ended } = withoutExcused(counts.lateResults(), run);
   const { catchUpPause, ...rest } = run;
   const isTooMany = exceeds(failed.length, over, Math.max(ended, minSample));
   if (isTooMany === (catchUpPause !== undefined) || isForCrashes(catchUpPause)) return null;
   const wave = run.plan.waves.at(-1)?.name as string;
   return isTooMany ? { ...rest, catchUpPause: { kind: "failures", wave, failed, ended, over } } : rest;
+}
+
+/** As in a wave, a few sites do not count if only that fails which was unhealthy there before. */
+function withoutExcused({ failed, ended }: LateResults, { sites }: Run): LateResults {
+  const excusable = failed.filter(({ site }) => sites.get(site)?.isExcusable);
+  const excused = new Set(excusable.slice(0, tolerableUnhealthy(ended)));
+  return { failed: failed.filter((each) => !excused.has(each)), ended: ended - excused.size };
 }
 
 /**

@@ -22,12 +22,14 @@ const FAILED: Partial<Record<SiteOutcome, string>> = {
 export function noticesOf(before: Run, after: Run): RunNotice[] {
   const failures: RunNotice[] = [];
   for (const index of after.sites.changedSince(before.sites)) {
-    const { outcome, code, rollbackTo, notReady } = after.sites.at(index);
+    const { outcome, code, rollbackTo, notReady, isExcusable } = after.sites.at(index);
     const failure = notReady === true ? "is not ready" : FAILED[outcome];
     const isRolledBack = rollbackTo !== undefined && outcome === "reverted";
     if (failure === undefined || isRolledBack) continue;
     if (index < before.sites.size && before.sites.at(index).outcome === outcome) continue;
-    failures.push({ message: `${after.id}: ${after.target.version} ${failure}`, site: after.sites.idAt(index), code });
+    const excuse = isExcusable ? ", but the same workload was unhealthy before the update" : "";
+    const message = `${after.id}: ${after.target.version} ${failure}${excuse}`;
+    failures.push({ message, site: after.sites.idAt(index), code });
   }
   const news = describeChange(before, after);
   if (news === null) return failures;

@@ -1,27 +1,22 @@
 import { awaitsApproval, SITE_OUTCOMES } from "../../shared/documents/rollout.ts";
-import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import { namesExcusedSites, type PauseReason, type RunStatus } from "../common/contract/run-status.ts";
 import { exceeds } from "../common/waves/percent.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { missingApproval } from "./approvals.ts";
 import { isOfFleet, isStop } from "./blockers.ts";
 import { type BundleFacts, isFromBackup, type RunFacts } from "./bundle-facts.ts";
+import { passedGate } from "./gates/passed-gate.ts";
 import { readyGate } from "./gates/ready-gate.ts";
-import {
-  type GateVerdict,
-  NEVER_COUNTED,
-  soakOf,
-  tooManyFailures,
-  tooManyOffline,
-  waveGate,
-} from "./gates/wave-gate.ts";
+import { type GateVerdict, soakOf, tooManyFailures, tooManyOffline, waveGate } from "./gates/wave-gate.ts";
+import { waveSites } from "./gates/wave-sites.ts";
 import { stopsOf } from "./history.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
 import { withRevert } from "./revert.ts";
 import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from "./run.ts";
 import { preparesFirst } from "./sites/readiness.ts";
 import type { SiteCounts } from "./sites/site-counts.ts";
-import { UPDATING } from "./sites/site-progress.ts";
+import { NEVER_COUNTED, UPDATING } from "./sites/site-progress.ts";
 import { guardsTakeovers } from "./takeover.ts";
 
 /**
@@ -50,6 +45,17 @@ export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: Gate
 
 /** The run must be neither aborted nor superseded, and the caller must have tried `begin` first. */
 export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContext): Transition {
+  const found = nextTransition(seen, counts, context);
+  return "status" in found ? { status: withExcusedSites(found.status, seen.run, counts) } : found;
+}
+
+function withExcusedSites(status: RunStatus, { plan }: Run, counts: SiteCounts): RunStatus {
+  if (!namesExcusedSites(status)) return status;
+  const excused = plan.waves.flatMap((_, index) => waveSites(index, counts).excused.map(({ site }) => site));
+  return excused.length === 0 ? status : { ...status, excused };
+}
+
+function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext): Transition {
   const { run, blockers } = seen;
   const { stage, revert } = run;
   const { facts, reconnecting } = context;
@@ -92,22 +98,44 @@ function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
   };
 }
 
-/** Failures in earlier waves count too. For a blocked run, only failures matter. */
+/**
+ * The earlier waves are judged too. A reason to pause comes before a reason to wait, and an earlier
+ * wave before a later one. For a blocked run, only failures matter.
+ */
 function judgeWaves({ run, blockers }: RunFacts, current: number, counts: SiteCounts): GateVerdict | null {
   const isBlocked = blockers.length > 0;
   const offline = isBlocked ? null : tooManyOffline(run, counts);
   if (offline !== null) return { kind: "pause", because: offline };
-  for (const [index, { name }] of run.plan.waves.slice(0, current).entries()) {
+  const earlier = run.plan.waves.slice(0, current).map(({ name }, index): GateVerdict => {
     const failures = tooManyFailures({ index, name }, counts, run.spec);
-    if (failures !== null) return { kind: "pause", because: failures };
-  }
-  const wave = run.plan.waves[current];
+    return failures === null ? passedGate(run, index, counts) : { kind: "pause", because: failures };
+  });
+  const verdicts = [...earlier, judgeOpenWave(run, current, counts)];
+  const pauses = verdicts.flatMap((each) => (each.kind === "pause" ? [each.because] : []));
+  // A wave that only pauses the run must not hide a later one whose failures would revert it.
+  const because =
+    pauses.find((each) => exceedsFailureRule(each, run)) ?? pauses.find((each) => !isBlocked || isFailure(each));
+  if (because !== undefined) return { kind: "pause", because };
+  return isBlocked ? null : (verdicts.find(({ kind }) => kind === "wait") ?? { kind: "pass" });
+}
+
+function judgeOpenWave(run: Run, index: number, counts: SiteCounts): GateVerdict {
+  const wave = run.plan.waves[index];
   if (wave === undefined) return { kind: "pass" };
-  const verdict = waveGate({ ...wave, index: current, soakSeconds: soakOf(run, wave) }, counts, run.spec);
+  const verdict = waveGate({ ...wave, index, soakSeconds: soakOf(run, wave) }, counts, run.spec);
   // The last wave protects no further sites, so it may pass even if it has no sites left.
-  const isLast = current > 0 && current === run.plan.waves.length - 1;
-  if (isLast && verdict.kind === "pause" && verdict.because.kind === "nobody") return { kind: "pass" };
-  return isBlocked && !(verdict.kind === "pause" && isFailure(verdict.because)) ? null : verdict;
+  const isLast = index > 0 && index === run.plan.waves.length - 1;
+  const isEmpty = verdict.kind === "pause" && verdict.because.kind === "nobody" && !verdict.because.unhealthyBefore;
+  return isLast && isEmpty ? { kind: "pass" } : verdict;
+}
+
+/**
+ * If an open wave cannot pass, there is no need to wait for its other sites once the failures exceed
+ * the limit for the whole wave. Their share cannot get lower.
+ */
+function exceedsFailureRule(because: PauseReason, { spec }: Run): boolean {
+  if (because.kind !== "cannotPass") return because.kind === "failures";
+  return !because.broken && exceeds(because.failed.length, spec.failure.over, because.counted);
 }
 
 /**
@@ -115,16 +143,12 @@ function judgeWaves({ run, blockers }: RunFacts, current: number, counts: SiteCo
  * always paused.
  */
 function afterFailures(run: Run, because: PauseReason, { facts, fleet }: GateContext): Run {
-  const { then, over } = run.spec.failure;
-  // If a wave cannot pass, there is no need to wait for its other sites once the failures exceed
-  // the limit for the whole wave. Their share cannot get lower.
-  const hasFailed =
-    because.kind === "failures" ||
-    (because.kind === "cannotPass" && exceeds(because.failed.length, over, because.counted));
-  if (!hasFailed || then === "pause" || run.isReturn) {
+  const { then } = run.spec.failure;
+  if (!exceedsFailureRule(because, run) || then === "pause" || run.isReturn) {
     return hasPause(run, "gate") ? run : withPause(run, { kind: "gate", because });
   }
-  const covers = then === "revertWave" ? run.plan.waves.findIndex(({ name }) => name === because.wave) : "changed";
+  const isOfWave = then === "revertWave" && "wave" in because;
+  const covers = isOfWave ? run.plan.waves.findIndex(({ name }) => name === because.wave) : "changed";
   return withRevert(run, { because, covers }, facts, fleet);
 }
 

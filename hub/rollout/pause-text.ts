@@ -31,8 +31,19 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
   },
   cannotPass: {
     ...FAILED_WAVE,
-    cause: ({ wave, failed, counted, needed }, version) =>
-      `because ${version} failed at ${sitesOf(failed.length, counted)} in wave "${wave}", whose gate needs ${needed} healthy`,
+    cause: ({ wave, failed, counted, needed, broken }, version) =>
+      broken
+        ? `because ${sitesOf(failed.length, counted)} in the earlier wave "${wave}" became unhealthy with ${version}, and did not recover in time`
+        : `because ${version} failed at ${sitesOf(failed.length, counted)} in wave "${wave}", whose gate needs ${needed} healthy`,
+    sites: ({ failed, broken }) =>
+      broken && failed.length > 0
+        ? [
+            `${listFirst(
+              failed.map(({ site }) => site),
+              3,
+            )} stayed unhealthy`,
+          ]
+        : byCode(failed),
   },
   notReady: {
     cause: ({ failed, counted, needed }) =>
@@ -66,8 +77,17 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
   },
 };
 
-function textOf({ kind }: PauseReason): PauseText<PauseReason> {
-  return PAUSES[kind] as PauseText<PauseReason>;
+/** A wave lacks its quorum, because it does not count the sites that were unhealthy before. */
+const TOO_FEW_WITNESSES: PauseText<Extract<PauseReason, { kind: "nobody" }>> = {
+  cause: ({ wave }, version) => `because too few sites in wave "${wave}" can show whether ${version} will work`,
+  sites: ({ unhealthyBefore: sites = [] }) =>
+    sites.length === 0 ? [] : [`${listFirst(sites, 3)} ${wasOrWere(sites)} unhealthy before the update`],
+  next: (_, rollout) =>
+    `Repair these sites. Then run \`skerry rollout retry ${rollout} --reason TEXT\` if they have rolled back, and otherwise \`skerry rollout resume ${rollout} --reason TEXT\``,
+};
+
+function textOf(why: PauseReason): PauseText<PauseReason> {
+  return ("unhealthyBefore" in why ? TOO_FEW_WITNESSES : PAUSES[why.kind]) as PauseText<PauseReason>;
 }
 
 /** Returns a clause such as `by ada: stock-taking`. With `partial`, it has no counts of sites. */

@@ -33,7 +33,8 @@ function phaseOf(run: Run, status: RunStatus, now: number): Phase {
   // No gate is evaluated while a hub waits for its sites after a start.
   const isJudged = status.kind in STEPS && !("returning" in status);
   const lastStep = phase.kind === "rolling" && phase.wave === wave ? phase.step : "opening";
-  return { kind: "rolling", wave, step: isJudged ? STEPS[status.kind as keyof typeof STEPS] : lastStep, since: now };
+  const step = "broken" in status ? "gating" : STEPS[status.kind as keyof typeof STEPS];
+  return { kind: "rolling", wave, step: isJudged ? step : lastStep, since: now };
 }
 
 function milestoneOf(phase: Phase): keyof Milestones | null {

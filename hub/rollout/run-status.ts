@@ -30,10 +30,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     sitesAre(sites.notReady, withCode, "not ready"),
     ...notCounted(sites),
   ],
-  moving: (status, details) => [
-    status.partial && `In wave "${status.wave}", too few sites are updated and healthy`,
-    ...waveProgress(status, gateNeeds(status.needed, status.of), details),
-  ],
+  moving: (status, details) => (status.broken ? brokenWave(status, details) : openWave(status, details)),
   soaking: (status, details) => [
     `Wave "${status.wave}" has soaked for ${ofDuration(status.shortestSeconds, status.soakSeconds)}`,
     ...waveProgress(status, "", details),
@@ -77,10 +74,10 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   ],
   reverting: (status, details) => rollback("Reverting", status, details),
   reverted: (status, details) => rollback("Reverted", status, details),
-  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, partial }, { version, unhealthy }) => [
+  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, partial }, { version, unhealthy }) => [
     `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of, unhealthy)}`,
     unhealthyAnyway(unhealthy),
-    waitingFor(behind),
+    waitingFor(without(behind, excused)),
     fleetPaused && "The fleet is paused",
     stopped && `The version is stopped ${describePause(stopped, { version, partial })}`,
     keepingIt(keeping),
@@ -106,6 +103,24 @@ export function waitsForWindow({ outcome, code }: Pick<Failure, "outcome" | "cod
 /** Ends each sentence with a full stop, unless a reason that a person wrote already ends it. */
 export function joinSentences(sentences: readonly Sentence[]): string {
   return sentences.flatMap((text) => (text ? [/[.!?]$/.test(text) ? text : `${text}.`] : [])).join(" ");
+}
+
+function openWave(status: StatusOf<"moving">, details: Details): Sentence[] {
+  return [
+    status.partial && `In wave "${status.wave}", too few sites are updated and healthy`,
+    ...waveProgress(status, gateNeeds(status.needed, status.of), details),
+  ];
+}
+
+function brokenWave(status: StatusOf<"moving">, { version }: Details): Sentence[] {
+  const { wave, of, needed, waitingFor: broken, partial } = status;
+  const sites = partial ? "too many sites have" : `${sitesOf(broken.count, of)} ${broken.count === 1 ? "has" : "have"}`;
+  const enough = partial ? "enough healthy sites" : `${needed} healthy ${needed === 1 ? "site" : "sites"}`;
+  return [
+    `In the earlier wave "${wave}", ${sites} become unhealthy with ${version}`,
+    `No further wave opens, and the run does not complete, until that wave has ${enough} again`,
+    waitingFor(broken),
+  ];
 }
 
 function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string, { unhealthy }: Details): Sentence[] {
@@ -185,6 +200,12 @@ function gateNeeds(needed: number, of: number): string {
 
 function waitingFor(sites: SiteSample): Sentence {
   return sites.count > 0 && `The run waits for ${namesOf(sites, withOutcome)}`;
+}
+
+/** Returns the whole sample if it would otherwise count sites without naming any. */
+function without(sample: SiteSample, sites: readonly string[] = []): SiteSample {
+  const [count, first] = [sample.count - sites.length, sample.first.filter(({ site }) => !sites.includes(site))];
+  return count > 0 && first.length === 0 ? sample : { count, first };
 }
 
 function keepingIt(sites: SiteSample | undefined): Sentence {

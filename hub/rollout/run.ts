@@ -55,6 +55,8 @@ export interface Run {
   approvals?: readonly Approval[];
   /** Each approval of takeovers maps the approved sites to the hashes of their diffs. */
   takeovers?: readonly Readonly<Record<string, string>>[];
+  /** Lists the indexes of the waves that a person has promoted past their gate. */
+  promotedWaves?: readonly number[];
   pauses?: readonly Pause[];
   /**
    * Lists the ids of the blockers, such as a freeze, that a person has allowed this run to pass.

@@ -8,6 +8,7 @@ import { precedingOf } from "./blockers.ts";
 import { type BundleFacts, lastRunOf, runOfFile } from "./bundle-facts.ts";
 import { stepsBack } from "./file-change.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
+import { withBrokenSitesKept } from "./keep-broken-sites.ts";
 import { isFinal, type Pause, type Run, withoutPauses } from "./run.ts";
 import { nextRunId } from "./run-id.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
@@ -38,7 +39,7 @@ export function startRun(
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
   // A new run with the same version continues the change that an unfinished run began.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
-  const plan = createPlan(spec, target, fleet, seed);
+  const plan = withBrokenSitesKept(createPlan(spec, target, fleet, seed), continued);
   const members = new Map(fleet.map((member) => [member.id, member]));
   const isProven = (site: string) =>
     hasProved(order, siteState(members.get(site) as FleetMember, target.bundle), history);

@@ -135,8 +135,9 @@ function afterRestore(run: Run, { restored }: HubFacts): Run {
  * first wave with such a site. New values therefore pass the same gates as a new version.
  */
 function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undefined, now: number): Run {
-  let wave = openWave(run);
-  if (wave === null) return run;
+  const open = openWave(run);
+  if (open === null) return run;
+  let wave = open;
   const outdated: [string, SiteProgress][] = [];
   let { provenFrom } = run;
   for (const id of changed ?? fleet.keys()) {
@@ -152,6 +153,7 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
     wave = Math.min(wave, progress.wave);
   }
   if (outdated.length === 0 && provenFrom === run.provenFrom) return run;
-  const { provenFrom: _, ...unproven } = run;
-  return { ...unproven, stage: { kind: "rolling", wave }, sites: run.sites.with(outdated) };
+  const { provenFrom: _, promotedWaves, ...unproven } = run;
+  const stillPromoted = promotedWaves && { promotedWaves: promotedWaves.filter((index) => index < wave) };
+  return { ...unproven, ...stillPromoted, stage: { kind: "rolling", wave }, sites: run.sites.with(outdated) };
 }

@@ -2,7 +2,11 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { type FleetExport } from "../common/contract/fleet-export.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 
-export function exportFleet({ fleet, now, members, runs, archive, bundles }: Snapshot, hasScope = false): FleetExport {
+export function exportFleet(
+  { fleet, now, members, runs, archive, bundles }: Snapshot,
+  hasScope = false,
+  hasHealth = false,
+): FleetExport {
   const versions = new Map<string, FleetExport["versions"][number]>();
   for (const run of allRuns({ runs, archive })) {
     const { bundle, version: name, digest, pair, floor } = run.target;
@@ -24,12 +28,13 @@ export function exportFleet({ fleet, now, members, runs, archive, bundles }: Sna
       sets: Object.fromEntries(Object.entries(sets).map(([key, names]) => [key, [...names]])),
     }),
     ...(barred !== undefined && { barred }),
-    runs: (site.report?.body.items ?? []).map(({ bundle, digest, marks, previous, jobs }) => ({
+    runs: (site.report?.body.items ?? []).map(({ bundle, digest, marks, previous, jobs, state, objects }) => ({
       bundle,
       digest,
       ...(marks !== undefined && { marks }),
       ...(previous !== undefined && { previous }),
       ...(jobs !== undefined && { jobs }),
+      ...(hasHealth && { state, ...(objects !== undefined && { objects }) }),
     })),
   }));
   return {

@@ -14,6 +14,7 @@ import { itemOf } from "../rollout/sites/evidence.ts";
 import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { unapprovedSites } from "../rollout/takeover.ts";
 import { crashesOfRun, crashViews } from "./crash-views.ts";
+import { brokenLater, excusedSentences, stepForBrokenWave, stepPastUnhealthySites } from "./gate-advice.ts";
 import { knownVersions } from "./known-versions.ts";
 import { conditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
@@ -72,6 +73,8 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, detailsOf(run, health, fleet)),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
     ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
+    brokenLater(status, run),
+    ...excusedSentences(status, run, fleet.versions),
     unapproved.length > 0 && `The takeover may change values or restart Pods at ${listFirst(unapproved, 3)}`,
     opensAt !== null && `The next window opens at ${opensAt}`,
     describeStepBack(run, fleet),
@@ -81,6 +84,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   ]);
   const next = joinSentences([
     pausing !== undefined && seen.blockers?.[0]?.kind === "crashes" ? pausing.next : nextStep(seen, fleet),
+    stepPastUnhealthySites(status, run),
     unapproved.length > 0 && status.kind !== "approval" && stepForTakeovers(run),
     status.kind === "paused" && adviceForFailure(status.why, run, fleet),
     lacksValues &&
@@ -153,6 +157,8 @@ export function nextStep(
 ): string | null {
   const { rollout } = run;
   switch (status.kind) {
+    case "moving":
+      return status.broken ? stepForBrokenWave(run) : null;
     case "approval":
       if (status.takeovers) return stepForTakeovers(run);
       return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`} --reason TEXT\``;
@@ -197,7 +203,11 @@ function stepAfterDeletion({ id, rollout, target }: Run, runs: Snapshot["runs"])
   return `To continue in rollout ${waiting.rollout}, run ${abort}${start}`;
 }
 
-function adviceForFailure(why: PauseReason, { target, rollout }: Run, { members, bundles }: FleetFacts): string | null {
+function adviceForFailure(
+  why: PauseReason,
+  { target, rollout, sites }: Run,
+  { members, bundles }: FleetFacts,
+): string | null {
   const failure = isFailure(why) && "failed" in why ? why.failed[0] : undefined;
   const member = failure && members.get(failure.site);
   if (failure === undefined || member === undefined) return null;
@@ -206,9 +216,11 @@ function adviceForFailure(why: PauseReason, { target, rollout }: Run, { members,
   if (code === "image")
     return `Once the sites can pull the image, run \`skerry rollout retry ${rollout} --reason TEXT\``;
   const version = bundles.get(target.bundle)?.get(target.version);
+  // A broken site has not given the version up, so it has kept no log of a failed version.
+  const which = sites.get(site)?.isBroken ? "--previous" : "--failed";
   return version?.kind === "accepted" && forbidsLogs(version, member)
     ? `To see the logs, run \`skerry-agent status\` at ${site}`
-    : `To see the logs, run \`skerry site logs ${site} --failed\``;
+    : `To see the logs, run \`skerry site logs ${site} ${which}\``;
 }
 
 /**
@@ -219,8 +231,10 @@ function withPresentFailures(status: RunStatus, { plan, sites }: Run): RunStatus
   const { why } = status;
   if (why.kind !== "failures" && why.kind !== "cannotPass") return status;
   const wave = plan.waves.findIndex(({ name }) => name === why.wave);
-  const results = [...sites].filter(([, progress]) => progress.wave === wave);
+  const isLeftOut = (site: string) => sites.get(site)?.isWaived === true || status.excused?.includes(site) === true;
+  const results = [...sites].filter(([site, progress]) => progress.wave === wave && !isLeftOut(site));
   const failed = results.flatMap(([site, { outcome, code }]) => (FAILURES.has(outcome) ? { site, outcome, code } : []));
+  if ("broken" in why && !failed.every(({ site }) => sites.get(site)?.isBroken)) return status;
   if (failed.length < why.failed.length) return status;
   const ended = failed.length + results.filter(([, { outcome }]) => outcome === "succeeded").length;
   // If the share of failures has fallen, it may be below `over`, so the stored counts are kept.

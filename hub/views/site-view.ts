@@ -8,6 +8,7 @@ import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import { behindViews } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
+import { withEarlierTrouble } from "./gate-advice.ts";
 import { knownVersions } from "./known-versions.ts";
 import { settingsView } from "./network-settings.ts";
 import { type ConditionContext, conditionContext, siteCondition } from "./site-condition.ts";
@@ -132,7 +133,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs,
             values: item.failed.values ?? "",
             ...(item.failed.record !== undefined && { record: item.failed.record }),
             code: item.failed.code,
-            words: siteExplanation(member, bundle, item.failed.digest),
+            words: withEarlierTrouble(member, bundle, item.failed.digest, { runs, versions }),
           },
     refused: (body?.refused ?? [])
       .filter((entry) => entry.bundle === bundle && !isForOtherSites(member, entry))

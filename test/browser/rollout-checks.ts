@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { type Check, counts, REFUSED } from "./check.ts";
-import { DIFF, paused, prepared, rolling, soaking, unapproved } from "./scenes.ts";
+import { brokenLab, DIFF, paused, prepared, rolling, soaking, unapproved } from "./scenes.ts";
 import { TOKEN } from "./stage.ts";
 
 const RUN = "rollouts/pos/pos-2f81c0";
@@ -23,6 +23,17 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       await page.getByText("has been healthy for 6 min; after 10 min, wave rest opens").waitFor();
       await page.getByText("Not counted: 1 offline.").waitFor();
       assert.equal(await page.locator("body").getAttribute("data-same"), "yes");
+    },
+  },
+  {
+    what: "a run that waits for an earlier wave says why",
+    run: async (stage) => {
+      stage.hub.show(brokenLab(Date.now()));
+      const page = await stage.open({}, RUN);
+      await page.getByText('In the earlier wave "lab", 1 of 2 sites has become unhealthy with 1.2.0').waitFor();
+      await page.getByText("1 more must be healthy again before the run goes on").waitFor();
+      await page.locator(".track-passed").getByText("1 unhealthy").waitFor();
+      await stage.shot(page, "broken-wave-light");
     },
   },
   {

@@ -29,7 +29,16 @@ export const SHOPS: readonly Shop[] = Array.from({ length: 26 }, (_, index) => (
 }));
 
 /** The state of a site. All others are healthy with pos 1.1.0. */
-export type Doing = "runs2" | "applying" | "verifying" | "failed" | "refused" | "unhealthy" | "offline" | "never";
+export type Doing =
+  | "runs2"
+  | "applying"
+  | "verifying"
+  | "failed"
+  | "refused"
+  | "unhealthy"
+  | "broken2"
+  | "offline"
+  | "never";
 
 export const short = (number: number) => digestOf(number).slice(0, 32);
 
@@ -82,6 +91,11 @@ export function memberFor({ id, labels }: Shop, doing: Doing | undefined, now: n
     }
     case "unhealthy":
       return siteOf(id, { digest: short(1), objects: { total: 12, healthy: 10, drifted: 1 } }, more);
+    case "broken2": {
+      const waitingOn = "apps/v1 Deployment shop/till keeps crashing: CrashLoopBackOff: container till was OOMKilled";
+      const item = { digest: short(2), healthyFor: 0, objects: { total: 12, healthy: 11, drifted: 0 }, waitingOn };
+      return siteOf(id, item, { ...more, assigned: 2 });
+    }
     case "offline":
       return siteOf(id, { digest: short(1) }, { ...more, site: { presence: "offline", heardAt: now - 7_800_000 } });
     case "never":
@@ -194,6 +208,17 @@ export function rolling(now: number): Snapshot {
     "s-0019": "offline",
   } as const;
   return scene(doing, [seen(run, because)], now);
+}
+
+/** The canary wave is done, but a site of the wave before it has become unhealthy. */
+export function brokenLab(now: number): Snapshot {
+  const canary = SHOPS.filter(({ labels }) => labels["ring"] === "canary").map(({ id }) => id);
+  const ofCanary = <T>(value: T) => Object.fromEntries(canary.map((id) => [id, value]));
+  const phase = { kind: "rolling", wave: 1, step: "gating", since: now - 42_000 } as const;
+  const run = runFor({ ...DONE, "s-0001": "verifying", ...ofCanary("succeeded" as const) }, phase, now);
+  const figures = { wave: "lab", healthy: 1, of: 2, needed: 2, waitingFor: sampleOf("verifying", "s-0001") };
+  const because: RunStatus = { kind: "moving", broken: true, ...figures, ...ALL_COUNTED };
+  return scene({ ...RUN2, "s-0001": "broken2", ...ofCanary("runs2" as const) }, [seen(run, because)], now);
 }
 
 /** The takeover would change the sites of the canary wave. */

@@ -6,6 +6,7 @@ import { runSkerry } from "../../cli/program.ts";
 import { type FleetExport } from "../../hub/common/contract/fleet-export.ts";
 import { exportFleet } from "../../hub/views/fleet-export.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
+import { siteOf, snapshotOf } from "../hub/views/sample.ts";
 
 let folder: string;
 beforeEach(async () => {
@@ -71,6 +72,20 @@ test("the printed plan is the one that the hub makes", async () => {
   } finally {
     await world.end();
   }
+});
+
+test("the plan passes over a site at which the bundle is unhealthy, and says so", async () => {
+  const members = ["s-1", "s-2", "s-3"].map((id) =>
+    siteOf(id, { objects: { total: 2, healthy: id === "s-2" ? 1 : 2, drifted: 0 } }),
+  );
+  const file = "kind: Rollout/v1\nbundle: pos\nversion: 1.9.0\nsites: {}\nwaves: [{ name: canary, take: 2 }]\n";
+  const { out } = await skerry(...(await planArguments(exportFleet(snapshotOf({ members }), true, true), file)));
+  expect(out.slice(-2)).toEqual([
+    "wave rest (sites: 1, in no wave of the file): s-2",
+    "s-2 is left to a later wave, because pos is unhealthy there",
+  ]);
+  // Released versions of `skerry` refuse an export with fields that they do not know.
+  expect(JSON.stringify(exportFleet(snapshotOf({ members }), true))).not.toMatch(/"state"|"objects"/);
 });
 
 test("the plan names the sites of each wave, the rest, and those left out", async () => {

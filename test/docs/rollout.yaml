@@ -78,12 +78,14 @@ keys:
     `emergency` ignores `windows`, `soak` and `prepare`. Two people must approve before the first wave starts.
   waves[].name: The name of the wave, unique in the file.
   waves[].sites: Only sites with these labels.
-  waves[].take: How many of the matching sites that earlier waves left. Percentages are rounded up. Not with `upTo`.
+  waves[].take: >-
+    How many of the matching sites that earlier waves left. Percentages are rounded up. A few unhealthy sites are
+    passed over. Not with `upTo`.
   waves[].upTo: How many sites of the whole rollout, including those of earlier waves. Not with `take`.
   waves[].spread: >-
     The sites that `take` or `upTo` chooses represent the values of these labels evenly.
   waves[].soak: How long the sites of the wave must stay healthy before the next wave starts.
-  waves[].success: The share of the counted sites that must stay healthy for `soak`.
+  waves[].success: The share of the counted sites that must stay healthy for `soak`, and until the run completes.
   waves[].approve: How many people must approve before the next wave starts. The person who started the run does not count.
 defaults:
   pace.concurrent: no limit

@@ -33,6 +33,7 @@ const hasBase = ({ world }: People): boolean => world.bundles.includes("base");
 const hasRollout = (name: string) => (people: People) => people.history(name).length > 0;
 const hasCrashed = ({ world }: People): boolean =>
   [...world.sites.values()].some(({ pos }) => pos.history.some(({ nature }) => nature !== "good"));
+const brokenSites = ({ world }: People) => [...world.sites.values()].filter(({ pos }) => pos.isBroken());
 const sentBack = ({ world }: People): Set<string> =>
   new Set(world.deeds.flatMap((deed) => (deed.did === "site revert" ? deed.site : [])));
 
@@ -79,6 +80,14 @@ function suspend(site: string): Action {
   });
 }
 
+/** What the site runs was healthy, and keeps crashing from now on. */
+function breakDown(site: string): Action["play"] {
+  return ({ world }) => {
+    world.site(site).agent.changeHealth("pos", "breakDown");
+    return world.pass(4_000);
+  };
+}
+
 const TABLE = {
   release: commit((people) => people.release()),
   "release bad": commit((people) => people.release({}, ["frail"])),
@@ -111,8 +120,13 @@ const TABLE = {
     },
   },
   repair: {
-    isPossible: (people) => (hasCrashed(people) && people.world.crashes.size > 0) || people.world.obstacles.size > 0,
-    play: async ({ world }) => {
+    isPossible: (people) =>
+      (hasCrashed(people) && people.world.crashes.size > 0) ||
+      people.world.obstacles.size > 0 ||
+      brokenSites(people).length > 0,
+    play: async (people) => {
+      const { world } = people;
+      for (const { agent } of brokenSites(people)) agent.changeHealth("pos", "repair");
       world.crashes.clear();
       world.obstacles.clear();
       world.note({ did: "repair", site: "frail" });
@@ -159,6 +173,8 @@ const TABLE = {
       return world.pass(4_000);
     },
   }),
+  "canary breaks": rare({ play: breakDown(CANARY.site) }),
+  "frail breaks": feature(breakDown("frail")),
   /** To a site where the version of the file crashes. */
   widen: rare(
     commit(

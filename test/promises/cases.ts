@@ -3,6 +3,27 @@ import { REGION_CASES } from "./region-cases.ts";
 
 export const CASES: readonly Case[] = [
   {
+    name: "the last wave does not get a version with which the canary has broken",
+    sequence: "half way, pause: canary breaks",
+    ends: { last: "v2", late: "v2", others: "v3" },
+    shows: /Paused because v3 .* wave "first"/,
+  },
+  {
+    name: "the failure rule takes back a version with which the canary has broken",
+    sequence: "half way, revertAll: canary breaks",
+    ends: { canary: "v3 > v2", others: "v2" },
+  },
+  {
+    name: "a run goes on by itself when its broken canary works again",
+    sequence: "half way, pause: canary breaks, wait, wait, repair",
+    ends: { others: "v3" },
+  },
+  {
+    name: "a fix reaches a broken canary, and then all other sites",
+    sequence: "half way, pause: canary breaks, release",
+    ends: { canary: "v3 > v4", others: "v4" },
+  },
+  {
     name: "a suspended site goes back when its suspension has ended",
     sequence: "half way, pause: suspend canary, revert",
     ends: { canary: "v3 > v2", others: "v2" },

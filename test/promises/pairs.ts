@@ -52,6 +52,7 @@ export const FEATURES: readonly Feature[] = [
   { begins: ["restore"], ends: ["fleet resume"] },
   { begins: ["new hub"], ends: ["fleet resume"] },
   { begins: ["again"], ends: ["again"] },
+  { begins: ["canary breaks"] },
 ];
 
 /**

@@ -7,6 +7,7 @@ import type * as admissionOf from "../../hub/rollout/admission.ts";
 import type * as blockerOf from "../../hub/rollout/blockers.ts";
 import type * as factsOf from "../../hub/rollout/bundle-facts.ts";
 import type * as changeOf from "../../hub/rollout/file-change.ts";
+import type * as gateOf from "../../hub/rollout/gates/passed-gate.ts";
 import type * as historyOf from "../../hub/rollout/history.ts";
 import type * as membershipOf from "../../hub/rollout/membership.ts";
 import type * as wayOf from "../../hub/rollout/rollback-plan.ts";
@@ -37,6 +38,14 @@ const STEP_BACK = "hub/rollout/file-change.ts revertedByFile";
 const WAY_BACK = "hub/rollout/rollback-plan.ts rollbackPlan";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
+  {
+    name: "a wave that has passed is not looked at again",
+    promise: 10,
+    sequence: "half way, pause: canary breaks",
+    functions: replacing<typeof gateOf.passedGate>("hub/rollout/gates/passed-gate.ts passedGate", () => () => ({
+      kind: "pass",
+    })),
+  },
   {
     name: "hub and agent do not look at suspensions",
     promise: 4,

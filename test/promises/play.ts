@@ -78,7 +78,9 @@ export async function play({ scene, policy, actions }: Sequence, options: PlayOp
     // What was shown wrongly at an earlier look is not in the new verdict.
     const earlier = played.breaches.filter(({ kind }) => !verdict.breaches.some((each) => each.kind === kind));
     Object.assign(played, { facts, breaches: [...earlier, ...verdict.breaches] });
-    if (facts.deeds.some((deed) => deed.did === "watch" && /(paused|revert).* failed/.test(deed.line)))
+    if (
+      facts.deeds.some((deed) => deed.did === "watch" && /(paused|revert).* (failed|became unhealthy)/.test(deed.line))
+    )
       played.stoppedIn ??= isAtRest ? "end" : "actions";
     return {
       facts,

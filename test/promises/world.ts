@@ -1,6 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { AgentStore } from "../../agent/store/store.ts";
 import type { Engine } from "../../hub/engine/engine.ts";
+import type { StoredRun } from "../../hub/rollout/stored-run.ts";
 import type { Batch } from "../../hub/store/store.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
@@ -23,7 +24,7 @@ import { Trace } from "../sim/trace.ts";
 import type { Version } from "../sim/versions.ts";
 import { line, NOW, signedRoot, siteDocument, trustedRoot } from "../support/fleet.ts";
 import { emptyDisk } from "./agent-disks.ts";
-import type { DatedDeed, Deed, Facts, Held, Signed } from "./oracle/facts.ts";
+import type { DatedDeed, Deed, Facts, Held, Opening, Signed } from "./oracle/facts.ts";
 import { show, watch } from "./terminal.ts";
 
 const ROOT = { root: trustedRoot(), document: signedRoot() };
@@ -86,6 +87,9 @@ export class World {
   private readonly unreported = new Set<Applied>();
   /** By run. */
   private readonly phases = new Map<string, string>();
+  /** By run: how many of its waves have passed. */
+  private readonly passed = new Map<string, number>();
+  private readonly openings: Opening[] = [];
   private hasNewPhase = false;
   private fault: string | null = null;
 
@@ -166,6 +170,7 @@ export class World {
     this.host.crash(1_000);
     this.copies[next](next === "restore");
     this.phases.clear();
+    this.passed.clear();
   }
 
   /**
@@ -241,7 +246,8 @@ export class World {
       this.bundles.map((bundle) => [bundle, new Map(all.map(([id]) => [id, this.held(id, bundle)]))]),
     );
     const silent = new Set(all.flatMap(([id, { agent }]) => (agent.isMute || !agent.connected ? id : [])));
-    return { now, deeds: [...deeds], signed, clusters, silent, isAtRest, shown: await show(this.hub) };
+    const openings = [...this.openings];
+    return { now, deeds: [...deeds], openings, signed, clusters, silent, isAtRest, shown: await show(this.hub) };
   }
 
   close(): void {
@@ -264,7 +270,7 @@ export class World {
   private held(site: string, bundle: Bundle): Held[] {
     const { history } = this.site(site)[bundle];
     return history.map((applied, index) => {
-      const { version, given, record, since, at, healthyAt, nature, migrates } = applied;
+      const { version, given, record, since, at, healthyAt, nature, migrates, brokeAt, repairedAt } = applied;
       const until = history[index + 1]?.since ?? this.queue.now;
       const values = this.records.get(`${site} ${record}`)?.values ?? {};
       return {
@@ -276,6 +282,8 @@ export class World {
         at: since - NOW,
         healthyAt: nature === "good" && healthyAt <= until ? healthyAt - NOW : null,
         hasFailed: nature !== "good" && healthyAt <= until,
+        brokeAt: brokeAt === undefined ? null : brokeAt - NOW,
+        repairedAt: repairedAt === undefined ? null : repairedAt - NOW,
         isUnreported: this.unreported.has(applied),
         hasMigrated: migrates && at <= until,
       };
@@ -291,6 +299,12 @@ export class World {
     }
   }
 
+  private noteOpening({ id, rollout, stage, plan }: StoredRun["run"]): void {
+    const passed = stage.kind === "rolling" ? stage.wave : stage.kind === "completed" ? plan.waves.length : 0;
+    if (passed > (this.passed.get(id) ?? passed)) this.openings.push({ rollout, at: this.now, passed });
+    this.passed.set(id, passed);
+  }
+
   /** In place of the simulation's checks, which know the product's rules. */
   private observer(): InvariantChecker {
     const ignore = (): void => {};
@@ -300,6 +314,7 @@ export class World {
         for (const { run } of runs) {
           this.hasNewPhase ||= this.phases.get(run.id) !== run.phase.kind;
           this.phases.set(run.id, run.phase.kind);
+          this.noteOpening(run);
         }
       },
       fail: (invariant: string, words: string) => {

@@ -19,6 +19,7 @@ export const REPLACEABLE: Functions = {
   "hub/rollout/desired-version.ts": ["desiredVersion"],
   "hub/common/waves/eligibility.ts": ["ineligibleReason"],
   "hub/rollout/sites/evidence.ts": ["hasAcknowledged", "freshUntil"],
+  "hub/rollout/gates/passed-gate.ts": ["passedGate"],
   "hub/rollout/gates/wave-gate.ts": ["waveGate", "tooManyFailures"],
   "hub/rollout/apply-verb.ts": ["applyVerb"],
   "hub/rollout/sites/outcome.ts": ["nextProgress"],

@@ -88,7 +88,7 @@ async function readExport(path: string): Promise<FleetExport> {
     throw new AppError("malformed", "the export is not JSON", {
       where: basename(path),
       cause,
-      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope'`",
+      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope&health=true'`",
     });
   }
   return validate(fleetExport, value, basename(path));
@@ -116,7 +116,11 @@ function targetOf(spec: Rollout, published: FleetExport["versions"][number] | un
   };
 }
 
-function planLines({ waves, left, doubly, own = [] }: Plan, spec: Rollout, isPublished: boolean): string[] {
+function planLines(
+  { waves, left, doubly, passedOver = [], own = [] }: Plan,
+  spec: Rollout,
+  isPublished: boolean,
+): string[] {
   const count = waves.reduce((sum, { sites }) => sum + sites.length, 0);
   const namedWaves = new Set(spec.waves.map(({ name }) => name));
   return [
@@ -135,6 +139,7 @@ function planLines({ waves, left, doubly, own = [] }: Plan, spec: Rollout, isPub
           : [`  then ${approvals} ${approvals === 1 ? "person" : "people"} must approve wave ${name}`]),
       ];
     }),
+    ...passedOver.map((site) => `${site} is left to a later wave, because ${spec.bundle} is unhealthy there`),
     ...own.map(({ site, names }) => `${site} keeps ${names.join(", ")} from its site record`),
     ...left.map(({ site, why }) => `left out ${site}: ${why}`),
     ...doubly.map(({ site, waves: matching }) => `${site} matches ${matching.join(" and ")}: the first wave has it`),

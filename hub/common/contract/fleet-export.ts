@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { bundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import {
+  count,
   dnsLabel,
   labels,
   sha256,
@@ -12,6 +13,7 @@ import {
   versionOrder,
 } from "../../../shared/documents/schema-types.ts";
 import { variableDeclaration } from "../../../shared/documents/variable.ts";
+import { REPORTED_STATES } from "../../../shared/messages/report.ts";
 
 /**
  * The hub answers `GET /api/v1/fleet/export` with this document, which lets `skerry rollout plan`
@@ -45,6 +47,9 @@ export const fleetExport = z.strictObject({
           previous: z.optional(shortDigest),
           /** Names the Jobs of the site's last upgrade, because a rollback does not undo them. */
           jobs: z.optional(z.array(z.string())),
+          /** The hub sends these two only for `?health=true`, because `skerry` before 0.7.0 refuses them. */
+          state: z.optional(z.enum(REPORTED_STATES)),
+          objects: z.optional(z.strictObject({ total: count, healthy: count, drifted: count })),
         }),
       ),
     }),

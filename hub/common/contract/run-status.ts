@@ -26,6 +26,17 @@ const failure = z.object({ site: siteId, outcome, code, note, node: z.optional(z
 /** Counts some sites, and lists the first few of them in the order of the plan. */
 const some = z.object({ count, first: ordered(failure) });
 
+/**
+ * Is set if the wave has passed earlier, and the sites in question were healthy with the version and
+ * have become unhealthy since.
+ */
+const broken = z.exactOptional(z.literal(true));
+/**
+ * Lists the sites that the gates do not count, because only a workload fails there that was already
+ * unhealthy before the update.
+ */
+const excused = z.exactOptional(ordered(siteId));
+
 /** Says why a run waits for a person or a Git commit. */
 const pauseReason = z.discriminatedUnion("kind", [
   // More than `over` of the `ended` sites failed, in this wave or an earlier one.
@@ -37,12 +48,14 @@ const pauseReason = z.discriminatedUnion("kind", [
     failed: ordered(failure),
     counted: count,
     needed: count,
+    broken,
   }),
   // Before the first wave: fewer than `needed` of the `counted` sites can become ready.
   z.object({ kind: z.literal("notReady"), failed: ordered(failure), counted: count, needed: count }),
   // All sites of the wave are ahead, skipped or ineligible. Before the first wave, this refers to
-  // all sites of the run.
-  z.object({ kind: z.literal("nobody"), wave: z.nullable(dnsLabel), sites: count }),
+  // all sites of the run. With `unhealthyBefore`, the wave instead lacks its quorum, because it does
+  // not count these sites.
+  z.object({ kind: z.literal("nobody"), wave: z.nullable(dnsLabel), sites: count, unhealthyBefore: excused }),
   // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),
   // A pause for crashes is not a kind of its own, because released versions of `skerry` refuse
@@ -60,7 +73,7 @@ const pauseReason = z.discriminatedUnion("kind", [
 const partial = z.exactOptional(z.literal(true));
 /** These fields list the sites that the gate does not count at the moment. */
 const away = { offline: some, held: some, deferred: some, partial };
-const waiting = { wave: dnsLabel, healthy: count, of: count, waitingFor: some, ...away };
+const waiting = { wave: dnsLabel, healthy: count, of: count, waitingFor: some, excused, ...away };
 /**
  * Names a Job that ran, as the sites name it, and counts the sites where it ran. A rollback does
  * not undo a Job.
@@ -101,7 +114,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     ...away,
   }),
   // Fewer than `needed` of the `of` sites that count are healthy.
-  z.object({ kind: z.literal("moving"), needed: count, ...waiting }),
+  z.object({ kind: z.literal("moving"), needed: count, broken, ...waiting }),
   // `needed` sites have been healthy for at least `shortestSeconds` of `soakSeconds`.
   z.object({ kind: z.literal("soaking"), needed: count, shortestSeconds: count, soakSeconds: z.number(), ...waiting }),
   // Fewer than `needed` sites count.
@@ -114,6 +127,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     needed: count,
     /** The hub has restarted, and waits for the sites that were connected before. */
     returning: z.optional(z.literal(true)),
+    excused,
     ...away,
   }),
   // The people in `given` have approved, and `needed` approvals are required. `notBy` started the
@@ -141,6 +155,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     why: pauseReason,
     also: z.exactOptional(ordered(pauseReason)),
     finishing: z.exactOptional(some),
+    excused,
     keeping,
     partial,
   }),
@@ -150,6 +165,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     healthy: count,
     of: count,
     behind: some,
+    excused,
     partial,
     fleetPaused: z.exactOptional(z.literal(true)),
     /** Another rollout has reverted or aborted the version, so no further site gets the version. */
@@ -169,3 +185,11 @@ export type Failure = z.infer<typeof failure>;
 export type PauseReason = z.infer<typeof pauseReason>;
 export type FinishedJob = z.infer<typeof ranJob>;
 export type BlockingRun = z.infer<typeof blockingRun>;
+
+const WITH_EXCUSED = ["moving", "soaking", "quorum", "paused", "completed"] as const;
+
+export function namesExcusedSites(
+  status: RunStatus,
+): status is Extract<RunStatus, { kind: (typeof WITH_EXCUSED)[number] }> {
+  return WITH_EXCUSED.some((kind) => kind === status.kind);
+}

@@ -18,6 +18,12 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
     case "moving":
     case "soaking": {
       const { wave, healthy, of, needed } = because;
+      if ("broken" in because) {
+        return [
+          `Wave ${wave} had passed, but now only ${healthy} of its ${formatCount(of, "site")} that count are healthy.`,
+          `${needed - healthy} more must be healthy again before the run goes on.`,
+        ];
+      }
       const next = nextWave(run, wave);
       const then = next === null ? "the run completes" : `wave ${next} opens`;
       return [

@@ -7,9 +7,9 @@ import { listFirst } from "../../../shared/list-first.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { ineligibleReason, isOutOfScope } from "./eligibility.ts";
 import { sitesWithOwnValues } from "./hub-values.ts";
-import { minCount } from "./percent.ts";
+import { minCount, tolerableUnhealthy } from "./percent.ts";
 import type { ExcludedSite, Plan, PlannedWave, Target } from "./plan.ts";
-import { type PlanSite } from "./plan.ts";
+import { type PlanSite, runningAt, unhealthyObjects } from "./plan.ts";
 import { stratify } from "./stratify.ts";
 import { timeZoneOf, ZONE_LABEL } from "./time-zone.ts";
 
@@ -49,13 +49,42 @@ export function createPlan(spec: Rollout, target: Target, fleet: readonly PlanSi
   checkWavesCanTest(spec, target, selected);
   checkTimeZones(spec, eligible);
   const own = sitesWithOwnValues(spec, eligible);
+  const unhealthy = fewUnhealthySites(eligible, target);
+  const waves = planWaves(spec, eligible, unhealthy);
+  const passedOver = sitesPassedOver(spec, waves, unhealthy);
   return {
     seed,
-    waves: planWaves(spec, eligible),
+    waves,
     left: left.toSorted((a, b) => (a.site < b.site ? -1 : 1)),
     doubly: sitesOfSeveralWaves(spec, eligible),
+    ...(passedOver.length > 0 && { passedOver }),
     ...(own.length > 0 && { own }),
   };
+}
+
+/**
+ * Returns the sites that cannot test a version, because the bundle is unhealthy there already. If
+ * there are many, the version is probably their fix, and they are the right sites to test it.
+ */
+function fewUnhealthySites(eligible: readonly PlanSite[], { bundle }: Target): ReadonlySet<PlanSite> {
+  const unhealthy = eligible.filter((member) => {
+    const running = runningAt(member, bundle);
+    return running !== undefined && unhealthyObjects(running) > 0;
+  });
+  return new Set(unhealthy.length <= tolerableUnhealthy(eligible.length) ? unhealthy : []);
+}
+
+/** Returns the unhealthy sites that an earlier wave than their own could have taken. */
+function sitesPassedOver(spec: Rollout, waves: readonly PlannedWave[], unhealthy: ReadonlySet<PlanSite>): string[] {
+  const passedOver = new Set<string>();
+  let remaining = [...unhealthy];
+  for (const { name, sites } of remaining.length === 0 ? [] : waves) {
+    const selector = spec.waves.find((wave) => wave.name === name)?.sites ?? {};
+    const taken = new Set(sites);
+    remaining = remaining.filter(({ id }) => !taken.has(id));
+    for (const { id, labels } of remaining) if (matchesLabels(selector, labels)) passedOver.add(id);
+  }
+  return [...passedOver].toSorted();
 }
 
 /**
@@ -111,11 +140,11 @@ function shuffle(members: readonly PlanSite[], seed: string): PlanSite[] {
     .map(({ member }) => member);
 }
 
-function planWaves(spec: Rollout, eligible: readonly PlanSite[]): PlannedWave[] {
+function planWaves(spec: Rollout, eligible: readonly PlanSite[], unhealthy: ReadonlySet<PlanSite>): PlannedWave[] {
   const waves: PlannedWave[] = [];
   let remaining = eligible;
   for (const [index, wave] of spec.waves.entries()) {
-    const members = membersOf(wave, index, remaining, eligible.length);
+    const members = membersOf(wave, index, remaining, eligible.length, unhealthy);
     const takesAll = wave.sites === undefined && wave.take === undefined && wave.upTo === undefined;
     if (members.length === 0 && takesAll) continue;
     if (members.length === 0) throw emptyWave(wave, index, eligible, remaining);
@@ -139,6 +168,7 @@ function membersOf(
   index: number,
   remaining: readonly PlanSite[],
   total: number,
+  unhealthy: ReadonlySet<PlanSite>,
 ): readonly PlanSite[] {
   const { sites, take, upTo, spread = [] } = wave;
   const matching = sites === undefined ? remaining : remaining.filter((member) => matchesLabels(sites, member.labels));
@@ -149,9 +179,21 @@ function membersOf(
       fix: "correct the label",
     });
   }
-  if (take !== undefined) return stratify(spread, matching, toCount(take, matching.length));
+  if (take !== undefined) return choose(toCount(take, matching.length), matching, spread, unhealthy);
   if (upTo === undefined) return matching;
-  return stratify(spread, matching, Math.max(0, toCount(upTo, total) - (total - remaining.length)));
+  return choose(Math.max(0, toCount(upTo, total) - (total - remaining.length)), matching, spread, unhealthy);
+}
+
+/** Takes an unhealthy site only if the healthy ones are not enough. */
+function choose(
+  count: number,
+  matching: readonly PlanSite[],
+  spread: readonly string[],
+  unhealthy: ReadonlySet<PlanSite>,
+): readonly PlanSite[] {
+  const healthy = matching.filter((member) => !unhealthy.has(member));
+  if (count <= healthy.length) return stratify(spread, healthy, count);
+  return [...healthy, ...matching.filter((member) => unhealthy.has(member))].slice(0, count);
 }
 
 function toCount(amount: number | string, of: number): number {

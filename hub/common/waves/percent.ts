@@ -16,6 +16,14 @@ export function exceeds(count: number, percentage: string, of: number): boolean 
   return count * WHOLE > parts(percentage) * of;
 }
 
+/**
+ * So many of these sites may be unhealthy for reasons of their own: a tenth of them, or one. If more
+ * are unhealthy, they probably have a common cause.
+ */
+export function tolerableUnhealthy(sites: number): number {
+  return Math.max(1, Math.floor(sites / 10));
+}
+
 function parts(percentage: string): number {
   return Math.round(Number(percentage.slice(0, -1)) * 1000);
 }

@@ -19,7 +19,16 @@ export interface PlanSite {
   site: { report: { body: { items: readonly Running[] } } | null };
 }
 
-type Running = Pick<ReportItem, "bundle" | "digest" | "marks" | "previous" | "jobs" | "flags">;
+type Running = Pick<ReportItem, "bundle" | "digest" | "marks" | "previous" | "jobs" | "flags" | "objects"> & {
+  /** An export of a hub before 0.7.0 lacks this. */
+  state?: ReportItem["state"] | undefined;
+};
+
+/** Counts the unhealthy objects of a bundle, unless an update or a rollback may explain them. */
+export function unhealthyObjects({ state, objects }: Running): number {
+  const isAtRest = state === "committed" || state === "reverted" || state === "stuck";
+  return isAtRest && objects !== undefined ? objects.total - objects.healthy : 0;
+}
 
 /** Returns what the site last reported for this bundle. */
 export function runningAt({ site }: PlanSite, bundle: string): Running | undefined {
@@ -60,6 +69,8 @@ export interface Plan {
   left: readonly ExcludedSite[];
   /** Sites that match the labels of several waves. Each is placed in the first of those waves. */
   doubly: readonly { site: string; waves: readonly string[] }[];
+  /** Sites that `take` or `upTo` has left to a later wave, because the bundle is unhealthy there. */
+  passedOver?: readonly string[];
   /**
    * Sites whose own record sets some of the same variables as the rollout file. At these sites, the
    * record takes precedence.

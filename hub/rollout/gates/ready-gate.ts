@@ -3,7 +3,8 @@ import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts
 import { minCount } from "../../common/waves/percent.ts";
 import type { Run } from "../run.ts";
 import type { SiteCounts } from "../sites/site-counts.ts";
-import { NEVER_COUNTED, notCounted, UNAVAILABLE } from "./wave-gate.ts";
+import { NEVER_COUNTED } from "../sites/site-progress.ts";
+import { notCounted, UNAVAILABLE } from "./wave-gate.ts";
 
 const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing"];
 

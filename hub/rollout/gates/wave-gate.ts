@@ -4,7 +4,8 @@ import { exceeds, minCount } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
 import type { Run } from "../run.ts";
 import type { SiteCounts } from "../sites/site-counts.ts";
-import { FAILURES, UPDATING } from "../sites/site-progress.ts";
+import { FAILURES, NEVER_COUNTED, UPDATING } from "../sites/site-progress.ts";
+import { type WaveSites, waveSites } from "./wave-sites.ts";
 
 /** These settings of the rollout file apply to the gates of all waves. */
 export interface GateRules {
@@ -19,8 +20,6 @@ export type GateVerdict =
   | { kind: "pause"; because: PauseReason }
   | { kind: "wait"; because: Extract<RunStatus, { kind: "moving" | "soaking" | "quorum" }> };
 
-/** Sites with these outcomes will never count in this run, so the quorum leaves them out. */
-export const NEVER_COUNTED: ReadonlySet<SiteOutcome> = new Set(["ineligible", "ahead", "skipped"]);
 /**
  * Sites with these outcomes may count later. The quorum limits how many of them a wave can do
  * without.
@@ -30,38 +29,52 @@ const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing", "ready", ...U
 
 /**
  * Decides whether the next wave may open. The gate counts the wave's sites except those in
- * `NEVER_COUNTED` and `UNAVAILABLE`. It passes if the counted sites are at least `quorum` of the
- * wave, and at least `success` of them have been healthy for the soak time. It pauses the run at
- * once if that has become impossible, or if too many sites have failed.
+ * `NEVER_COUNTED` and `UNAVAILABLE`, and those that are excused. It passes if the counted sites are
+ * at least `quorum` of the wave, and at least `success` of them have been healthy for the soak time.
+ * It pauses the run at once if that has become impossible, or if too many sites have failed.
  */
 export function waveGate(
   { index, name, success, soakSeconds }: GateWave,
   counts: SiteCounts,
   rules: GateRules,
 ): GateVerdict {
-  const healthy = counts.count(index, ["succeeded"]);
-  const failures = counts.count(index, FAILURES);
-  const counted = healthy + failures + counts.count(index, UNDECIDED);
-  const reachable = counted + counts.count(index, UNAVAILABLE);
+  const sites = waveSites(index, counts);
+  const healthy = sites.count(["succeeded"]);
+  const failures = sites.count(FAILURES);
+  const { counted, reachable, quorum } = quorumOf(sites, rules);
   if (reachable === 0) return pause({ kind: "nobody", wave: name, sites: counts.count(index, NEVER_COUNTED) });
   const tooMany = tooManyFailures({ index, name }, counts, rules);
   if (tooMany !== null) return pause(tooMany);
 
   const needed = Math.max(1, minCount(success, counted));
   if (counted > 0 && counted - failures < needed) {
-    return pause({ kind: "cannotPass", wave: name, failed: counts.list(index, FAILURES), counted, needed });
+    return pause({ kind: "cannotPass", wave: name, failed: sites.list(FAILURES), counted, needed });
   }
   const absent = notCounted(index, counts);
-  const waitingFor = counts.sample(index, UNDECIDED);
+  const waitingFor = sites.sample(UNDECIDED);
   const progress = { wave: name, healthy, of: counted, needed, waitingFor, ...absent };
   if (counted > 0 && healthy < needed) return { kind: "wait", because: { kind: "moving", ...progress } };
   const shortestSeconds = counts.healthySeconds(index, needed);
   if (counted > 0 && shortestSeconds < soakSeconds) {
     return { kind: "wait", because: { kind: "soaking", shortestSeconds, soakSeconds, ...progress } };
   }
-  const quorum = Math.max(1, minCount(rules.quorum, reachable));
   if (counted >= quorum) return { kind: "pass" };
+  // Sites that wait for their window will come by themselves, but an excused site needs a person.
+  if (sites.excused.length > 0 && counted + absent.deferred.count < quorum) return pause(tooFewWitnesses(name, sites));
   return { kind: "wait", because: { kind: "quorum", wave: name, counted, of: reachable, needed: quorum, ...absent } };
+}
+
+/** The quorum is a share of the `reachable` sites, which count now or may count later. */
+export function quorumOf(sites: WaveSites, rules: GateRules): { counted: number; reachable: number; quorum: number } {
+  const counted = sites.count(["succeeded", ...FAILURES, ...UNDECIDED]);
+  const reachable = counted + sites.count(UNAVAILABLE) + sites.excused.length;
+  return { counted, reachable, quorum: Math.max(1, minCount(rules.quorum, reachable)) };
+}
+
+/** This reason is no failure of the version, so it never reverts a run. */
+export function tooFewWitnesses(wave: string, sites: WaveSites): PauseReason {
+  const unhealthyBefore = sites.excused.map(({ site }) => site);
+  return { kind: "nobody", wave, sites: sites.count(NEVER_COUNTED), unhealthyBefore };
 }
 
 /** Samples the unavailable sites of one wave, or of all waves if `wave` is null. */
@@ -79,11 +92,12 @@ export function tooManyFailures(
   counts: SiteCounts,
   { failure }: GateRules,
 ): PauseReason | null {
-  const failures = counts.count(index, FAILURES);
-  const ended = failures + counts.count(index, ["succeeded"]);
-  if (ended < Math.min(failure.minSample, ended + counts.count(index, UNDECIDED))) return null;
+  const sites = waveSites(index, counts);
+  const failures = sites.count(FAILURES);
+  const ended = failures + sites.count(["succeeded"]);
+  if (ended < Math.min(failure.minSample, ended + sites.count(UNDECIDED))) return null;
   if (!exceeds(failures, failure.over, ended)) return null;
-  return { kind: "failures", wave: name, failed: counts.list(index, FAILURES), ended, over: failure.over };
+  return { kind: "failures", wave: name, failed: sites.list(FAILURES), ended, over: failure.over };
 }
 
 function pause(because: PauseReason): GateVerdict {

@@ -12,6 +12,7 @@ import type { Wait } from "../wait.ts";
 import { withVerdict } from "./deadline.ts";
 import { assignmentOfRun, hasAcknowledged, hasBegun, isSent, isUpdating, type SiteState } from "./evidence.ts";
 import { assignedAs, followAssignment, onItsWay } from "./follow-assignment.ts";
+import { withHealthMarks } from "./health-marks.ts";
 import { preparesFirst, readiness } from "./readiness.ts";
 import type { SiteContext } from "./site-context.ts";
 import { pendingProgress, type SiteProgress, type SiteVerdict, UPDATING } from "./site-progress.ts";
@@ -31,7 +32,7 @@ export function nextProgress(
   if (before.rollbackTo !== undefined) return progressAfterRollback(before, site, desired, context);
   if (before.outcome === "skipped") return before;
   if (run.catchUp !== undefined) return progressOfCatchUp(before, site, desired, context);
-  return isFinal(run) ? before : withVerdict(before, evaluate(before, site, desired, context), site, context);
+  return isFinal(run) ? before : withHealthMarks(before, evaluate(before, site, desired, context), site, context);
 }
 
 /** The run's revert covers the version that the site has. */
@@ -90,7 +91,7 @@ function progressOfCatchUp(
   const { catchUp } = desired;
   if (catchUp?.stable.run.id === context.run.id && isCatchingUp(catchUp)) {
     const served = { ...desired, owner: catchUp.stable, waits: catchUp.waits };
-    return withVerdict(before, evaluate(before, site, served, context), site, context);
+    return withHealthMarks(before, evaluate(before, site, served, context), site, context);
   }
   if (before.outcome === "succeeded" || before.outcome === "ineligible") return before;
   const keepsAssignment = desired.reason === "finishing" || desired.reason === "staying";

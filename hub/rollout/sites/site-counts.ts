@@ -15,6 +15,16 @@ import type { SiteProgress } from "./site-progress.ts";
 const ROLES = ["out", "rollback", "stays", "notReady"] as const;
 export type SiteRole = (typeof ROLES)[number];
 
+export interface LateResults {
+  failed: Failure[];
+  ended: number;
+}
+
+export interface MarkedSite {
+  site: string;
+  progress: SiteProgress;
+}
+
 /** A kind is a number that encodes an outcome together with a role. */
 const KINDS = SITE_OUTCOMES.length * ROLES.length;
 const OUTCOME_NUMBERS = new Map<SiteOutcome, number>(SITE_OUTCOMES.map((outcome, number) => [outcome, number]));
@@ -24,7 +34,7 @@ const NOT_COUNTED = 255;
  * soak of up to an hour.
  */
 const SOAK_STEPS = 4_096;
-const SAMPLE_SIZE = 10;
+export const SAMPLE_SIZE = 10;
 
 /**
  * Counts the sites of a run by outcome, at a cost that depends on the changes and not on the size
@@ -118,6 +128,8 @@ export class SiteCounts {
     const offline = isOffline(progress, member) ? 1 : 0;
     this.offline += offline - (this.#isOffline[index] ?? 0);
     this.#isOffline[index] = offline;
+    if (progress.isBroken || progress.isWaived || progress.isExcusable) counts.marked.set(index, progress);
+    else counts.marked.delete(index);
     if (progress.since > this.#lateAfter) this.#updateLate(index, outcome);
     const kind = kindOf(outcome, roleOf(progress));
     const isHealthy = outcome === "succeeded" && member !== undefined;
@@ -132,12 +144,18 @@ export class SiteCounts {
     this.#soakStepOf[index] = soakStep;
   }
 
+  /** Lists the sites of a wave that are broken, waived or excusable, in the order of the plan. */
+  marked(wave: number): MarkedSite[] {
+    const entries = [...(this.#waves[wave]?.marked ?? [])].toSorted(([a], [b]) => a - b);
+    return entries.map(([index, progress]) => ({ site: this.sites.idAt(index), progress }));
+  }
+
   offlineIndexes(): number[] {
     return Array.from(this.#isOffline.keys()).filter((index) => this.#isOffline[index] === 1);
   }
 
   /** Lists the failures, and counts all results, of the sites that finished after the run. */
-  lateResults(): { failed: Failure[]; ended: number } {
+  lateResults(): LateResults {
     const failed = [...this.#lateFailures].toSorted((a, b) => a - b).map((index) => this.#describe(index));
     return { failed, ended: failed.length + this.#lateSuccesses.size };
   }
@@ -187,6 +205,8 @@ export class SiteCounts {
 
 class WaveCounts {
   readonly byKind = new Int32Array(KINDS);
+  /** The keys are indexes of sites. */
+  readonly marked = new Map<number, SiteProgress>();
   readonly #soakSeconds: number;
   readonly #stepSeconds: number;
   /**

@@ -3,6 +3,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import type { Desired } from "../desired-version.ts";
 import { freshUntil } from "./evidence.ts";
 import { needsFreshReport } from "./follow-assignment.ts";
+import { countsAsOfflineAt } from "./health-marks.ts";
 import type { SiteContext } from "./site-context.ts";
 import type { SiteProgress } from "./site-progress.ts";
 
@@ -34,6 +35,7 @@ export function nextSiteCheck(
     if (heardAt < since) moments.push(since + timeouts.offlineAfter);
     moments.push((code === DOWNLOADING ? heardAt : since) + timeouts.deadline);
   }
+  if (progress.isBroken) moments.push(countsAsOfflineAt(member.site, timeouts.offlineAfter));
   if (needsFreshReport(progress, run)) moments.push(freshUntil(member.site, timeouts.reportEvery) + 1);
   return moments.reduce((next, moment) => (moment > now && moment < next ? moment : next), Number.POSITIVE_INFINITY);
 }

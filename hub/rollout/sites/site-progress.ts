@@ -26,10 +26,31 @@ export interface SiteProgress {
   notReady?: true;
   /** This is the version to which the site rolls back, or null if it cannot roll back. */
   rollbackTo?: Pick<Target, "version" | "digest" | "values"> | null;
+  /** Is set while a site that has committed the version is online, and reports it as unhealthy. */
+  isBroken?: true;
+  /** Is set if a person promoted the run while this site of an earlier wave was broken. */
+  isWaived?: true;
+  unhealthyBefore?: EarlierTrouble;
+  /** Is set while nothing fails at the site but the workload in `unhealthyBefore`. */
+  isExcusable?: true;
+}
+
+/** Says what was unhealthy at a site when the run gave it the version. */
+export interface EarlierTrouble {
+  /** This is the short digest of the version that the site ran. */
+  digest: string;
+  /** This is the unhealthy object that the site named, such as `apps/v1 Deployment shop/till`. */
+  workload: string;
+  /** Counts the objects that were unhealthy. */
+  objects: number;
+  /** Is set if more objects were unhealthy in the site's last report about the run's version. */
+  hasSpread?: true;
 }
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);
+/** Sites with these outcomes will never count in this run, so the quorum leaves them out. */
+export const NEVER_COUNTED: ReadonlySet<SiteOutcome> = new Set(["ineligible", "ahead", "skipped"]);
 
 export function pendingProgress(wave: number, now: number): SiteProgress {
   return { wave, outcome: "pending", since: now, assignedAt: null, dueAt: null, code: null };

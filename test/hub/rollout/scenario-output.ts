@@ -8,11 +8,12 @@ import type { SetChange } from "./fake-hub.ts";
 
 /** What the scripts in test/golden/rollout print. */
 
-export function describePlan({ waves, left, doubly, own = [] }: Plan): string[] {
+export function describePlan({ waves, left, doubly, passedOver = [], own = [] }: Plan): string[] {
   return [
     ...waves.map(({ name, sites }) => `wave ${name}: ${sites.join(" ")}`),
     ...left.map(({ site, code, why }) => `excluded ${site}: ${code}, ${why}`),
     ...doubly.map(({ site, waves: names }) => `matches several waves ${site}: ${names.join(", ")}`),
+    ...passedOver.map((site) => `passed over ${site}`),
     ...own.map(({ site, names }) => `own values ${site}: ${names.join(", ")}`),
   ];
 }
@@ -32,6 +33,7 @@ export function describeTurn(
   const state = phase.kind === "rolling" ? `rolling ${plan.waves[phase.wave]?.name} ${phase.step}` : phase.kind;
   return [
     `+${now / 1000}s ${run.id} ${state} | ${describeStatus(status)}`,
+    ...("excused" in status ? [`  excused ${status.excused?.join(" ")}`] : []),
     ...changedOutcomes(before, run).map((line) => `  ${line}`),
     ...sets.toSorted((a, b) => placeOf(a) - placeOf(b)).map((line) => `  ${line}`),
     ...[...commands, ...notices].map((words) => `  notice ${words}`),

@@ -1,4 +1,6 @@
 import { load } from "js-yaml";
+import { describeCause } from "../../../agent/observe/describe-cause.ts";
+import { summariseHealth } from "../../../agent/observe/observe-object.ts";
 import type { Revision } from "../../../agent/store/store.ts";
 import type { Target } from "../../../hub/common/waves/plan.ts";
 import type { RolloutChange } from "../../../hub/engine/rollout-changes.ts";
@@ -8,6 +10,7 @@ import { isFinal, type Run } from "../../../hub/rollout/run.ts";
 import { refusalReason } from "../../../hub/rollout/verb-rules.ts";
 import { durationMs, type VariableValues } from "../../../shared/documents/schema-types.ts";
 import { AppError, ERROR_CODES, formatError } from "../../../shared/errors.ts";
+import { formatRef } from "../../../shared/kubernetes/kube-object.ts";
 import { REPORTED_STATES, type Report } from "../../../shared/messages/report.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
 import { type RunVerb, VERBS } from "../../../shared/run-verbs.ts";
@@ -33,6 +36,8 @@ import { ScenarioSite } from "./scenario-site.ts";
  *                           healthy=SECONDS, down=N objects, values=N|none|HASH, failed=CODE (of the newest run's version),
  *                           failedValues=N, refused=CODE, floor=vN, job=NAME, node=AWAITED, held, irreversible (a phase was completed), unacknowledged,
  *                           lost (the report does not reach the hub)
+ *                           sick=NAME (the Deployment that is down)
+ *  explain ID NAME [late]   the site's event says that this Deployment made the newest version fail; `late`: at the deadline
  *  prepared ID [CODE]       the site is ready, or why it is not
  *  downloading ID           the site acknowledges its set, and adds to its report that it waits for images
  *  disconnect ID            the broker reports that the site is gone
@@ -80,6 +85,9 @@ export class Scenario {
       case "report":
         this.#report(args);
         return [];
+      case "explain":
+        this.#explain(args);
+        return [];
       case "prepared":
         this.#prepared(args);
         return [];
@@ -88,7 +96,10 @@ export class Scenario {
         return [];
       case "disconnect": {
         const member = this.hub.member(first);
-        this.hub.fleet.set(first, { ...member, site: { ...member.site, presence: "offline" } });
+        this.hub.fleet.set(first, {
+          ...member,
+          site: { ...member.site, presence: "offline", offlineAt: this.hub.now },
+        });
         return [];
       }
       case "lose-disk":
@@ -204,10 +215,12 @@ export class Scenario {
     if ("lost" in options) return;
     const jobs = job === undefined ? {} : { jobs: [`shop/${job} of 1.${versionNumber(version)}.0: complete`] };
     const node = options["node"] === undefined ? {} : { awaitedNode: options["node"] };
-    const items = site.item(Number(options["healthy"] ?? 0), Number(options["down"] ?? 0));
+    const { sick } = options;
+    const items = site.item(Number(options["healthy"] ?? 0), Number(options["down"] ?? (sick === undefined ? 0 : 1)));
+    const waitingOn = sick === undefined ? {} : { waitingOn: unhealthyVerdict(sick).reason };
     const body: Report = {
       ...reportOf({}, "unacknowledged" in options ? before?.assignment : this.#setNumber(id)),
-      items: items.map((item) => ({ ...item, ...jobs, ...node })),
+      items: items.map((item) => ({ ...item, ...jobs, ...node, ...waitingOn })),
       record: member.record,
       ...(refused !== undefined && {
         refused: [{ bundle: "pos", digest: shortDigest(target.version), code: oneOf(ERROR_CODES, refused) }],
@@ -216,6 +229,17 @@ export class Scenario {
     };
     const online = { ...member, site: { ...member.site, presence: "online" as const } };
     this.hub.fleet.set(id, withReport(online, body, this.hub.now));
+  }
+
+  #explain([id = "", name = "", late]: string[]): void {
+    const member = this.hub.member(id);
+    const { reason } = unhealthyVerdict(name);
+    const message = late === undefined ? reason : `not healthy before the deadline: ${reason}`;
+    const problem = { kind: "crashed", container: name, message: CRASH } as const;
+    const verdict = { health: "failed", reason: `is not ready: ${CRASH}` } as const;
+    const words = describeCause(message, { name: deploymentName(name), problem, verdict }, []);
+    const refusals = [{ bundle: "pos", digest: shortDigest(this.#newestTarget().version), words }];
+    this.hub.fleet.set(id, { ...member, site: { ...member.site, refusals } });
   }
 
   #prepared([id = "", code]: string[]): void {
@@ -291,6 +315,18 @@ export function played(...commands: string[]): Scenario {
   const scenario = new Scenario();
   scenario.run(commands.join("\n").replaceAll("; ", "\n"));
   return scenario;
+}
+
+const CRASH = "container app exited with code 139";
+
+function deploymentName(name: string): string {
+  return formatRef({ apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name });
+}
+
+/** Says in the words of the agent that a Deployment crashes. */
+function unhealthyVerdict(name: string): { reason: string } {
+  const { verdict } = summariseHealth([[deploymentName(name), { health: "failed", reason: `is not ready: ${CRASH}` }]]);
+  return { reason: verdict.health === "healthy" ? "" : verdict.reason };
 }
 
 /** The hash of a file is the seed of its plan. */

@@ -65,12 +65,16 @@ const reasons: PauseReason[] = [
   { kind: "cannotPass", wave: "lab", failed, counted: 77, needed: 77 },
   { kind: "notReady", failed, counted: 77, needed: 77 },
   { kind: "nobody", wave: "lab", sites: 77 },
+  { kind: "nobody", wave: "lab", sites: 77, unhealthyBefore: ["x-1"] },
+  { kind: "cannotPass", wave: "lab", failed, counted: 77, needed: 77, broken: true },
   { kind: "silent", sites: ["x-1"], of: 77, atMost: "2%" },
 ];
 const back = { back: 7, of: 77, behind: some, left: ["x-3"], jobs: [{ job: "migrate", sites: 77 }] };
 const statuses: RunStatus[] = [
   { kind: "preparing", ready: 7, of: 77, needed: 77, waitingFor: some, notReady: some, ...away },
   { kind: "moving", ...wave },
+  { kind: "moving", ...wave, broken: true, excused: ["x-2"] },
+  { kind: "completed", healthy: 7, of: 77, behind: some, excused: ["x-1"] },
   { kind: "soaking", shortestSeconds: 1, soakSeconds: 2, ...wave },
   { kind: "quorum", wave: "lab", counted: 7, of: 77, needed: 77, ...away },
   { kind: "after", rollout: "xray", forSeconds: null, soakSeconds: 1 },

@@ -55,6 +55,9 @@ export interface Held extends Release {
   /** When it became healthy; null if it has not. */
   healthyAt: number | null;
   hasFailed: boolean;
+  /** When it broke down after it had been healthy, and when it was repaired; null if it was not. */
+  brokeAt: number | null;
+  repairedAt: number | null;
   hasMigrated: boolean;
   /** The messages of the site were lost when it took this. */
   isUnreported: boolean;
@@ -128,9 +131,18 @@ export interface Shown {
   sites: string;
 }
 
+/** The events of a run say that a wave has opened, or that the run has completed. */
+export interface Opening {
+  rollout: string;
+  at: number;
+  /** So many waves of the run have passed. */
+  passed: number;
+}
+
 export interface Facts {
   now: number;
   deeds: readonly DatedDeed[];
+  openings: readonly Opening[];
   /** By version. No two bundles have a version of the same name. */
   signed: ReadonlyMap<string, Signed>;
   /** By bundle and site, oldest first. */
@@ -184,6 +196,11 @@ export function canaryOf(file: RolloutFile): string {
 /** People only raise the value, so a lower one is an earlier one. */
 export function isEarlier(one: Release, than: Release): boolean {
   return one.version === than.version ? one.replicas < than.replicas : isOlder(one.version, than.version);
+}
+
+/** Whether the release had broken down by `since`, and was still broken at `until`. */
+export function isBroken({ brokeAt, repairedAt }: Held, since: number, until: number): boolean {
+  return brokeAt !== null && brokeAt <= since && (repairedAt === null || repairedAt > until);
 }
 
 export function isCommitted({ healthyAt }: Held): boolean {

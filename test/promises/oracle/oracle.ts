@@ -5,6 +5,7 @@ import type { Step } from "./admission.ts";
 import { judgeRecovery, judgeRest } from "./ends.ts";
 import { type Breach, type Facts, IN_FLIGHT_MS, name } from "./facts.ts";
 import { eventsOf, follow, replay } from "./follow.ts";
+import { judgeOpenings } from "./gates.ts";
 import { Past } from "./past.ts";
 import { isDetour, judgeTwins } from "./properties.ts";
 import { judgeDeed } from "./requests.ts";
@@ -22,7 +23,7 @@ export interface Verdict {
 /** Follows what people did and what clusters took, in the order of time. */
 export function judge(facts: Facts): Verdict {
   const past = new Past(facts);
-  const breaches: Breach[] = [];
+  const breaches: Breach[] = [...judgeOpenings(facts)];
   const starts: Start[] = [];
   for (const event of eventsOf(facts)) {
     past.now = event.at;

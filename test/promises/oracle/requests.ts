@@ -8,6 +8,7 @@ import {
   type Commit,
   canaryOf,
   type DatedDeed,
+  type Held,
   isSame,
   LAST,
   type Repeat,
@@ -51,7 +52,8 @@ function* judgeFailures(past: Past, rollout: string, line: string): Generator<Br
   const hasFailed = (site: string) => {
     const history = past.history(site, file.bundle);
     const isBarred = past.cannotRun(site, file) && !past.breaksRequires(site, file);
-    return isBarred || history.some((held) => held.hasFailed && held.version === version);
+    const isBad = ({ hasFailed: hasCrashed, brokeAt }: Held) => hasCrashed || (brokeAt !== null && brokeAt <= past.now);
+    return isBarred || history.some((held) => isBad(held) && held.version === version);
   };
   const { laterAt, requires } = past.facts.signed.get(version) ?? {};
   // A site that must wait answers the dry run with an error, too.

@@ -23,7 +23,8 @@ export function readLine(line: string): { version: string; phase: string; isByFa
     version,
     phase,
     isByFailures:
-      isStopped && /failed(?!\))|no site can show|can run the version|not ready|can become healthy/.test(line),
+      isStopped &&
+      /failed(?!\))|no site can show|can run the version|not ready|can become healthy|became unhealthy/.test(line),
   };
 }
 

@@ -1,5 +1,5 @@
 /** What people are shown is true in the clusters whose reports arrive. */
-import { type Breach, type Held, IN_FLIGHT_MS, isOlder, isSame } from "./facts.ts";
+import { type Breach, type Held, IN_FLIGHT_MS, isBroken, isOlder, isSame } from "./facts.ts";
 import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { rollbacksOf } from "./returns.ts";
@@ -58,7 +58,8 @@ function falseState(past: Past, site: string): string | null {
   const isWrong = ([bundle, history]: (typeof histories)[number]) =>
     versions.get(bundle) !== history.at(-1)?.version && !(hasLostDisk && !versions.has(bundle));
   if (histories.some(isWrong)) return "with a version";
-  if (condition === "healthy" && !lasts.every(({ healthyAt }) => healthyAt !== null)) return "as healthy";
+  const isWell = (held: Held) => held.healthyAt !== null && !isBroken(held, past.now - IN_FLIGHT_MS, past.now);
+  if (condition === "healthy" && !lasts.every(isWell)) return "as healthy";
   if (condition === "failed" && !histories.some(([, history]) => hasTrouble(past, site, history))) return "as failed";
   const newerThan = /newer version than (v\d+(?:\.[1-9]\d*\.\d+)?)\b(?!\.\d)/.exec(why)?.[1];
   if (newerThan !== undefined && !isOlder(newerThan, versions.get("pos") ?? "v0")) return "as ahead";

@@ -1,6 +1,7 @@
 import type * as planOf from "../../../hub/common/waves/create-plan.ts";
 import type * as admissionOf from "../../../hub/rollout/admission.ts";
 import type * as desiredOf from "../../../hub/rollout/desired-version.ts";
+import type * as passedOf from "../../../hub/rollout/gates/passed-gate.ts";
 import type * as gateOf from "../../../hub/rollout/gates/wave-gate.ts";
 import type * as pace from "../../../hub/rollout/pace.ts";
 import type * as evidence from "../../../hub/rollout/sites/evidence.ts";
@@ -45,6 +46,21 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     rollout: { ...AT_ONCE, waves: [{ name: "early", take: "50%", success: "34%" }, ...AT_ONCE.waves] },
     functions: {
       "hub/rollout/gates/wave-gate.ts tooManyFailures": (): typeof gateOf.tooManyFailures => () => null,
+    },
+  },
+  {
+    name: "a wave that has passed is not looked at again",
+    breaks: ["gate"],
+    often: ["bad-version"],
+    rollout: {
+      ...AT_ONCE,
+      waves: [
+        { name: "early", take: "50%" },
+        { name: "later", soak: "5m" },
+      ],
+    },
+    functions: {
+      "hub/rollout/gates/passed-gate.ts passedGate": (): typeof passedOf.passedGate => () => ({ kind: "pass" }),
     },
   },
   {

@@ -31,6 +31,8 @@ export interface Facts {
   readonly waited: ReadonlySet<string>;
   /** `site digest` of what sites have reported as committed, now or before. */
   readonly committedBy: ReadonlySet<string>;
+  /** By site: when a message about its presence arrived, if no new report has followed it. */
+  readonly mayBeOffline: ReadonlyMap<string, number>;
   /** Retired sites. */
   readonly barred: ReadonlySet<string>;
   readonly asks: OperatorRequests;

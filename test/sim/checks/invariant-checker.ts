@@ -30,6 +30,7 @@ export class InvariantChecker implements Facts {
   readonly starts = new Map<string, number[]>();
   readonly begun = new Map<string, number>();
   readonly waited = new Set<string>();
+  readonly mayBeOffline = new Map<string, number>();
   readonly committedBy = new Set<string>();
   readonly barred = new Set<string>();
   /** The hub was restored, and nobody has resumed a run. */
@@ -95,7 +96,10 @@ export class InvariantChecker implements Facts {
 
   /** A message reaches the hub. Call the returned function when the hub confirms it. */
   arrives(site: string, kind: TopicKind, frame: Uint8Array): () => void {
-    if (kind === "presence") return () => {};
+    if (kind === "presence") {
+      this.mayBeOffline.set(site, this.now());
+      return () => {};
+    }
     this.missing.delete(site);
     const message = { arrivedAt: this.now(), kind, body: bodyOf(frame) };
     if (kind === "up/event") this.noteWaits(site, message.body as { events: SiteEvent[] });
@@ -126,6 +130,7 @@ export class InvariantChecker implements Facts {
     let report = before?.report ?? null;
     if (kind === "up/report" && (body as Report).number > (report?.body.number ?? 0)) {
       report = { body: body as Report, confirmedAt };
+      if (arrivedAt > (this.mayBeOffline.get(site) ?? 0)) this.mayBeOffline.delete(site);
       for (const sites of this.given.values()) {
         const given = sites.get(site);
         if (given !== undefined) updateFromReport(given, report.body, { arrivedAt, confirmedAt });

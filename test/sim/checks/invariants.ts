@@ -2,7 +2,7 @@
 export const INVARIANTS = {
   authorised: "a site runs only versions that a run assigned to it",
   floor: "a site never runs a version below its floor",
-  gate: "a wave opens only if the gate before it has passed",
+  gate: "a wave opens only if the gate before it has passed, and no earlier wave has broken since",
   concurrent: "no more sites are updating than the pace allows",
   perMinute: "no more sites begin in a minute than the pace allows",
   stopped: "a run that is paused, aborted or superseded starts nothing, except to let a site catch up",

@@ -21,6 +21,8 @@ export class OperatorRequests {
   readonly skipped = new Set<string>();
   /** Runs that somebody promotes at this moment. */
   readonly promoting = new Set<string>();
+  /** By run: the last wave that somebody has asked to promote. */
+  private readonly lastPromoted = new Map<string, number>();
   /** By `run wave`: people who approved the wave and are allowed to. */
   readonly approvals = new Map<string, Set<string>>();
   /** `rollout who reason` of each start. */
@@ -35,6 +37,7 @@ export class OperatorRequests {
   sent(who: string, request: OperatorRequest): (done: boolean) => void {
     const { run, rollout, opens, verb, reason, site } = request;
     if (verb === "promote") this.promoting.add(run);
+    if (verb === "promote") this.lastPromoted.set(run, Math.max(opens - 1, this.lastPromoted.get(run) ?? -1));
     if (verb === "start") this.started.add(`${rollout} ${who} ${reason}`);
     if (verb === "approve" && mayApprove(who)) {
       const key = `${run} ${opens}`;
@@ -53,6 +56,11 @@ export class OperatorRequests {
     const last = [...this.checker.runs.values()].findLast((other) => other.rollout === rollout && other.id !== id);
     if (reason !== undefined || last?.target.digest !== target.digest || last.target.values !== target.values) return;
     for (const site of sites.keys()) if (this.skipped.has(`${last.id} ${site}`)) this.skipped.add(`${id} ${site}`);
+  }
+
+  /** Whether somebody has asked to promote this wave of the run, or a later one. */
+  wasPromoted(run: string, wave: number): boolean {
+    return wave <= (this.lastPromoted.get(run) ?? -1);
   }
 
   /** A request to a hub that was killed gets no answer. */

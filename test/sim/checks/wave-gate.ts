@@ -25,6 +25,16 @@ export function checkGate(checker: Facts, before: ObservedRun, run: ObservedRun,
     const { failed, succeeded, countedAtMost } = tally(checker, run, wave, now, true);
     if (tooMany(run, failed, failed + succeeded, countedAtMost)) fail(checker, run, wave, `${failed} failed there`);
   }
+  for (let wave = 0; wave < to; wave += 1) checkStillHealthy(checker, run, wave, now);
+}
+
+/** A wave that has passed must not have lost its share of healthy sites through broken ones. */
+function checkStillHealthy(checker: Facts, run: ObservedRun, wave: number, now: number): void {
+  if (run.isReturn || run.spec.lane === "emergency" || checker.asks.wasPromoted(run.id, wave)) return;
+  const { broken, countedAtMost } = tally(checker, run, wave, now, true);
+  const success = run.plan.waves[wave]?.success ?? "100%";
+  if (broken.length > 0 && countedAtMost - broken.length < Math.max(1, minCount(success, countedAtMost)))
+    fail(checker, run, wave, `${broken.join(", ")} had been healthy there, and are not any more`, broken);
 }
 
 function checkWave(checker: Facts, run: ObservedRun, wave: number, now: number): void {
@@ -63,6 +73,8 @@ interface Tally {
   succeeded: number;
   failed: number;
   offline: number;
+  /** Connected sites that were healthy with the version, and report it as unhealthy now. */
+  broken: string[];
   /** Sites that count and are not in `held`. */
   others: string[];
 }
@@ -70,6 +82,7 @@ interface Tally {
 /** `passed`: sites of a passed wave report on change alone, so the last report is valid. */
 function tally(checker: Facts, run: ObservedRun, wave: number, now: number, passed = false): Tally {
   const others: string[] = [];
+  const broken: string[] = [];
   const found = {
     reachable: 0,
     countedAtLeast: 0,
@@ -78,6 +91,7 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     succeeded: 0,
     failed: 0,
     offline: 0,
+    broken,
     others,
   };
   const isUrgent = wave >= (run.provenFrom ?? Number.POSITIVE_INFINITY) || run.spec.lane === "emergency";
@@ -129,7 +143,12 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     if (report.body.held === undefined) found.countedAtLeast += 1;
     const verdict = verdictOf(report.body, given);
     const unwellFor = given.unwellSince === null ? 0 : now - given.unwellSince;
-    if (verdict === "failed" || unwellFor > durationMs(run.spec.site.deadline)) found.failed += 1;
+    // A person who promotes a later wave accepts the sites that have broken by then.
+    const mayBeWaived = checker.asks.wasPromoted(run.id, wave + 1);
+    const isOverdue = unwellFor > durationMs(run.spec.site.deadline) && !mayBeWaived;
+    if (verdict === "failed" || isOverdue) found.failed += 1;
+    const runsIt = item?.state === "committed" && given.digest.startsWith(item.digest) && item.record === given.record;
+    if (given.unwellSince !== null && runsIt && !checker.mayBeOffline.has(site)) broken.push(site);
     const isFresh = passed || now - report.confirmedAt <= 3 * durationMs(run.spec.site.reportEvery);
     if (verdict !== "healthy" || !isFresh) continue;
     found.succeeded += 1;

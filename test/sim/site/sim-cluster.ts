@@ -17,6 +17,9 @@ export interface Applied extends Pick<Revision, "version" | "given" | "record"> 
   healthyAt: number;
   /** When a `mayfly` becomes unhealthy. */
   endsAt: number;
+  /** When healthy objects broke down, and when they were repaired. */
+  brokeAt?: number;
+  repairedAt?: number;
 }
 
 interface Attempt {
@@ -62,6 +65,19 @@ export class SimCluster {
     this.restartsUntil = until;
   }
 
+  /** Healthy objects stay unhealthy until they are repaired or replaced. That happens only once. */
+  breakDown(now: number): void {
+    if (this.applied !== null && this.verdict(now).health === "healthy") this.applied.brokeAt ??= now;
+  }
+
+  repair(now: number): void {
+    if (this.applied?.brokeAt !== undefined) this.applied.repairedAt ??= now;
+  }
+
+  isBroken(): boolean {
+    return this.applied?.brokeAt !== undefined && this.applied.repairedAt === undefined;
+  }
+
   isApplied(now: number): boolean {
     return this.applied !== null && this.applied.nature !== "refused" && now >= this.applied.at;
   }
@@ -79,6 +95,7 @@ export class SimCluster {
     const { applied } = this;
     if (applied === null || now < Math.max(applied.healthyAt, this.restartsUntil))
       return { health: "progressing", reason: "starting" };
+    if (this.isBroken()) return { health: "progressing", reason: "keeps crashing" };
     switch (applied.nature) {
       case "unwell":
         return { health: "progressing", reason: "not ready" };

@@ -178,6 +178,12 @@ export class SimSite {
     this.wake();
   }
 
+  /** The objects of a bundle break down, or work again, and the agent sees that. */
+  changeHealth(bundle: string, change: "breakDown" | "repair"): void {
+    this.options.clusterOf(bundle)[change](this.context.queue.now);
+    this.wake();
+  }
+
   /** Objects were changed by hand, and the agent restored them. */
   drifts(times: number): void {
     const at = formatTimestamp(this.context.queue.now);

@@ -1,0 +1,40 @@
+import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
+import { tolerableUnhealthy } from "../../common/waves/percent.ts";
+import { type MarkedSite, SAMPLE_SIZE, type SiteCounts } from "../sites/site-counts.ts";
+import { NEVER_COUNTED } from "../sites/site-progress.ts";
+
+/** Answers questions about the sites of one wave, without the excused and the waived sites. */
+export interface WaveSites {
+  count(outcomes: Iterable<SiteOutcome>): number;
+  list(outcomes: Iterable<SiteOutcome>): Failure[];
+  sample(outcomes: readonly SiteOutcome[]): SiteSample;
+  broken: readonly MarkedSite[];
+  /** These sites are not counted, because what fails there was unhealthy before the update. */
+  excused: readonly MarkedSite[];
+}
+
+const MAY_COUNT = SITE_OUTCOMES.filter((outcome) => !NEVER_COUNTED.has(outcome));
+
+export function waveSites(wave: number, counts: SiteCounts): WaveSites {
+  const marked = counts.marked(wave);
+  const isWaived = ({ progress }: MarkedSite) => progress.isWaived === true && progress.outcome !== "succeeded";
+  const excusable = marked.filter((each) => each.progress.isExcusable && !isWaived(each));
+  const excused = excusable.length === 0 ? [] : excusable.slice(0, tolerableUnhealthy(counts.count(wave, MAY_COUNT)));
+  const leftOut = new Map([...excused, ...marked.filter(isWaived)].map(({ site, progress }) => [site, progress]));
+  const isCounted = ({ site }: { site: string }) => !leftOut.has(site);
+  const count = (outcomes: Iterable<SiteOutcome>) => {
+    const wanted = [...outcomes];
+    return counts.count(wave, wanted) - [...leftOut.values()].filter(({ outcome }) => wanted.includes(outcome)).length;
+  };
+  const list = (outcomes: Iterable<SiteOutcome>) => counts.list(wave, outcomes).filter(isCounted);
+  const firstOf = (outcomes: readonly SiteOutcome[]) =>
+    leftOut.size === 0 ? counts.sample(wave, outcomes).first : list(outcomes).slice(0, SAMPLE_SIZE);
+  return {
+    count,
+    list,
+    sample: (outcomes) => ({ count: count(outcomes), first: firstOf(outcomes) }),
+    broken: marked.filter((each) => each.progress.isBroken && isCounted(each)),
+    excused,
+  };
+}

@@ -1,0 +1,163 @@
+import { describe, expect, it } from "vitest";
+import { played, type Scenario } from "./scenario.ts";
+
+const REVERTS = "failure: { then: revertAll }";
+const sitesOf = (count: number) => Array.from({ length: count }, (_, index) => `s-${index + 1}`);
+const each = (sites: readonly string[], command: string) => sites.map((id) => command.replaceAll("ID", id)).join("; ");
+const SICK = "report ID committed v1 sick=till";
+const HEALTHY = "report ID committed v2 healthy=600";
+const GIVES_UP = "report ID reverting v1 failed=unhealthy sick=till";
+const FAILS_AGAIN = `${GIVES_UP}; explain ID till`;
+
+/** The first `sick` of the sites are unhealthy. */
+function fleetOf(count: number, sick: number): Scenario {
+  const sites = sitesOf(count);
+  return played(`fleet; ${each(sites, "  ID name=ID runs=v1")}`, each(sites.slice(0, sick), SICK));
+}
+
+/** Plays the commands, and returns what the next step prints. */
+function after(scenario: Scenario, commands: string, time = "+1s"): string {
+  scenario.run(commands.replaceAll("; ", "\n"));
+  return scenario.run(`step ${time}`);
+}
+
+/** All sites are in one wave, and those that were healthy are healthy on the new version. */
+function rollingOut(count: number, sick: number): Scenario {
+  const scenario = fleetOf(count, sick);
+  after(scenario, `rollout v2;   ${REVERTS}`);
+  after(scenario, each(sitesOf(count).slice(sick), HEALTHY));
+  return scenario;
+}
+
+describe("a site that was unhealthy before", () => {
+  it("gets the version, and is a success if that cures it", () => {
+    const scenario = rollingOut(4, 1);
+    expect(scenario.hub.itemOf("s-1")?.version).toBe("1.2.0");
+    expect(after(scenario, each(["s-1"], HEALTHY))).toContain("Completed: 4 of 4 sites are updated and healthy.");
+  });
+
+  it.each([
+    ["gives the version up", FAILS_AGAIN],
+    ["gives it up at the deadline", `report ID verifying v2 sick=till; step; ${GIVES_UP}; explain ID till late`],
+    ["gives it up while others start", `report ID verifying v2 sick=till down=3; step; ${FAILS_AGAIN}`],
+    ["commits it, and crashes again", "report ID committed v2 sick=till"],
+  ])("is not counted if it %s because of the same workload", (_, commands) => {
+    expect(after(rollingOut(4, 1), each(["s-1"], commands))).toMatch(
+      /Completed: 3 of 4 [^\n]*healthy\.\n {2}excused s-1\n/,
+    );
+  });
+
+  it.each([
+    ["another workload fails", `${GIVES_UP}; explain ID scale`],
+    [
+      "more is unhealthy at the deadline",
+      `report ID verifying v2 sick=till down=2; step; ${GIVES_UP}; explain ID till late`,
+    ],
+    ["it refuses the version", "report ID committed v1 sick=till refused=signature"],
+    ["it was healthy again when it started", `report ID committed v1 healthy=5; step; ${FAILS_AGAIN}`],
+  ])("is a failure if %s", (_, commands) => {
+    expect(after(rollingOut(4, 1), each(["s-1"], commands))).toMatch(/pos-1 reverting/);
+  });
+
+  it("neither passes nor fails its wave before it has said which workload has failed", () => {
+    const scenario = rollingOut(4, 1);
+    expect(after(scenario, each(["s-1"], GIVES_UP))).toContain("The run waits for s-1");
+    expect(after(scenario, "explain s-1 till")).toContain("completed");
+  });
+
+  it.each([
+    [9, 2, "reverting"],
+    [19, 2, "reverting"],
+    [20, 2, "completed"],
+    [20, 3, "reverting"],
+  ])("is excused up to a tenth of the wave: with %i sites, %i of them sick, the run is %s", (count, sick, phase) => {
+    expect(after(rollingOut(count, sick), each(sitesOf(sick), FAILS_AGAIN))).toContain(`pos-1 ${phase}`);
+  });
+
+  it("is still excused after an edit of the file", () => {
+    const scenario = fleetOf(4, 1);
+    after(scenario, "rollout v2");
+    after(scenario, "report s-1 committed v2 sick=till");
+    after(scenario, "rollout v2 seed=b");
+    expect(after(scenario, `${each(sitesOf(4).slice(1), HEALTHY)}; report s-1 committed v2 sick=till`)).toContain(
+      "pos-2 completed",
+    );
+  });
+
+  it("does not pause the catching up", () => {
+    const scenario = rollingOut(4, 1);
+    expect(after(scenario, `step +5m; ${each(sitesOf(4).slice(1), HEALTHY)}`)).toContain("completed");
+    expect(after(scenario, each(["s-1"], FAILS_AGAIN))).toMatch(/completed(?![^]*no further site)/);
+  });
+
+  it("counts again once the version has kept it healthy for the deadline", () => {
+    const scenario = fleetOf(4, 1);
+    after(
+      scenario,
+      "rollout v2;   waves: [{ name: lab, take: 3, sites: { matchExpressions: [{ key: name, operator: NotIn, values: [s-4] }] } }]",
+    );
+    after(scenario, each(sitesOf(3), HEALTHY));
+    expect(after(scenario, "step +31m; report s-1 committed v2 sick=till")).toContain('In the earlier wave "lab"');
+  });
+});
+
+it("a site that the version itself has made unhealthy is not excused after an edit of the file", () => {
+  const scenario = fleetOf(4, 0);
+  after(scenario, "rollout v2");
+  after(scenario, "report s-1 committed v2 sick=till");
+  after(scenario, "rollout v2 seed=b");
+  const output = after(scenario, `${each(sitesOf(4).slice(1), HEALTHY)}; report s-1 committed v2 sick=till`);
+  expect(output).toContain("The run waits for s-1");
+});
+
+describe("a wave that lacks its quorum without such a site", () => {
+  function sickCanary(): Scenario {
+    const scenario = fleetOf(3, 1);
+    after(
+      scenario,
+      `rollout v2;   waves: [{ name: lab, sites: { name: s-1 } }];   site: { reportEvery: 1h };   ${REVERTS}`,
+    );
+    return scenario;
+  }
+
+  it("pauses the run, does not revert it, and says why", () => {
+    const scenario = sickCanary();
+    expect(after(scenario, each(["s-1"], FAILS_AGAIN))).toMatch(/pos-1 paused .* s-1 was unhealthy before the update/);
+    expect(scenario.hub.itemOf("s-2")?.version).not.toBe("1.2.0");
+    expect(after(scenario, "promote ada wave=lab the box is broken")).toContain("rolling rest");
+    expect(after(scenario, each(["s-2", "s-3"], HEALTHY))).toContain("pos-1 completed");
+  });
+
+  it("stays a gate after the site has let it pass", () => {
+    const scenario = sickCanary();
+    after(scenario, each(["s-1"], HEALTHY));
+    const output = after(scenario, `report s-1 committed v2 sick=till; ${each(["s-2", "s-3"], HEALTHY)}`);
+    expect(output).toContain('In the earlier wave "lab"');
+    expect(after(scenario, "", "+30m")).toMatch(/pos-1 paused .* s-1 was unhealthy before the update/);
+  });
+});
+
+describe("the plan", () => {
+  const SEEDS = [..."abcdefghijklmnop"];
+  const planOf = (count: number, sick: number, wave: string, seed: string) =>
+    fleetOf(count, sick).run(`rollout v2 seed=${seed}\n  waves: [{ name: lab, ${wave} }]`);
+  const labOf = (plan: string) => plan.split("\n")[0]?.split(" ").slice(2) ?? [];
+
+  it.each([
+    [4, 1, "take: 3"],
+    [20, 2, "take: 90%"],
+    [20, 2, "upTo: 18"],
+  ])("with %i sites, passes over %i unhealthy ones for `%s`, and names them", (count, sick, wave) => {
+    const plan = planOf(count, sick, wave, "a");
+    expect(labOf(plan).toSorted()).toEqual(sitesOf(count).slice(sick).toSorted());
+    expect(plan.match(/(?<=passed over )\S+/g)).toEqual(sitesOf(sick));
+  });
+
+  it("chooses as if all were healthy when more than a tenth are not", () => {
+    for (const seed of SEEDS) expect(planOf(20, 3, "take: 5", seed)).toBe(planOf(20, 0, "take: 5", seed));
+  });
+
+  it("takes an unhealthy site if the wave cannot be filled without it", () => {
+    expect(planOf(4, 1, "sites: { name: s-1 }, take: 1", "a")).toMatch(/^wave lab: s-1\nwave rest: [^\n]*\n$/);
+  });
+});
