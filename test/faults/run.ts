@@ -5,8 +5,8 @@
  * `field`: a site that has joined survives faults of disks and clocks, and power cuts.
  * `production`: each part of the production set-up fails in the middle of a rollout.
  */
-import { parseArgs } from "node:util";
 import { MEMORY_FOLDER } from "../support/memory-folder.ts";
+import { parseOptions } from "../support/parse-options.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { neverTried } from "./effects.ts";
 import { playField } from "./field/play.ts";
@@ -32,7 +32,7 @@ import { bundleVictims } from "./victims.ts";
 
 const AT_ONCE = 8;
 
-const { values, positionals } = parseArgs({
+const { values, positionals } = parseOptions({
   options: {
     points: { type: "string", default: "all" },
     program: { type: "string" },

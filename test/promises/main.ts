@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { parseArgs } from "node:util";
 import type { lastOccurrence } from "../../shared/cron.ts";
 import { replace, restoreAll } from "../sim/replace-functions.ts";
 import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
+import { parseOptions } from "../support/parse-options.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { CASES } from "./cases.ts";
 import { describe, describeClusters, describeHistory } from "./describe.ts";
@@ -21,12 +21,13 @@ const LISTED = 4;
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 export async function main(args: string[]): Promise<void> {
-  const { values } = parseArgs({
+  const { values } = parseOptions({
     args,
     options: {
       depth: { type: "string", default: "2" },
       rare: { type: "string", default: "2" },
       cases: { type: "boolean", default: false },
+      name: { type: "string", short: "t", default: "" },
       pairs: { type: "boolean", default: false },
       moments: { type: "string", default: "3" },
       ends: { type: "string" },
@@ -49,8 +50,8 @@ export async function main(args: string[]): Promise<void> {
   rememberWindows();
   leaveOutSignatures();
   if (values.play !== undefined) return playOne(values.play);
-  if (values.planted) return playPlanted();
-  if (values.cases) return playCases();
+  if (values.planted) return playPlanted(values.name);
+  if (values.cases) return playCases(values.name);
   if (values.compare !== undefined) return compareEnds(values.compare);
   if (values.seeds !== undefined)
     return report(
@@ -176,9 +177,9 @@ async function compareEnds(file: string): Promise<void> {
   closeWith(counts);
 }
 
-async function playCases(): Promise<void> {
+async function playCases(wanted: string): Promise<void> {
   const counts = { passed: 0, failed: 0, skipped: 0 };
-  for (const { name, sequence, ends, shows } of CASES) {
+  for (const { name, sequence, ends, shows } of CASES.filter((each) => each.name.includes(wanted))) {
     const { breaches, facts, atRest } = await playWithVariants(parseSequence(sequence));
     const faults = breaches.map(({ kind, detail }) => `promise ${kind}: ${detail}`);
     for (const [site, history] of atRest?.clusters.get("pos") ?? []) {
@@ -195,9 +196,9 @@ async function playCases(): Promise<void> {
   closeWith(counts);
 }
 
-async function playPlanted(): Promise<void> {
+async function playPlanted(wanted: string): Promise<void> {
   const counts = { passed: 0, failed: 0, skipped: 0 };
-  for (const { name, promise, sequence, functions } of PLANTED_BUGS) {
+  for (const { name, promise, sequence, functions } of PLANTED_BUGS.filter((bug) => bug.name.includes(wanted))) {
     const [without] = (await playWithVariants(parseSequence(sequence))).breaches;
     for (const [key, by] of Object.entries(functions)) replace(key, by as never);
     const { breaches } = await playWithVariants(parseSequence(sequence));

@@ -1,4 +1,4 @@
-import { parseArgs } from "node:util";
+import { parseOptions } from "../support/parse-options.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { PLANTED_BUGS, type PlantedBug } from "./bugs/planted-bugs.ts";
 import { runEmptyEvents } from "./event-queue.ts";
@@ -8,7 +8,7 @@ import { type Outcome, type SimulationOptions, simulate } from "./simulation.ts"
 import { leaveOutSignatures } from "./unsigned-frames.ts";
 
 export async function main(args: string[]): Promise<void> {
-  const { values } = parseArgs({
+  const { values } = parseOptions({
     args,
     options: {
       seeds: { type: "string", default: "20" },

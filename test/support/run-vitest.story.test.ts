@@ -52,7 +52,7 @@ test.each(globSync("{,*/}vitest.config.ts", { cwd: TESTS }).filter((config) => !
   "the runner of %s knows `-t` and `--watch`, and answers a mistake with its options",
   (config) => {
     const { status, stderr } = run(join(TESTS, config, "../run.ts"), "-t", "name", "--watch", "--wtach");
-    expect(stderr).toMatch(/^Unknown option '--wtach'\nOptions of every suite:\n/);
+    expect(stderr).toMatch(/^Unknown option '--wtach'\nOptions: .*--name VALUE, --watch\n/);
     expect(status).toBe(2);
   },
 );

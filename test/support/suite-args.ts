@@ -1,4 +1,5 @@
-import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
+import type { ParseArgsOptionsConfig, parseArgs } from "node:util";
+import { parseOptions } from "./parse-options.ts";
 
 /** Which tests of a suite run, and whether they run again after each change. */
 export interface Selection {
@@ -13,10 +14,9 @@ export interface Selection {
 const COMMON = {
   name: { type: "string", short: "t" },
   watch: { type: "boolean", short: "w" },
-  help: { type: "boolean", short: "h" },
 } as const;
 
-const USAGE = `Options of every suite:
+const USAGE = `Every suite has these:
   FILTER...        only the files whose paths contain one of these texts
   -t, --name NAME  only the tests whose names contain this text, or match it as a regular expression
   -w, --watch      build the programs and run these tests again after each change
@@ -24,25 +24,14 @@ const USAGE = `Options of every suite:
 
 type Values<Own extends ParseArgsOptionsConfig> = ReturnType<typeof parseArgs<{ options: Own }>>["values"];
 
-/** Reads the options of every suite, and a suite's own. Ends the process after `--help` or a mistake. */
+/** Reads the options of every suite, and a suite's own. */
 export function parseSuiteArgs<const Own extends ParseArgsOptionsConfig>(
   own: Own,
 ): { values: Values<Own>; selection: Selection } {
-  const names = Object.entries(own).map(([name, { type }]) => (type === "string" ? `--${name} VALUE` : `--${name}`));
-  const usage = names.length === 0 ? USAGE : `${USAGE}Options of this suite: ${names.join(", ")}\n`;
-  try {
-    const options: typeof COMMON = { ...own, ...COMMON };
-    const { values, positionals } = parseArgs({ options, allowPositionals: true });
-    if (values.help) {
-      process.stdout.write(usage);
-      process.exit(0);
-    }
-    const name = values.name === undefined ? undefined : namePattern(values.name);
-    return { values: values as Values<Own>, selection: { filters: positionals, name, watch: values.watch } };
-  } catch (error) {
-    process.stderr.write(`${(error as Error).message.split(". ")[0]}\n${usage}`);
-    process.exit(2);
-  }
+  const options: typeof COMMON = { ...own, ...COMMON };
+  const { values, positionals } = parseOptions({ options, allowPositionals: true }, USAGE);
+  const name = values.name === undefined ? undefined : namePattern(values.name);
+  return { values: values as Values<Own>, selection: { filters: positionals, name, watch: values.watch } };
 }
 
 /** People paste names with brackets and dots, which a regular expression alone would not find. */

@@ -3,8 +3,8 @@
  * running. With `--exit` it plays all parts, and the exit code is 0 if all succeed. Options:
  * `--sites N` (3 to 12), `--k8s real`, `--kubernetes oldest|newest`.
  */
-import { parseArgs } from "node:util";
 import { formatError } from "../../../shared/errors.ts";
+import { parseOptions } from "../../support/parse-options.ts";
 import { closeWith } from "../../support/run-vitest.ts";
 import { labClusters, realClusters } from "./clusters.ts";
 import { startControls } from "./controls.ts";
@@ -12,7 +12,7 @@ import { type Stage, setStage } from "./stage.ts";
 import { type Part, ROLLOUT, STORY } from "./story.ts";
 import { Undo } from "./undo.ts";
 
-const { values } = parseArgs({
+const { values } = parseOptions({
   options: {
     exit: { type: "boolean", default: false },
     sites: { type: "string" },
