@@ -7,3 +7,9 @@ export function formatDuration(seconds: number): string {
   if (hours > 0) return `${hours} h ${minutes % 60} min`;
   return minutes > 0 ? `${minutes} min` : `${Math.floor(seconds)} s`;
 }
+
+/** Formats a duration that a person has chosen, without rounding it: `100 s`, `5 min` or `2 h`. */
+export function formatExactDuration(seconds: number): string {
+  if (seconds === 0 || seconds % 60 !== 0) return `${seconds} s`;
+  return seconds % 3600 === 0 ? `${seconds / 3600} h` : `${seconds / 60} min`;
+}

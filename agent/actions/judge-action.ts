@@ -1,4 +1,4 @@
-import { formatDuration } from "../../shared/format-duration.ts";
+import { formatExactDuration } from "../../shared/format-duration.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import type { ActionRun } from "../../shared/messages/action-run.ts";
 import { condition } from "../observe/conditions.ts";
@@ -25,11 +25,16 @@ export function judgeAction(
   if (job === null) return withoutCode("unknown", "has no result, because its Job is gone or was never created");
   const status = objectAt(job, "status");
   const failure = condition(status, "Failed") ?? condition(status, "FailureTarget");
-  const timeout = formatDuration(timeoutMs / 1000);
+  const timeout = formatExactDuration(timeoutMs / 1000);
   const stopped = withoutCode("failed", `was stopped after its timeout of ${timeout}`);
-  if (failure?.["reason"] === "DeadlineExceeded") return stopped;
   const container = currentContainer(live);
   const exit = lastExitOf(container ?? {});
+  if (failure?.["reason"] === "DeadlineExceeded") {
+    // The agent was down at the deadline, so it cannot know whether the container had ended before.
+    if (pod === null)
+      return withoutCode("unknown", `has no result, because its Pod was deleted after its timeout of ${timeout}`);
+    if (!hasEndedByItself(job, pod, exit)) return stopped;
+  }
   if (exit["exitCode"] === 0 || condition(status, "Complete") !== undefined)
     return { state: "succeeded", exitCode: 0, message: "succeeded with exit code 0" };
   const problem = pod === null ? "Kubernetes has not created its Pod" : podProblem(pod)?.message;
@@ -56,6 +61,17 @@ export function currentContainer({ job, pod }: LiveAction): JsonObject | undefin
     containerStatuses(pod).find((status) => status["name"] === name),
   );
   return statuses.find((status) => lastExitOf(status ?? {})["exitCode"] !== 0) ?? statuses.at(-1);
+}
+
+/**
+ * After a reboot, Kubernetes can fail a Job for its deadline although the container had ended in
+ * time. But a container that Kubernetes has stopped at the deadline may exit with 0, too.
+ */
+function hasEndedByItself(job: KubeObject, pod: KubeObject, { exitCode, finishedAt }: JsonObject): boolean {
+  if (exitCode === undefined) return false;
+  if (pod.metadata["deletionTimestamp"] === undefined) return true;
+  const startedAt = Date.parse(String(objectAt(job, "status")["startTime"]));
+  return Date.parse(String(finishedAt)) < startedAt + Number(objectAt(job, "spec")["activeDeadlineSeconds"]) * 1000;
 }
 
 function judgeExit({ exitCode, reason = "Error" }: JsonObject): ActionVerdict {

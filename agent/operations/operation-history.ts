@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { formatDuration } from "../../shared/format-duration.ts";
+import { formatDuration, formatExactDuration } from "../../shared/format-duration.ts";
 import { actionRun } from "../../shared/messages/action-run.ts";
 import { type ReportedSuspension, SUSPENSION_NOTE_MAX_LENGTH } from "../../shared/messages/suspension.ts";
 
@@ -146,7 +146,7 @@ export function rateLimit(done: string, times: readonly number[], { gapMs, perDa
   if (oldest !== undefined)
     return `${done} ${perDay === 1 ? "once" : `${perDay} times`} within a day: ${tryAgain(oldest + DAY_MS)}`;
   const next = Math.max(...times) + gapMs;
-  return next > now ? `${done} less than ${formatMs(gapMs)} ago: ${tryAgain(next)}` : null;
+  return next > now ? `${done} less than ${formatExactDuration(gapMs / 1000)} ago: ${tryAgain(next)}` : null;
 }
 
 export function reportedOf({ bundle, by, note, from, to, until }: Suspension): ReportedSuspension {

@@ -44,7 +44,7 @@ interface OperationTrackerDeps {
   clock: Clock;
   log: Log;
   isClockSynced(): boolean;
-  /** This is called when a suspension has begun or ended. */
+  /** This is called for each event, such as the end of a suspension or of an action. */
   onChange(): void;
 }
 
@@ -159,7 +159,6 @@ export class OperationTracker {
         ...about(bundle),
         words: `the suspension of ${bundle ?? "every bundle"} has ended`,
       });
-    if (hasNews) this.deps.onChange();
   }
 
   private save(history: OperationHistory): void {
@@ -181,6 +180,7 @@ export class OperationTracker {
     const { kind, ...details } = event;
     log.info(details, kind);
     this.tryTo("store an event", () => store.addEvents([{ at: formatTimestamp(clock.now()), ...event }]));
+    this.deps.onChange();
   }
 
   /** A full disk must not prevent a repair. The history in memory still counts. */

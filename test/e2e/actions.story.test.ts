@@ -69,6 +69,7 @@ test("a waiting command gets the result of an action that ended while hub and ag
   const run = () => promisify(execFile)(process.execPath, command, { cwd: dir }).then(({ stdout }) => stdout, String);
   const waiting = run();
   await wait("the Pod starts", async () => JSON.stringify(await pods()).includes("containerStatuses"));
+  await wait("the hub has the event", async () => JSON.stringify(await hub.events()).includes("(id a) was started"));
   await Promise.all([hub.kill(), site.kill()]);
   const [pod] = await pods();
   const status = { phase: "Succeeded", containerStatuses: [{ name: "test", state: { terminated: { exitCode: 0 } } }] };

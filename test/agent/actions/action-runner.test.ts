@@ -54,9 +54,12 @@ async function shop(template = job("ready"), changes: Partial<ActionDeclaration>
   const kube = Object.assign(Object.create(site.kube) as Kube, { apply });
   const sources = () =>
     site.cache.bundleStates().map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
+  /** Has the number of stored events at each time that the agent was told to send them. */
+  const announced: number[] = [];
+  const onChange = (): void => void announced.push(site.cache.unconfirmedEvents());
   const open = (dataDir: string) => {
     const common = { clock, log: quiet, store: site.cache, files: operationFiles(dataDir, quiet) };
-    const tracker = new OperationTracker({ ...common, isClockSynced: () => false, onChange: () => {} });
+    const tracker = new OperationTracker({ ...common, isClockSynced: () => false, onChange });
     const runner = new ActionRunner({ ...common, sources, tracker, kube, dataDir });
     return { runner, stop: () => [runner, tracker].forEach((part) => part.stop()) };
   };
@@ -66,6 +69,7 @@ async function shop(template = job("ready"), changes: Partial<ActionDeclaration>
   return {
     site,
     sent,
+    announced,
     faults,
     dataDir,
     skip: (ms: number) => (time += ms),
@@ -105,6 +109,14 @@ test("a run gives its exit code and harmless output, and leaves no Job and no ou
     "the action test (id a) was started for the hub",
     "the action test (id a) failed with exit code 1",
   ]);
+});
+
+test("the start and the end of an action each make the agent send its event", async () => {
+  const { run, ended, site, announced } = await shop(job("crash"));
+  const before = site.cache.unconfirmedEvents();
+  await run("a");
+  await ended();
+  expect(announced).toEqual([before + 1, before + 2]);
 });
 
 test.each([
