@@ -11,5 +11,5 @@ waves:
 failure: { over: 1%, then: pause }
 # Longer than health.deadline of the bundle.
 site: { deadline: 4h }
-# Sites start between 1 and 4 at night, in their own time zone.
-windows: [{ cron: "0 1 * * *", for: 3h, zone: site }]
+# Sites start between 1 and 3 at night, in their own time zone. The Plan reboots no node after 4.
+windows: [{ cron: "0 1 * * *", for: 2h, zone: site }]

@@ -28,16 +28,53 @@ async function run(file: string, container: unknown[], programs: Record<string, 
 }
 
 describe("examples/os-patch", () => {
-  // The script reaches the node only through `nsenter`, whose stand-in prints the last word and runs nothing.
-  const nsenter = 'for last; do :; done; printf "%s " "$last"; [ "$last" != "$FAILS" ]';
+  // The script reaches the node only through `nsenter`. Its stand-in prints the last word of each
+  // command that would change the node. It runs only `date`, at the time $NOW, or $LATER after apt.
+  const nsenter = `shift 4; for last; do :; done
+    case "$1 $2" in
+      "test -f") exec /usr/bin/test -f "$last";;
+      "test -e") case "$last" in /run/*) [ "$REBOOT" ];; *) [ -e patched ] || [ "$PATCHED" = "$last" ];; esac;;
+      timedatectl*) echo "$SYNCED";;
+      env*) [ -e patched ] && NOW=\${LATER:-$NOW}; exec /usr/bin/env "$2" /bin/date -d "2026-07-01 $NOW UTC" "$last";;
+      touch*) : >patched;;
+      *) printf "%s " "$last"; [ "$last" != "$FAILS" ];;
+    esac`;
+  const programs = { nsenter, sleep: ":", tr: 'exec /usr/bin/tr "$@"' };
+  const plan = parseAllDocuments(read("os-patch/manifests/plan.yaml")).at(-1)?.toJS() as {
+    spec: { upgrade: { envs: { name: string; value: string }[] } };
+  };
+  const atNight = {
+    ...Object.fromEntries(plan.spec.upgrade.envs.map(({ name, value }) => [name, value])),
+    SITE_ZONE: "Asia.Tokyo",
+    SYSTEM_UPGRADE_PLAN_LATEST_VERSION: "round-2",
+    // It is 01:00 in Tokyo.
+    NOW: "16:00",
+    SYNCED: "yes",
+    REBOOT: "required",
+  };
+  const [PATCHED, NOON] = ["/var/lib/os-patch.round-2", "03:00"];
 
   test.each([
-    ["succeeds if no reboot is required", "/run/reboot-required", 0, "-a update upgrade /run/reboot-required"],
-    ["does not succeed before a required reboot", "", 1, "-a update upgrade /run/reboot-required reboot"],
-    ["fails without its repository", "update", 1, "-a update"],
-    ["does not reboot after a failed upgrade", "upgrade", 1, "-a update upgrade"],
-  ])("%s", async (_title, FAILS, code, output) => {
-    const result = await run("os-patch/manifests/plan.yaml", ["spec", "upgrade"], { nsenter, sleep: ":" }, { FAILS });
+    ["succeeds if no reboot is required", { REBOOT: "" }, 0, "-a update upgrade"],
+    ["does not succeed before a required reboot", {}, 1, "-a update upgrade reboot"],
+    ["fails without its repository", { FAILS: "update" }, 1, "-a update"],
+    ["does not reboot after a failed upgrade", { FAILS: "upgrade" }, 1, "-a update upgrade"],
+    ["does nothing if its Job is recreated at noon", { NOW: NOON }, 1, ""],
+    ["does nothing just before the window", { NOW: "15:59" }, 1, ""],
+    [
+      "does not reboot if the window closes during the upgrade",
+      { NOW: "18:59", LATER: "19:00" },
+      1,
+      "-a update upgrade",
+    ],
+    ["does not reboot a patched node at noon", { PATCHED, NOW: NOON }, 1, ""],
+    ["reboots a patched node in a later night", { PATCHED }, 1, "reboot"],
+    ["succeeds after the reboot, even if the window has closed", { PATCHED, NOW: NOON, REBOOT: "" }, 0, ""],
+    ["patches again in the next round", { PATCHED: "/var/lib/os-patch.round-1", REBOOT: "" }, 0, "-a update upgrade"],
+    ["does not trust a clock that is not synchronized", { SYNCED: "no" }, 1, ""],
+    ["does not take UTC for an unknown time zone", { SITE_ZONE: "unknown", NOW: "02:00" }, 1, ""],
+  ])("%s", async (_title, env, code, output) => {
+    const result = await run("os-patch/manifests/plan.yaml", ["spec", "upgrade"], programs, { ...atNight, ...env });
     expect(result).toEqual({ code, output });
   });
 

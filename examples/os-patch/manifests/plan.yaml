@@ -8,7 +8,7 @@ apiVersion: upgrade.cattle.io/v1
 kind: Plan
 metadata: { name: os-patch, namespace: system-upgrade }
 spec:
-  # Each node is patched once for each value. Change it to start the next round.
+  # Each node is patched once for each value. To start the next round, use a value that is new.
   version: round-1
   concurrency: 1
   nodeSelector: { matchLabels: { kubernetes.io/os: linux } }
@@ -17,6 +17,11 @@ spec:
   jobActiveDeadlineSecs: 3600
   upgrade:
     image: busybox:1.37.0
+    envs:
+      - { name: SITE_ZONE, value: "${ZONE}" }
+      # A node is patched and rebooted only from this hour, and before that hour, of its site.
+      - { name: FROM_HOUR, value: "1" }
+      - { name: BEFORE_HOUR, value: "4" }
     command: [sh, -ec]
     args:
       - |
@@ -26,13 +31,31 @@ spec:
           on_node systemd-run --wait --collect --property=SyslogIdentifier=os-patch \
             --setenv=DEBIAN_FRONTEND=noninteractive "$@"
         }
-        # This completes an installation that a power cut has interrupted.
-        as_unit dpkg --force-confdef --force-confold --configure -a
-        # Without this option, apt succeeds although it cannot reach its repository.
-        as_unit apt-get -o APT::Update::Error-Mode=any update
-        as_unit apt-get -y -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confdef \
-          -o Dpkg::Options::=--force-confold --with-new-pkgs upgrade
+        refuse() { echo "$1" >&2; exit 1; }
+        # The controller recreates a failed Job whenever it restarts, at any time of the day. The
+        # `window` of a Plan does not prevent that, and neither does the window of the rollout.
+        require_window() {
+          zone=$(echo "$SITE_ZONE" | tr . /)
+          on_node test -f "/usr/share/zoneinfo/$zone" || refuse "this node does not know the time zone $zone"
+          synced=$(on_node timedatectl show --value --property=NTPSynchronized)
+          [ "$synced" = yes ] || refuse "the clock of this node is not synchronized"
+          hour=$(on_node env TZ="$zone" date +%-H)
+          [ "$hour" -ge "$FROM_HOUR" ] && [ "$hour" -lt "$BEFORE_HOUR" ] || refuse "the window of this site is closed"
+        }
+        # With this file, the Pod after a reboot succeeds even if the window has closed since.
+        patched="/var/lib/os-patch.$SYSTEM_UPGRADE_PLAN_LATEST_VERSION"
+        if ! on_node test -e "$patched"; then
+          require_window
+          # This completes an installation that a power cut has interrupted.
+          as_unit dpkg --force-confdef --force-confold --configure -a
+          # Without this option, apt succeeds although it cannot reach its repository.
+          as_unit apt-get -o APT::Update::Error-Mode=any update
+          as_unit apt-get -y -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confdef \
+            -o Dpkg::Options::=--force-confold --with-new-pkgs upgrade
+          on_node touch "$patched"
+        fi
         if on_node test -e /run/reboot-required; then
+          require_window
           # The reboot ends this Pod. The Job's next Pod succeeds, which proves that the node is back.
           on_node systemctl reboot
           sleep 900
