@@ -89,6 +89,14 @@ function checkSources(status: Status, since: number): Finding[] {
   });
 }
 
+function checkSettings({ networkSettings, site }: Status): Finding[] {
+  if (networkSettings === undefined) return [];
+  const { state, text } = networkSettings;
+  if (state === "in-use") return [ok("settings", `the signed network settings are in use: ${text}`)];
+  const fix = `ask the operator to run \`skerry network set ${site}\` with working settings, or \`skerry network reset ${site}\``;
+  return [bad("settings", `the signed network settings are given up for now, because ${text}`, fix)];
+}
+
 /**
  * Checks what the running agent reports. `since` is the time, in ms, when it was asked to poll its
  * sources.
@@ -108,6 +116,7 @@ export function checkStatus(status: Status, since: number): Finding[] {
     record === null
       ? bad("site", "no site record names the keys of this machine", "sign one with the keys in the agent's log")
       : ok("site", `site record ${record}`),
+    ...checkSettings(status),
     ...checkSources(status, since),
     ...(hub === null || hub.connected
       ? []

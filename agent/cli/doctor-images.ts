@@ -7,12 +7,10 @@ import { type ClusterNode, clusterNode } from "../images/nodes.ts";
 import { connect } from "../kube/connect.ts";
 import type { Status } from "../status/status.ts";
 
-/**
- * Returns no findings if no node asks the agent for images, or if the API server does not answer.
- */
+/** Returns no findings if the agent cannot read the nodes. */
 export async function checkImages(config: AgentConfig, status: Status | null): Promise<Finding[]> {
   const nodes = await readNodes(config).catch(() => []);
-  if (!nodes.some(({ asksAgent }) => asksAgent)) return [];
+  if (nodes.length === 0) return [];
   const messages = status?.bundles.flatMap(({ images }) => images?.message ?? []) ?? [];
   return [await imagesFinding({ nodes, sources: config.sources, messages, store: imageStoreIn(config.dataDir) })];
 }
@@ -31,10 +29,20 @@ interface SiteImages {
   store: ImageStore;
 }
 
+/** A site need not use the mirror, so this is a fault only if a node cannot reach a registry. */
+function registryFinding(nodes: readonly string[], messages: readonly string[]): Finding {
+  const failure = messages.find((message) => message.includes(SET_UP_NODE));
+  const cure = `run \`${SET_UP_NODE}\` on each node, and give the bundles \`imageMirror\``;
+  return failure === undefined
+    ? ok("images", `${describeNotAsking(nodes)}. If only the agent's connection to the hub gets out, ${cure}`)
+    : bad("images", `cannot download ${failure}`, cure);
+}
+
 /** Verifies all stored files. The agent downloads a damaged file again. */
 export async function imagesFinding({ nodes, sources, messages, store }: SiteImages): Promise<Finding> {
   const fix = `run \`${SET_UP_NODE}\` there`;
   const others = nodes.flatMap(({ name, asksAgent }) => (asksAgent ? [] : name));
+  if (others.length === nodes.length) return registryFinding(others, messages);
   if (others.length > 0) return bad("images", describeNotAsking(others), fix);
   const bypasses = new Set(messages.flatMap((message) => (message.includes(NOT_ASKED) ? message.split(":", 1) : [])));
   if (bypasses.size > 0)

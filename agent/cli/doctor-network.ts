@@ -18,14 +18,26 @@ export async function checkHubConnections(
   connector: SiteConnector,
   link: Status["hub"],
 ): Promise<Finding[]> {
-  // A direct connection would hide a proxy that fails.
-  const configured = connector.withoutFallback();
-  const results = await Promise.all(hubs.map((hub) => checkConnection(hub, configured, link)));
+  const results = await Promise.all(
+    hubs.map(async (hub) => {
+      // A direct connection would hide a proxy that fails.
+      const steps = await checkConnection(hub, connector.withoutFallback(), link);
+      return steps.map((step) => blameNoProxy(step, new URL(hub.url), connector));
+    }),
+  );
   return (
     results.find((steps) => steps.every(({ isOk }) => isOk)) ??
     results.find((steps) => steps.some(isAnswer)) ??
     results.flat()
   );
+}
+
+/** curl ignores some entries of `NO_PROXY` that Skerry follows, so its test can hide this cause. */
+function blameNoProxy(step: Finding, hub: URL, connector: SiteConnector): Finding {
+  if (step.isOk || !["DNS", "TCP"].includes(step.check) || connector.proxyFor(hub) !== null) return step;
+  if (!connector.hasProxy) return step;
+  const message = `${step.message}; the proxy is not used, because NO_PROXY or --noproxy covers ${hub.hostname}`;
+  return bad(step.check, message, `if only the proxy reaches the hub, remove that entry; otherwise ${step.fix}`);
 }
 
 function isAnswer({ check, isOk }: Finding): boolean {

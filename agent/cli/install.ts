@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { dump } from "js-yaml";
+import { describeSettings } from "../../shared/documents/network-settings.ts";
 import { AGENT_RIGHTS, type AgentRights } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
@@ -10,6 +11,7 @@ import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { readHidden } from "../../shared/process/hidden-prompt.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { VERSION } from "../../shared/version.ts";
+import { SECRET } from "../identity/backup-secret.ts";
 import { checkImage, DEFAULT_IMAGE } from "../install/agent-image.ts";
 import { AGENT_NAME } from "../install/agent-objects.ts";
 import { applyInstall, applyObjects } from "../install/apply-install.ts";
@@ -34,7 +36,8 @@ import {
 } from "../install/plan-install.ts";
 import { readPresent } from "../install/read-present.ts";
 import { removeInstaller } from "../install/remove-installer.ts";
-import { K3S_HOSTS, K3S_REGISTRIES, remindOfNodes, setUpNode } from "../install/set-up-node.ts";
+import { K3S_HOSTS, K3S_REGISTRIES, remindOfNodes, remindOfProxy, setUpNode } from "../install/set-up-node.ts";
+import { signedSettingsIn } from "../install/signed-settings.ts";
 import { siteBundles } from "../install/site-bundles.ts";
 import { waitUntilUp } from "../install/wait-until-up.ts";
 import type { Kube } from "../kube/kube.ts";
@@ -92,7 +95,7 @@ export function installCommand(program: Command): Command {
     .option("--k3s <file>", "write one file for /var/lib/rancher/k3s/server/manifests, and change nothing");
   return withNetworkOptions(command).action(async (options: Options) => {
     const settings = await readNetworkOptions(options, { path: resolve, readHidden });
-    const network: KnownNetwork = { options: settings, env: process.env, stored: {} };
+    const network: KnownNetwork = { options: settings, env: process.env, stored: {}, signed: {} };
     if (options.k3s !== undefined) return writeK3sFile(options.k3s, imageOf(options), options, network);
     if (options.print === true) return printObjects(imageOf(options), options, network);
     // This call fails early without an image. Setting up one more node needs no image.
@@ -134,7 +137,9 @@ async function install(kube: Kube, options: Options, network: KnownNetwork): Pro
   // A site that never joined has no join file. Its configuration has everything except the address
   // of the hub.
   const known = options.join === undefined ? present.configured : null;
-  const source = await openInstallSource({ ...known, ...options }, { ...network, stored: present.network.variables });
+  const signed = signedSettingsIn(await kube.get(SECRET));
+  const stored = present.network.variables;
+  const source = await openInstallSource({ ...known, ...options }, { ...network, stored, signed });
   if (source.distrust !== null) warn(formatError(source.distrust));
   const bundles = present.site === null ? source.bundles : await bundlesOfSite(kube, source);
   const chosen = options.rights ?? present.chosenRights;
@@ -145,11 +150,14 @@ async function install(kube: Kube, options: Options, network: KnownNetwork): Pro
   const moved = await applyObjects(kube, await hubAddressObjects(kube, source.hub), systemClock);
   if (moved.length > 0) say(`If its hub does not answer, the agent now asks ${source.hub} for a newer root.`);
   for (const line of await setUpImages(kube, options)) say(line);
+  if (source.connector.proxyFor(new URL(source.hub)) !== null) for (const line of await remindOfProxy(kube)) warn(line);
   if (!(await isImageUsable(kube, plan, image, options))) return 3;
   for (const line of await applyInstall(kube, plan, systemClock)) say(line);
   const hasSettings = Object.keys(source.variables).length > 0;
   if (hasSettings)
     say(`The agent has these network settings: ${describeNetwork(nextNetwork(present.network, source.variables))}.`);
+  if (hasSettings && Object.keys(signed).length > 0)
+    say(`Its signed settings take precedence while they work: ${describeSettings(signed)}.`);
   if (plan.acting !== AGENT_NAME) {
     if (hasSettings && !(await comesUp(kube, options))) return 3;
     for (const line of await enableFailover()) say(line);

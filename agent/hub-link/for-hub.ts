@@ -2,7 +2,7 @@ import { ERROR_CODES, type ErrorCode } from "../../shared/errors.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import { type EventKind, MAX_EVENT_TEXT, type SiteEvent } from "../../shared/messages/event.ts";
 import { describeKept } from "../../shared/messages/kept-objects.ts";
-import { type PreparedRevision } from "../../shared/messages/report.ts";
+import { type PreparedRevision, type ReportedImages } from "../../shared/messages/report.ts";
 import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { shortenMessage } from "../../shared/shorten-message.ts";
@@ -21,7 +21,7 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
-  if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutItemField(known, "crashes"));
+  if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutNetworkCauses(withoutItemField(known, "crashes")));
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutItemField(known, "awaitedNode"));
   if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
@@ -37,6 +37,23 @@ function before070(report: UnnumberedReport): UnnumberedReport {
     return first === undefined ? item : { ...item, waitingOn: cutWaitingText(describeKept(first)) };
   });
   return { ...known, items };
+}
+
+/** Hubs before 0.7.0 read from the message of `images` that a node needs to be set up. */
+function withoutNetworkCauses(report: UnnumberedReport): UnnumberedReport {
+  let known = report;
+  if (report.network?.proxyProblem !== undefined) {
+    const { proxyProblem: _, ...network } = report.network;
+    known = { ...known, network };
+  }
+  if (report.images?.some(({ needsSetUp }) => needsSetUp))
+    known = { ...known, images: report.images.map(withoutNeedsSetUp) };
+  return known;
+}
+
+function withoutNeedsSetUp(images: ReportedImages): ReportedImages {
+  const { needsSetUp: _, ...known } = images;
+  return known;
 }
 
 function before060(report: UnnumberedReport): UnnumberedReport {

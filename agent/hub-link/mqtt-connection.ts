@@ -3,7 +3,7 @@ import { AppError, messageOf } from "../../shared/errors.ts";
 import "../../shared/messages/packet-numbers.ts";
 import { packetSizeLimit } from "../../shared/messages/packet-size-limit.ts";
 import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
-import type { SiteNetwork, TransportName } from "../../shared/messages/site-network.ts";
+import { MAX_SETTINGS_TEXT, type SiteNetwork, type TransportName } from "../../shared/messages/site-network.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { KEEPALIVE_MAX_SECONDS, type Keepalive } from "./keepalive.ts";
 import { type Progress, progressOf } from "./next-route.ts";
@@ -97,8 +97,14 @@ export class MqttConnection implements Connection {
 
   get network(): SiteNetwork {
     const { transport, keepalive } = this.options;
-    const { proxy, failedProxy } = this.transport ?? {};
-    return { transport, ...(proxy && { proxy }), ...(failedProxy && { failedProxy }), keepalive: keepalive.describe() };
+    const { proxy, failedProxy, proxyProblem } = this.transport ?? {};
+    return {
+      transport,
+      ...(proxy && { proxy }),
+      ...(failedProxy && { failedProxy }),
+      ...(proxyProblem && { proxyProblem: proxyProblem.slice(0, MAX_SETTINGS_TEXT).toWellFormed() }),
+      keepalive: keepalive.describe(),
+    };
   }
 
   get offersFiles(): boolean {

@@ -6,8 +6,8 @@ import type { Link, LinkEvents } from "./link.ts";
 import { MqttConnection } from "./mqtt-connection.ts";
 import { afterFailure, afterSuccess, beginsRound, firstSearch } from "./next-route.ts";
 import { type ConnectionEvents, keepConnected, type ReconnectOptions } from "./reconnect.ts";
+import { proxyWorks, RouteProbe, webSocketWorks } from "./route-probe.ts";
 import type { HubEndpoint } from "./transport.ts";
-import { WebSocketProbe } from "./web-socket-probe.ts";
 
 export interface MqttOptions extends ReconnectOptions, KeepaliveOptions, Pick<HubEndpoint, "ca" | "connector"> {
   /**
@@ -41,7 +41,8 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
   const hubs = [options.url].flat().map(validAddress);
   // NATs and brokers count real time, whatever clock the rest of the agent is given.
   const keepalive = new Keepalive(options, systemClock);
-  const probe = new WebSocketProbe(options);
+  const webSocketProbe = new RouteProbe(webSocketWorks, options);
+  const proxyProbe = new RouteProbe(proxyWorks, options);
   let search = firstSearch(hubs);
   let number = options.lastNumber ?? 0;
 
@@ -65,13 +66,17 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
         wasUp = true;
         search = afterSuccess(search);
         keepalive.onUp();
-        if (transport === "https") probe.start({ ...attempt, url: urlOf(hub, "websocket") }, returnToWebSocket);
-        else probe.reset();
+        if (transport === "https")
+          webSocketProbe.start({ ...attempt, url: urlOf(hub, "websocket") }, returnToWebSocket);
+        else webSocketProbe.reset();
+        if (connection.network.failedProxy === undefined) proxyProbe.reset();
+        else proxyProbe.start(attempt, () => connection.leave("the proxy works again, so the agent returns to it"));
         on.onUp();
       },
       onMessage: on.onMessage,
       onEnd: (reason, mustWait = false) => {
-        probe.stop();
+        webSocketProbe.stop();
+        proxyProbe.stop();
         keepalive.onEnd();
         if (!wasUp && !mustWait) search = afterFailure(search, connection.progress, hubs);
         on.onEnd(reason, mustWait);

@@ -18,6 +18,8 @@ export interface Transport {
   proxy?: string | undefined;
   /** The same for a proxy that is set, but was left out because it failed. */
   failedProxy?: string | undefined;
+  /** Says why that proxy failed. */
+  proxyProblem?: string | undefined;
   /** The issuer of the server's certificate, if that is not the hub's own certificate. */
   proxyIssuer?: string | undefined;
   /** This is true if the hub accepts `up/file` on this connection. */

@@ -54,7 +54,7 @@ export interface ImageKeeperDeps {
   /** Name of the agent's own Deployment. */
   deployment: string;
   mirror: Pick<SiteMirror, "want" | "stateOf" | "wasAskedFor">;
-  registries: Pick<RegistryProbe, "answerFor">;
+  registries: Pick<RegistryProbe, "answerFor" | "hasProxy">;
 }
 
 const POD = { apiVersion: "v1", kind: "Pod" };
@@ -268,7 +268,7 @@ export class ImageKeeper {
     };
     const failed = holder.images.filter((image) => existing?.errors.has(image));
     if (failed.some(isBypassed)) return bypassState(holder);
-    return holderState(holder, this.live, clock.monotonic(), (image) => registries.answerFor(image));
+    return holderState(holder, this.live, clock.monotonic(), registries);
   }
 }
 

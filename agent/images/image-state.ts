@@ -1,7 +1,7 @@
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
-import type { RegistryAnswer } from "./registry-probe.ts";
+import type { RegistryAnswer, RegistryProbe } from "./registry-probe.ts";
 
 /**
  * The state of a version's images at this site. `unprotected` means that no holder can run, so the
@@ -10,6 +10,8 @@ import type { RegistryAnswer } from "./registry-probe.ts";
 export interface ImageState {
   state: "refused" | "downloading" | "unprotected" | "present";
   message: string;
+  /** The download waits until a person sets up a node. */
+  needsSetUp?: true;
 }
 
 /**
@@ -48,6 +50,14 @@ const HIDDEN_CAUSES: ReadonlyMap<RegistryAnswer | null, string> = new Map([
   ["silent", "the registry does not answer, and the agent lacks the image"],
 ]);
 
+const HIDDEN_BEHIND_PROXY =
+  "the agent lacks the image, and its proxy does not apply to the node: give the bundle `imageMirror`, or check the pull secret";
+/**
+ * Matches Go's errors for a direct connection that did not open. If containerd has a proxy of its
+ * own, the error says `proxyconnect`.
+ */
+const NOT_REACHED = /(?<!proxyconnect tcp: )(dial tcp\b.*)/s;
+
 /**
  * A version stops waiting for a holder that has not started within this time, because the version
  * itself may repair the Pod network.
@@ -64,15 +74,12 @@ export function worstOf(states: readonly ImageState[]): ImageState {
   return WORST_FIRST.flatMap((worst) => states.filter(({ state }) => state === worst))[0] ?? PRESENT;
 }
 
-/**
- * `live` lists all holders in the cluster, and `now` is a monotonic time in ms. `answerFor` says
- * how the registry of an image answers, and returns null if that is unknown.
- */
+/** `live` lists all holders in the cluster, and `now` is a monotonic time in ms. */
 export function holderState(
   holder: Holder,
   live: readonly LiveHolder[],
   now: number,
-  answerFor: (image: string) => RegistryAnswer | null,
+  registries: Pick<RegistryProbe, "answerFor" | "hasProxy">,
 ): ImageState {
   const { name, namespace, node, agentImage } = holder;
   const missing = missingImages(holder, live);
@@ -88,12 +95,24 @@ export function holderState(
     return { state: "refused", message: `the registry refuses ${shortName(refused.image)}: ${refused.message}` };
   }
   const failed = errors.find(({ message }) => message);
-  const error = (failed?.isHidden && HIDDEN_CAUSES.get(answerFor(failed.image))) || failed?.message;
-  const lastTry = error === undefined ? "" : `; the last try failed: ${error}`;
-  return {
-    state: "downloading",
-    message: `${listFirst([shortName(first)], 1, missing.length)} to node ${node.name}${lastTry}`,
-  };
+  const download = `${listFirst([shortName(first)], 1, missing.length)} to node ${node.name}`;
+  if (failed?.message === undefined) return { state: "downloading", message: download };
+  const lastTry = (error: string): string => `${download}; the last try failed: ${error}`;
+  if (failed.isHidden) {
+    const answer = registries.answerFor(failed.image);
+    // An answer through the agent's proxy does not show that the node reaches the registry.
+    const cause = registries.hasProxy && answer !== "limits" ? HIDDEN_BEHIND_PROXY : HIDDEN_CAUSES.get(answer);
+    return { state: "downloading", message: lastTry(cause ?? failed.message) };
+  }
+  const [, reason] = NOT_REACHED.exec(failed.message) ?? [];
+  if (reason === undefined || node.asksAgent) return { state: "downloading", message: lastTry(failed.message) };
+  const cure = `run \`${SET_UP_NODE}\` there, and give the bundle \`imageMirror\``;
+  if (!registries.hasProxy) {
+    const message = `${lastTry(failed.message)}. To get images from the hub instead, ${cure}`;
+    return { state: "downloading", message };
+  }
+  const message = `${lastTry(reason)}. The node does not use the agent's proxy, and ${NOT_ASKED}: ${cure}`;
+  return { state: "downloading", message, needsSetUp: true };
 }
 
 /** Returns the state for a node that fails to pull an image although the agent has it. */
@@ -101,6 +120,7 @@ export function bypassState({ node }: Holder): ImageState {
   return {
     state: "downloading",
     message: `node ${node.name} ${NOT_ASKED}: run \`${SET_UP_NODE}\` there, and check that it has a default route`,
+    needsSetUp: true,
   };
 }
 

@@ -25,6 +25,10 @@ export class RegistryProbe {
     this.connector = connector;
   }
 
+  get hasProxy(): boolean {
+    return this.connector.hasProxy;
+  }
+
   /**
    * Returns the last result for the image's registry, or null before the first result. Starts a new
    * probe if one is due.

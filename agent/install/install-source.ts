@@ -20,6 +20,7 @@ import {
   type NetworkVariables,
   namesProxy,
   overridden,
+  variablesOf,
 } from "../network/network-variables.ts";
 import { SiteConnector } from "../network/site-connector.ts";
 import { requestRoots } from "../sources/request-roots.ts";
@@ -53,6 +54,8 @@ export interface InstallSource {
   bundles: readonly string[];
 }
 
+type Reached = Pick<InstallSource, "root" | "variables" | "connector" | "distrust">;
+
 /**
  * These settings apply in a Pod. The status page listens on all addresses, because a Service and
  * the kubelet's probes must reach it.
@@ -65,6 +68,8 @@ export interface KnownNetwork {
   env: ProxyEnv;
   /** The variables of an earlier installation. */
   stored: NetworkVariables;
+  /** The signed settings that the agent uses. They take precedence over its variables. */
+  signed: NetworkSettings;
 }
 
 /** Throws `usage`, what `readYaml` throws, and what `fetchRoot` throws. */
@@ -80,7 +85,7 @@ export async function openInstallSource(options: SourceOptions, network: KnownNe
     batch,
     site: site ?? null,
     files: { config: { "agent.yaml": yaml({ join: "join.yaml", ...IN_POD }) }, joinFile: text },
-    ...(await reachHub(hub.url, root.digest, variables, network.stored)),
+    ...(await reachHub(hub.url, root.digest, variables, network)),
     bundles,
   };
 }
@@ -91,21 +96,38 @@ export async function openInstallSource(options: SourceOptions, network: KnownNe
  */
 export function splitJoinFile(
   path: string,
-  { options, env }: Omit<KnownNetwork, "stored">,
+  { options, env }: Pick<KnownNetwork, "options" | "env">,
 ): { file: JoinFile; text: string; variables: NetworkVariables } {
   const text = readTextFile(path, "the join file cannot be read", "copy the file of `skerry join create` here");
   const { network, ...file } = readYaml(text, path, joinFileSchema);
   return { file, text: network === undefined ? text : yaml(file), variables: givenVariables(options, env, network) };
 }
 
-/** A given proxy or CA must lead to the hub, so that a wrong one never replaces one that works. */
+/**
+ * Connects as the agent does, unless the installer was given a new proxy. If the signed settings
+ * fail, the settings of the installation are tried too, as the agent would try them.
+ */
 async function reachHub(
   hub: string,
   digest: string,
   variables: NetworkVariables,
-  stored: NetworkVariables,
-): Promise<Pick<InstallSource, "root" | "variables" | "connector" | "distrust">> {
+  known: KnownNetwork,
+): Promise<Reached> {
+  const { stored, signed } = known;
   const env = overridden(stored, variables);
+  const asInstalled = () => reachHubWith(hub, digest, variables, env);
+  const changed = Object.fromEntries(Object.entries(variables).filter(([name, value]) => stored[name] !== value));
+  if (Object.keys(signed).length === 0 || namesProxy(changed)) return await asInstalled();
+  const asSigned = overridden(overridden(env, variablesOf(signed)), changed);
+  try {
+    return { ...(await reachHubWith(hub, digest, changed, asSigned)), variables };
+  } catch (error) {
+    return await asInstalled().catch(() => Promise.reject(error));
+  }
+}
+
+/** A given proxy or CA must lead to the hub, so that a wrong one never replaces one that works. */
+async function reachHubWith(hub: string, digest: string, variables: NetworkVariables, env: ProxyEnv): Promise<Reached> {
   const settings = installedSettings({}, env);
   const connector = namesProxy(variables)
     ? new SiteConnector(env).withoutFallback(settings)
@@ -140,7 +162,7 @@ async function checkTrust(hub: string, { document }: TrustedRoot, connector: Con
 
 async function withoutJoinFile(
   { hub, fleet, root, site }: SourceOptions,
-  { options: settings, env, stored }: KnownNetwork,
+  network: KnownNetwork,
 ): Promise<InstallSource> {
   if (hub === undefined || fleet === undefined || root === undefined || site === undefined) {
     const options = { "--hub URL": hub, "--fleet NAME": fleet, "--root DIGEST": root, "--site ID": site };
@@ -155,7 +177,7 @@ async function withoutJoinFile(
   if (!URL.canParse(hub) || !/^https?:$/.test(new URL(hub).protocol))
     throw new AppError("usage", `--hub ${hub} is no address such as https://hub.example.com`);
   const url = new URL(hub).origin;
-  const reached = await reachHub(url, digest, givenVariables(settings, env), stored);
+  const reached = await reachHub(url, digest, givenVariables(network.options, network.env), network);
   const { document } = reached.root;
   if (document.fleet !== fleet) throw new AppError("fleet", `this root is of fleet ${document.fleet}, not ${fleet}`);
   const ca = document.hubs.find((each) => webAddressOf(each) === url)?.ca ?? "";

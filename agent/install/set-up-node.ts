@@ -69,6 +69,15 @@ export async function remindOfNodes(kube: Pick<Kube, "list">): Promise<string[]>
   ];
 }
 
+/** Returns a warning for a site with a proxy, unless one of its nodes asks the agent for images. */
+export async function remindOfProxy(kube: Pick<Kube, "list">): Promise<string[]> {
+  if ((await ownNode(kube)).setUp.length > 0) return [];
+  return [
+    "The agent's proxy does not apply to the nodes, which pull images by themselves.",
+    `If only the proxy gets out of this network, run on each node: ${SET_UP_NODE}`,
+  ];
+}
+
 /**
  * Undoes `setUpNode`. Otherwise, once the Service is gone, each pull would wait for its address.
  * Returns a line for each change.

@@ -42,6 +42,12 @@ export class SiteConnector implements Connector {
     return unlessNone(this.current.keepalive) ?? (keepalive === DEFAULT_KEEPALIVE ? undefined : keepalive);
   }
 
+  /** Says whether a proxy is set for HTTPS, whatever its exceptions are. */
+  get hasProxy(): boolean {
+    const env = withSettings(this.env, this.current);
+    return Boolean(env["https_proxy"] || env["HTTPS_PROXY"]);
+  }
+
   /** Replaces the settings. Connections that are open stay open. */
   use(settings: NetworkSettings): void {
     this.current = settings;
@@ -76,16 +82,23 @@ export class SiteConnector implements Connector {
     const configured = this.withoutFallback();
     const proxy = configured.proxyFor(url);
     if (url.protocol !== "https:" || proxy === null) return configured.connect(url, options);
-    const attempts = [configured, this.withoutFallback({ ...this.current, proxy: NONE })].map(
-      (connector) => (signal: AbortSignal) => connector.connect(url, { ...options, signal }),
-    );
+    let proxyProblem = `the proxy ${proxy.host} gives no connection within ${PROXY_HEAD_START_MS / 1000} s`;
+    const attempts = [
+      (signal: AbortSignal) =>
+        configured.connect(url, { ...options, signal }).catch((error: unknown) => {
+          if (!signal.aborted) proxyProblem = messageOf(error);
+          throw error;
+        }),
+      (signal: AbortSignal) =>
+        this.withoutFallback({ ...this.current, proxy: NONE }).connect(url, { ...options, signal }),
+    ];
     const connection = await firstToConnect(attempts, {
       headStartMs: PROXY_HEAD_START_MS,
       signal: options.signal,
       isFinal: (error) => error instanceof ProxyRefusal && error.status < 500,
       failure: failureOfBoth,
     });
-    return connection.proxy === undefined ? { ...connection, failedProxy: proxy.host } : connection;
+    return connection.proxy === undefined ? { ...connection, failedProxy: proxy.host, proxyProblem } : connection;
   }
 }
 

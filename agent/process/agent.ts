@@ -217,6 +217,7 @@ export class Agent {
       synced: this.time().synced,
       retired: trust.record?.retired === true,
       hub: hub.status(formatOptional(store.lastAckAt())),
+      networkSettings: this.network.report,
       held: this.hold.tracker.status(),
       suspended: this.operationTracker.message(),
       sources,

@@ -13,6 +13,7 @@ export interface RunningAgent {
   synced: boolean;
   retired: boolean;
   hub: Status["hub"];
+  networkSettings?: Status["networkSettings"] | undefined;
   held: HeldStatus | null;
   suspended?: string | null;
   sources: Status["sources"];
@@ -36,6 +37,7 @@ export function buildStatus(
   const report = running?.latest;
   const states = new Map(store.bundleStates().map((state) => [state.bundle, state]));
   const assignment = store.assignment();
+  const settings = running?.networkSettings;
   return {
     fleet,
     site,
@@ -43,6 +45,7 @@ export function buildStatus(
     at: formatTimestamp(now),
     running: running === null ? null : { since: running.since, synced: running.synced },
     hub: running?.hub ?? null,
+    ...(settings && { networkSettings: { state: settings.state, text: settings.text } }),
     ...(report?.problem !== undefined && { problem: report.problem }),
     root: report?.root ?? null,
     record: report?.record ?? store.latestRecord()?.number ?? null,

@@ -4,7 +4,7 @@ import type { BlockedVersion } from "../../shared/messages/blocked.ts";
 import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
 import type { KeptObject } from "../../shared/messages/kept-objects.ts";
 import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
-import type { TransportName } from "../../shared/messages/site-network.ts";
+import type { SettingsReport, TransportName } from "../../shared/messages/site-network.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
 import type { SourceStatus } from "../sources/source-health.ts";
 
@@ -25,6 +25,8 @@ export interface Status {
    * last answer, and `problem` says why there is no connection.
    */
   hub: { url: string; connected: boolean; heardAt: string | null; transport?: TransportName; problem?: string } | null;
+  /** What became of the signed network settings. It is left out until the agent has tried some. */
+  networkSettings?: Omit<SettingsReport, "id">;
   /** This is left out if the agent can write to its disk, and its last cycle succeeded. */
   problem?: AgentProblem;
   /**

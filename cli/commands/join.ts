@@ -2,6 +2,7 @@ import { Command } from "commander";
 import * as z from "zod/mini";
 import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../hub/common/contract/joins.ts";
 import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
+import { NONE } from "../../shared/documents/network-settings.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
 import { dnsLabel, duration, durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
@@ -31,6 +32,11 @@ interface CreateOptions extends PersonOptions, NetworkOptions {
 /** By default, agents download from the hub's mirror of the fleet repository. */
 const DEFAULT_AGENT = { sources: [{ mirror: "hub" }] };
 const MOST_MACHINES = 10_000;
+/** Only a person at the machine can set up a node, so this must be known before the visit. */
+const PROXY_AND_IMAGES = [
+  "the proxy applies to the agent, and not to the nodes, which pull images by themselves",
+  "if only the proxy gets out, add `--images` to `skerry-agent install`, and `imageMirror` to the bundles",
+];
 
 export function joinCommand(context: CliContext): Command {
   const command = new Command("join");
@@ -65,6 +71,7 @@ export function joinCommand(context: CliContext): Command {
       `on ${isOne ? "its" : "each"} machine, run \`sudo skerry-agent install --join ${options.each && !isOne ? "SITE" : name}.yaml\``,
       "keep the folder joins/, which Git ignores: it has secrets, and `skerry site accept` needs them",
     );
+    if ((planned.network?.proxy ?? NONE) !== NONE) context.print(...PROXY_AND_IMAGES);
     if (planned.network !== undefined)
       context.print("join files with network settings need skerry-agent 0.6.0 or newer");
     const problem = upgradeProblem(roots.newest.document, batch.sites);

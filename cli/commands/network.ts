@@ -1,4 +1,6 @@
 import { Command } from "commander";
+import type { SiteView } from "../../hub/common/contract/fleet.ts";
+import { bypassedProxy } from "../../hub/common/texts/network-problems.ts";
 import { settingsText } from "../../hub/common/texts/network-text.ts";
 import {
   AS_INSTALLED,
@@ -94,16 +96,28 @@ async function signSettings(
 
 async function printStatus(context: CliContext, options: StatusOptions): Promise<void> {
   const all = await querySites(new HubClient(context, options), { selector: options.selector });
-  const sites = all.flatMap(({ id, networkSettings }) => (networkSettings ? [{ site: id, ...networkSettings }] : []));
-  if (wantsData(options.output)) return context.printData(sites);
+  if (wantsData(options.output)) return context.printData(all.flatMap(statusOf));
+  const sites = all.filter((site) => statusText(site) !== "");
   if (sites.length === 0)
     return context.print("the hub knows of no site with signed network settings; hubs before 0.6.0 cannot show them");
-  const rows = [...Map.groupBy(sites, settingsText)].map(([text, group]) => [
+  const rows = [...Map.groupBy(sites, statusText)].map(([text, group]) => [
     listFirst(
-      group.map(({ site }) => site),
+      group.map(({ id }) => id),
       NAMED_SITES,
     ),
     text,
   ]);
   context.printTable([["SITES", "SETTINGS"], ...rows]);
+}
+
+/** Scripts get only the sites that have signed settings, because each entry has a `state`. */
+function statusOf(site: SiteView): object[] {
+  if (site.networkSettings === undefined) return [];
+  const isBypassed = bypassedProxy(site).length > 0;
+  return [{ site: site.id, ...site.networkSettings, ...(isBypassed && { failedProxy: site.network?.failedProxy }) }];
+}
+
+function statusText(site: SiteView): string {
+  const settings = site.networkSettings === undefined ? [] : [settingsText(site.networkSettings)];
+  return [...bypassedProxy(site).map(({ reason }) => reason), ...settings].join("; signed settings ");
 }

@@ -114,8 +114,10 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs,
     objects: item?.objects ?? null,
     waitingOn: item?.waitingOn ?? null,
     ...(blocked !== undefined && { blocked }),
-    ...(images !== undefined && { images: { state: images.state, message: images.message } }),
     ...(crashes && { crashes }),
+    ...(images !== undefined && {
+      images: { state: images.state, message: images.message, ...(images.needsSetUp && { needsSetUp: true }) },
+    }),
     wanted:
       assigned === undefined
         ? null

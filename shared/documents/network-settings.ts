@@ -46,7 +46,7 @@ const CERTIFICATES = /^(?:-----BEGIN CERTIFICATE-----[\sA-Za-z0-9+/=]+-----END C
 
 const RULES: Readonly<Record<SettingName, readonly [isValid: (value: string) => boolean, problem: string]>> = {
   proxy: [
-    (value) => /^https?:\/\/[^\s/?#]+\/?$/.test(value) && URL.canParse(value),
+    (value) => /^https?:\/\/[^\s/?#]+\/?$/.test(value) && URL.canParse(value.replace(/\/\/.*@/, "//")),
     "must be the address of an HTTP proxy, as in http://proxy.example.com:3128",
   ],
   noProxy: [(value) => /^[\w.*:/[\], -]+$/.test(value), "must be a list such as git.example.com,10.0.0.0/8"],

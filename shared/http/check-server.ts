@@ -3,8 +3,9 @@ import { formatTimestamp } from "../documents/schema-types.ts";
 import { bad, type Finding, ok } from "../finding.ts";
 import type { Connector } from "./connect.ts";
 import type { ConnectionStep } from "./connection-step.ts";
-import { explainFailure } from "./explain-failure.ts";
+import { explainFailure, isStalled } from "./explain-failure.ts";
 import { HttpClient, readBody } from "./http-client.ts";
+import { answersSmallHandshake, answersSmallRequest, explainLargePackets } from "./large-packets.ts";
 import { askToAllow } from "./proxy.ts";
 import { hostOf, portOf } from "./tcp-connection.ts";
 
@@ -51,7 +52,10 @@ export async function checkHub(hub: CheckedHub, connector: Connector): Promise<F
   } catch (error) {
     const failed = steps.find((step) => !results.has(step));
     const host = failed === "TCP" ? `${url.hostname}:${portOf(url)}` : url.hostname;
-    const { message, fix } = explainFailure(error, host, formatTimestamp(Date.now()));
+    const { message, fix } =
+      isStalled(error) && (await answersSmallPackets(hub, connector, failed))
+        ? explainLargePackets(host, connector.proxyFor(url))
+        : explainFailure(error, host, formatTimestamp(Date.now()));
     return [
       ...passed(failed === undefined ? steps : steps.slice(0, steps.indexOf(failed))),
       bad(failed ?? "hub", message, fix),
@@ -59,6 +63,14 @@ export async function checkHub(hub: CheckedHub, connector: Connector): Promise<F
   } finally {
     client.close();
   }
+}
+
+/** Repeats the step at which the hub was silent, with small messages. */
+function answersSmallPackets(hub: CheckedHub, connector: Connector, failed?: ConnectionStep): Promise<boolean> {
+  const url = new URL(hub.url);
+  return failed === "TLS"
+    ? answersSmallHandshake(url, connector, SILENCE_MS)
+    : answersSmallRequest({ url: url.origin, pins: hub.pins, connector, idleTimeoutMs: SILENCE_MS });
 }
 
 /** With a proxy, DNS and TCP lead to the proxy, which looks up the hub by itself. */

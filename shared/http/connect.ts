@@ -1,11 +1,10 @@
 /** Opens a connection to a server, directly or through a proxy. */
-import { type IncomingMessage, request } from "node:http";
 import type { Socket } from "node:net";
 import { AppError, messageOf } from "../errors.ts";
-import { eventInTime, type StepOptions } from "./connection-step.ts";
-import { type ProxyEnv, ProxyRefusal, proxyAuthorization, proxyFor } from "./proxy.ts";
+import type { StepOptions } from "./connection-step.ts";
+import { type ProxyEnv, ProxyRefusal, proxyFor } from "./proxy.ts";
+import { requestTunnel } from "./proxy-tunnel.ts";
 import { connectTcp, hostOf, portOf } from "./tcp-connection.ts";
-import { USER_AGENT } from "./user-agent.ts";
 import { type AddedTrust, connectVerified, type ExpectedServer } from "./verified-connection.ts";
 
 export type ConnectOptions = ExpectedServer & StepOptions;
@@ -16,6 +15,8 @@ export interface OpenConnection {
   proxy: string | undefined;
   /** The `host:port` of a proxy that is set, but was left out because it failed. */
   failedProxy?: string;
+  /** Says why that proxy failed. */
+  proxyProblem?: string;
   /** The issuer of the server's certificate, if a trusted proxy inspects TLS. */
   inspectedBy: string | undefined;
 }
@@ -62,27 +63,22 @@ async function connectToProxy(proxy: URL, options: StepOptions & AddedTrust): Pr
   }
 }
 
-/** Uses the CONNECT method (RFC 9110, 9.3.6). */
 async function openTunnel(socket: Socket, proxy: URL, url: URL, options: StepOptions): Promise<void> {
-  const path = `${url.hostname}:${portOf(url)}`;
-  const headers = { host: path, ...USER_AGENT, ...proxyAuthorization(proxy) };
-  const asked = request({ method: "CONNECT", path, headers, createConnection: () => socket }).end();
-  const late = (): Error => new Error(`it sends nothing for ${options.silenceMs / 1000} s`);
-  const answer = await eventInTime<IncomingMessage>(asked, "connect", options, late).catch((error: unknown) => {
+  const { status, challenge } = await requestTunnel(socket, proxy, url, options).catch((error: unknown) => {
     socket.destroy();
     throw proxyFailure(proxy, error);
   });
-  const { statusCode: status = 0 } = answer;
-  if (status < 200 || status > 299) {
+  if (status > 299) {
     socket.destroy();
-    throw new ProxyRefusal(proxy, url, status, answer.headers["proxy-authenticate"]);
+    throw new ProxyRefusal(proxy, url, status, challenge);
   }
-  options.onStep?.("proxy", `${proxy.host} opens a tunnel to ${path}`);
+  options.onStep?.("proxy", `${proxy.host} opens a tunnel to ${url.hostname}:${portOf(url)}`);
 }
 
 /** The error has no cause, because `explainFailure` would blame the server for it. */
 function proxyFailure(proxy: URL, error: unknown): AppError {
+  const fix = "ask the network team for the address and port of the proxy, and to let this machine use it";
   return new AppError("unreachable", `no connection to the proxy ${proxy.host}: ${messageOf(error)}`, {
-    fix: "ask the network team for the address and port of the proxy, and to let this machine use it",
+    fix: (error instanceof AppError && error.fix) || fix,
   });
 }

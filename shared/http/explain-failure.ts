@@ -1,4 +1,4 @@
-import { AppError, formatError } from "../errors.ts";
+import { AppError, formatError, messageOf } from "../errors.ts";
 
 /** Says why a request to a server failed, and what a person at the machine can do about it. */
 export interface ExplainedFailure {
@@ -46,6 +46,10 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
   if (/^E(?:NOSPC|DQUOT|ROFS|ACCES|IO)$/.test(code)) {
     return { message: formatError(error), fix: "make room on the disk of `dataDir`, and check its rights" };
   }
+  if (isStalled(error)) {
+    const fix = "check that the hub runs, and that the line does not drop large packets (MTU)";
+    return { message: messageOf(error), fix };
+  }
   if (!(error instanceof AppError)) return { message: formatError(error), fix: "see the log of the agent" };
   if (error.code === "signature") {
     const isClock = /CERT_(?:NOT_YET_VALID|HAS_EXPIRED)/.test(error.message);
@@ -55,6 +59,11 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
     return { message: error.message, fix };
   }
   return { message: error.message, fix: error.fix ?? `ask the network team to let this machine reach ${host}` };
+}
+
+/** Returns true if a server has accepted the connection, and has then stayed silent. */
+export function isStalled(error: unknown): boolean {
+  return /the server (?:does not complete the TLS handshake|sends nothing for)/.test(messageOf(error));
 }
 
 /**

@@ -1,9 +1,11 @@
 /** `network set`, `join create` and `install` take network settings with these options. */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { unescape } from "node:querystring";
 import type { Command } from "commander";
 import { type NetworkSettings, NONE, SETTING_NAMES, settingProblem } from "../documents/network-settings.ts";
 import { AppError, messageOf } from "../errors.ts";
+import { parseProxy } from "./proxy.ts";
 
 export interface NetworkOptions {
   proxy?: string;
@@ -44,11 +46,12 @@ export async function readNetworkOptions(options: NetworkOptions, input: Input):
     const problem = settingProblem(name, settings[name] ?? NONE);
     if (problem !== null) throw new AppError("usage", `--${name.toLowerCase()} ${problem}`);
   }
-  return proxy?.includes("@") ? { ...settings, proxy: await withPassword(new URL(proxy), input) } : settings;
+  const withUser = proxy?.includes("@") ? parseProxy(proxy) : null;
+  return withUser === null ? settings : { ...settings, proxy: await withPassword(withUser, input) };
 }
 
 async function withPassword({ protocol, username, host }: URL, input: Input): Promise<string> {
-  const typed = await input.readHidden?.(`Password of ${username} at the proxy: `);
+  const typed = await input.readHidden?.(`Password of ${unescape(username)} at the proxy: `);
   const password = String(typed ?? "").replace(/\r?\n$/, "");
   if (/^.+$/.test(password)) return `${protocol}//${username}:${encodeURIComponent(password)}@${host}`;
   throw new AppError("usage", "the proxy's password must be one line that is not empty", {

@@ -23,13 +23,17 @@ export function proxyFor(url: URL, env: ProxyEnv): URL | null {
   // The value is not shown: it may contain a password.
   throw new AppError("config", "this variable is not the address of an HTTP proxy", {
     where: name.toUpperCase(),
-    fix: "write it as http://host:port; in a password, encode # as %23, / as %2F and ? as %3F",
+    fix: "write it as http://host:port, or as http://user:password@host:port",
   });
 }
 
-/** Returns null unless the text is the address of an HTTP proxy. */
+/**
+ * Returns null unless the text is the address of an HTTP proxy. Everything before the last `@` is
+ * the login. A URL parser would end the host at the `\` of `SHOP\till`, and take `shop` for it.
+ */
 export function parseProxy(text: string): URL | null {
-  const proxy = URL.parse(/^[a-z][a-z\d+.-]*:\/\//i.test(text) ? text : `http://${text}`);
+  const [, scheme = "http://", login = "", place = ""] = /^([a-z][a-z\d+.-]*:\/\/)?(.*@)?(.*)$/is.exec(text) ?? [];
+  const proxy = URL.parse(scheme + login.replaceAll(/[\\/?#]/g, encodeURIComponent) + place);
   return proxy !== null && /^https?:$/.test(proxy.protocol) ? proxy : null;
 }
 

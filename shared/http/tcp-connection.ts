@@ -3,6 +3,7 @@ import { connect, isIP, type Socket } from "node:net";
 import { eventInTime, inTime, type StepOptions } from "./connection-step.ts";
 import { NO_ROUTE, systemCode } from "./explain-failure.ts";
 import { firstToConnect } from "./first-to-connect.ts";
+import { blamePodNetwork, readPodNetwork } from "./pod-network.ts";
 
 /** RFC 8305 recommends this delay between the attempts at two addresses. */
 const HEAD_START_MS = 250;
@@ -19,8 +20,17 @@ export function portOf({ port, protocol }: URL): number {
   return port === "" ? (DEFAULT_PORTS[protocol] ?? 80) : Number(port);
 }
 
-/** Connects to the address of the host that answers first. Rejects with an error of the system. */
-export async function connectTcp(url: URL, options: StepOptions): Promise<Socket> {
+/**
+ * Connects to the address of the host that answers first. Rejects with an error of the system, or
+ * with `unreachable` if the network of a Pod may be the cause.
+ */
+export function connectTcp(url: URL, options: StepOptions): Promise<Socket> {
+  return connectToAnyAddress(url, options).catch((error: unknown) => {
+    throw blamePodNetwork(error, url.hostname, readPodNetwork());
+  });
+}
+
+async function connectToAnyAddress(url: URL, options: StepOptions): Promise<Socket> {
   const [host, port] = [hostOf(url), portOf(url)];
   const addresses = isIP(host) === 0 ? await addressesOf(host, options) : [host];
   const attempts = addresses.map((address) => async (signal: AbortSignal) => {

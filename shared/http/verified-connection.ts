@@ -17,6 +17,8 @@ export interface ExpectedServer {
   ca?: string | undefined;
   /** The protocols to offer in the handshake. */
   alpn?: string[];
+  /** Limits what the handshake offers. */
+  handshake?: Pick<tls.ConnectionOptions, "sigalgs" | "ecdhCurve">;
   /** Keeps the TLS session, so that the next handshake with this server needs fewer bytes. */
   resumption?: { session?: Buffer | undefined } | undefined;
 }
@@ -53,6 +55,7 @@ export async function connectVerified(
     rejectUnauthorized: false,
     ALPNProtocols: alpn,
     session: resumption.session,
+    ...options.handshake,
     ...authoritiesOf(options),
   });
   socket.on("session", (session) => {

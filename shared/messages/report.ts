@@ -136,6 +136,8 @@ const reportedImages = z.strictObject({
   digest: shortDigest,
   state: z.enum(IMAGE_STATES),
   message: z.string().check(z.maxLength(IMAGE_MESSAGE_MAX_LENGTH)),
+  /** The download waits until a person sets up a node. Only hubs from 0.7.0 on get this field. */
+  needsSetUp: z.optional(z.literal(true)),
 });
 
 export const MAX_BLOCKED_ENTRIES = 128;

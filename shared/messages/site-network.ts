@@ -26,6 +26,8 @@ export const siteNetwork = z.strictObject({
   proxy: z.optional(z.string().check(z.maxLength(300))),
   /** The same for a proxy that failed, so that the site has connected without it. */
   failedProxy: z.optional(z.string().check(z.maxLength(300))),
+  /** Says why that proxy failed. Only hubs from 0.7.0 on get this field. */
+  proxyProblem: z.optional(z.string().check(z.maxLength(MAX_SETTINGS_TEXT))),
   keepalive: z.strictObject({
     seconds: positiveInteger,
     reason: z.enum(KEEPALIVE_REASONS),

@@ -6,8 +6,16 @@ async function openFleet() {
   const fleet = await dailyFleet();
   onTestFinished(() => fleet.end());
   const { lab } = fleet;
+  const site = lab.site("s-1");
+  const last = lab.hub.read().members.find(({ id }) => id === "s-1")?.site.report?.body;
+  const report = async (fields: object): Promise<void> => {
+    site.number += 1;
+    await site.say("up/report", { ...last, number: site.number, ...fields });
+    await lab.settle();
+  };
   return {
     lab,
+    report,
     answer: async (command: string) => (await fleet.skerry(...command.split(" "))).out.join("\n"),
     metrics: () => fleetMetrics(lab.hub.read()),
     /** The site runs a released agent. */
@@ -22,14 +30,7 @@ async function openFleet() {
 }
 
 test("the hub shows how a site is connected, until another agent reports without saying so", async () => {
-  const { lab, answer, metrics } = await openFleet();
-  const site = lab.site("s-1");
-  const last = lab.hub.read().members.find(({ id }) => id === "s-1")?.site.report?.body;
-  const report = async (fields: object): Promise<void> => {
-    site.number += 1;
-    await site.say("up/report", { ...last, number: site.number, ...fields });
-    await lab.settle();
-  };
+  const { report, answer, metrics } = await openFleet();
   const keepalive = { seconds: 280, reason: "learned", wantedSeconds: 600 };
   const network = { transport: "https", proxy: "proxy.shop:3128", keepalive };
   await report({ network });
@@ -69,4 +70,26 @@ test("neither rare reconnects nor restarts of the hub name a site", async () => 
     await reconnect(2, 30);
   }
   expect(metrics()).toContain("skerry_hub_sites_reconnecting 0");
+});
+
+test("a failed proxy, settings that were given up and a node without images need a person", async () => {
+  const { lab, report, answer } = await openFleet();
+  await lab.site("s-1").hello({ agent: "0.7.0" });
+  const network = { transport: "websocket", keepalive: { seconds: 45, reason: "default" } };
+  const proxyProblem = "the proxy proxy.shop:3128 answers 503";
+  await report({ network: { ...network, failedProxy: "proxy.shop:3128", proxyProblem } });
+  for (const command of ["fleet status", "network status", "site show s-1"])
+    expect(await answer(command)).toContain(proxyProblem);
+  expect(await answer("fleet status")).toMatch(/1 site with a proxy that has failed.*repair the proxy/s);
+  expect(await answer("site show s-1")).toContain("repair the proxy");
+
+  await report({ network: { ...network, settings: { id: "", state: "given-up", text: "the proxy answers 407" } } });
+  expect(await answer("fleet status")).toMatch(/network settings that do not work.*s-1: .*407.*skerry network set/s);
+
+  const images = [{ bundle: "pos", digest: "0".repeat(32), state: "downloading", message: "run it", needsSetUp: true }];
+  await report({ network, images });
+  expect(await answer("fleet status")).toMatch(/a node that cannot get its images.*s-1: .*run it/s);
+
+  await report({ network });
+  expect(await answer("fleet status")).not.toMatch(/proxy|network|images/);
 });

@@ -25,12 +25,12 @@ test("a site joins through a proxy, gets another one from the desk, and keeps it
   const [cluster] = (await labClusters(1, undo)) as [Cluster];
   const [first, second] = [await startProxy("till:sesame%1"), await startProxy("till:sesame#2")];
   for (const proxy of [first, second]) undo.add(() => proxy.stop());
-  const withProxy = async (args: string[], url: string, password: string): Promise<void> => {
+  const withProxy = async (args: string[], url: string, password: string): Promise<string> => {
     const command = [join(DIST, "skerry.js"), ...args, "--proxy", url.replace("//", "//till@")];
     const env = { ...stage.env, XDG_CONFIG_HOME: join(dir, "config") };
     const running = promisify(execFile)(process.execPath, command, { cwd: fleet.dir, env });
     running.child.stdin?.end(password);
-    await running;
+    return (await running).stdout;
   };
   const untilSite = (expected: object): Promise<void> =>
     waitFor(async () => expect(await stage.get("/api/v1/sites")).toMatchObject({ sites: [expected] }), PATIENCE);
@@ -45,7 +45,7 @@ test("a site joins through a proxy, gets another one from the desk, and keeps it
 
   writeFileSync(join(dir, "sites.csv"), "site,bundles,ring\ns-1,pos,lab\n");
   const create = ["join", "create", "s-1", "--from", "../sites.csv", "--each", "--keepalive", "20s"];
-  await withProxy(create, first.url, "sesame%1");
+  expect(await withProxy(create, first.url, "sesame%1")).toContain("if only the proxy gets out, add `--images`");
   const kube = { server: cluster.server, tokenFile: cluster.agentTokenFile };
   const own = { dataDir: "data", kube, page: "none", poll: "1s", reconnect: { within: "0s", atMost: "1s" } };
   writeFileSync(config, JSON.stringify({ join: "fleet/joins/s-1/s-1.yaml", ...own }));
@@ -60,6 +60,10 @@ test("a site joins through a proxy, gets another one from the desk, and keeps it
   await withProxy(["network", "set", "s-1", ...KEY], second.url, "sesame, mistyped");
   await untilSite({ network: { proxy: new URL(first.url).host }, networkSettings: { state: "given-up" } });
   expect((await stage.skerry("network", "status")).out).toMatch(/^s-1 +given up for now, because .*407/m);
+  const doctor = [join(DIST, "skerry-agent.js"), "doctor", "--config", config];
+  await expect(promisify(execFile)(process.execPath, doctor, { env: {} })).rejects.toMatchObject({
+    stdout: expect.stringMatching(/^wrong +settings .*given up.*407.*\n +to do: .*skerry network set s-1/m),
+  });
 
   await withProxy(["network", "set", "s-1", ...KEY], second.url, "sesame#2");
   const network = { proxy: new URL(second.url).host, keepalive: { seconds: 20 } };

@@ -43,13 +43,11 @@ export function useLab(): () => NetworkLab {
   return () => lab;
 }
 
-/** Each network is first tried with curl, which shows that the lab itself works. */
-async function expectCurlToWork(shop: LabShop, env: Record<string, string> = {}): Promise<void> {
-  const curl = ["curl", "-sS", "--insecure", "--max-time", "60", `https://${HUB_HOST}/livez`];
-  await waitFor(
-    async () => expect(await shop.run(curl, env)).toMatchObject({ out: expect.stringMatching(/^ok/), err: "" }),
-    ON_ANY_LINE,
-  );
+/** Runs the test with curl from the manual. */
+export function curlOfManual(shop: LabShop, env: Record<string, string> = {}): ReturnType<LabShop["run"]> {
+  const manual = readFileSync(join(import.meta.dirname, "../../docs/sites/network.md"), "utf8");
+  const [command = ""] = /^curl .*?(?=\n```)/ms.exec(manual) ?? [];
+  return shop.run(["sh", "-c", command.replace("hub.example.com:8443", HUB_HOST)], env);
 }
 
 /** The machine joins, gets its assignment, the bundle and the image, and reports that to the hub. */
@@ -58,7 +56,7 @@ export async function expectToBeServed(
   shop: LabShop,
   env: Record<string, string> = {},
 ): Promise<void> {
-  await expectCurlToWork(shop, env);
+  await waitFor(async () => expect(await curlOfManual(shop, env)).toMatchObject({ out: "ok\n", err: "" }), ON_ANY_LINE);
   await setUpImages(shop);
   await shop.start({ ...env, [DEPLOYMENT_VARIABLE]: "skerry-agent" });
   await shop.accept();

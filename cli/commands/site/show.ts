@@ -13,6 +13,7 @@ import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
 import { keptText } from "../../../hub/common/texts/kept-objects.ts";
 import { CONDITION, CONNECTION, flagText, headText, podText } from "../../../hub/common/texts/labels.ts";
+import { connectionProblems } from "../../../hub/common/texts/network-problems.ts";
 import { networkRows, reconnectText } from "../../../hub/common/texts/network-text.ts";
 import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
@@ -151,6 +152,7 @@ function siteRows(site: Site): Cell[][] {
     ["connection", `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${lastHeard}`}`],
     ...(site.reconnectSeconds === undefined ? [] : [["warning", toned(reconnectText(site.reconnectSeconds), "warn")]]),
     ...networkRows(site),
+    ...connectionProblems(site).map(({ next }) => ["to do", toned(next, "warn")]),
     ["agent", agent ?? "unknown"],
     ...(record === undefined
       ? []

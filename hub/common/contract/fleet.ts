@@ -132,10 +132,15 @@ export const bundleView = z.object({
       until: z.optional(timestamp),
     }),
   ),
-  /** This is left out if the site has all images and keeps them. */
-  images: z.optional(z.object({ state: z.enum(IMAGE_STATES), message: z.string() })),
   /** This is left out if the site does not count crashes. Agents before 0.7.0 do not. */
   crashes: z.optional(siteCrashes),
+  /**
+   * This is left out if the site has all images and keeps them. With `needsSetUp`, the download
+   * waits until a person sets up a node.
+   */
+  images: z.optional(
+    z.object({ state: z.enum(IMAGE_STATES), message: z.string(), needsSetUp: z.optional(z.literal(true)) }),
+  ),
   /** Describes the assignment, or is null if there is none. */
   wanted: z.nullable(
     z.object({

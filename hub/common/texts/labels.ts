@@ -76,6 +76,7 @@ export const WARNING = {
   behind: { text: "behind", icon: "clock", tone: "warn" },
   unproven: { text: "without proof", icon: "question", tone: "away" },
   reconnecting: { text: "reconnecting often", icon: "bang", tone: "warn" },
+  network: { text: "network problem", icon: "bang", tone: "warn" },
   node: { text: "node problem", icon: "cross", tone: "bad" },
   disk: { text: "disk nearly full", icon: "bang", tone: "warn" },
   clock: { text: "wrong clock", icon: "clock", tone: "warn" },

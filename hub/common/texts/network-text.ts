@@ -1,3 +1,4 @@
+import { formatExactDuration } from "../../../shared/format-duration.ts";
 import type { SiteView } from "../contract/fleet.ts";
 import type { NetworkView, SettingsView } from "../contract/network.ts";
 import { formatDuration } from "./labels.ts";
@@ -13,14 +14,18 @@ const TRANSPORT: Readonly<Record<NetworkView["transport"], string>> = {
 export function networkRows({ network, networkSettings, proxy: issuer }: SiteView): [title: string, text: string][] {
   const rows = {
     transport: network && TRANSPORT[network.transport],
-    proxy: network?.failedProxy
-      ? `none, because ${network.failedProxy} failed when the site connected`
-      : network?.proxy,
+    proxy: network && proxyText(network),
     "TLS inspected by": issuer,
     "keep-alive": network && keepaliveText(network.keepalive),
     "signed settings": networkSettings && settingsText(networkSettings),
   };
   return Object.entries(rows).flatMap(([title, text]) => (text ? [[title, text]] : []));
+}
+
+function proxyText({ proxy, failedProxy, proxyProblem }: NetworkView): string | undefined {
+  if (failedProxy === undefined) return proxy;
+  const reason = proxyProblem === undefined ? "" : ` (${proxyProblem})`;
+  return `none, because ${failedProxy} failed when the site connected${reason}`;
 }
 
 const SETTINGS: Readonly<Record<SettingsView["state"], string>> = {
@@ -35,15 +40,10 @@ export function settingsText({ state, text }: SettingsView): string {
 }
 
 function keepaliveText({ seconds, reason, wantedSeconds }: NetworkView["keepalive"]): string {
-  const interval = `every ${intervalText(seconds)}`;
+  const interval = `every ${formatExactDuration(seconds)}`;
   if (wantedSeconds === undefined) return `${interval} (${reason})`;
   const cause = reason === "learned" ? "the network cuts idle connections" : "MQTT allows no more";
-  return `${interval} instead of ${intervalText(wantedSeconds)}, because ${cause}`;
-}
-
-/** Nothing is rounded, because the interval in use can be just below the wanted one. */
-function intervalText(seconds: number): string {
-  return seconds % 60 === 0 ? `${seconds / 60} min` : `${seconds} s`;
+  return `${interval} instead of ${formatExactDuration(wantedSeconds)}, because ${cause}`;
 }
 
 export function reconnectText(everySeconds: number): string {
@@ -51,4 +51,4 @@ export function reconnectText(everySeconds: number): string {
 }
 
 export const RECONNECT_ADVICE =
-  "Check the line, and whether the agent restarts. Behind a NAT, an agent before 0.6.0 needs an upgrade or a shorter `keepalive`.";
+  "Check the line and its MTU, and whether the agent restarts. Behind a NAT, an agent before 0.6.0 needs an upgrade or a shorter `keepalive`.";

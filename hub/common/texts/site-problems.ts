@@ -2,6 +2,7 @@
 import type { SiteCause, SiteView } from "../contract/fleet.ts";
 import type { BehindView } from "../contract/standing.ts";
 import { SITE_STATE, type SiteState } from "./labels.ts";
+import { type NetworkProblem, networkProblems } from "./network-problems.ts";
 import { RECONNECT_ADVICE } from "./network-text.ts";
 import { causesOf, isBroken } from "./site-health.ts";
 import { isMissingBundle, reasonsOf } from "./site-reason.ts";
@@ -49,7 +50,7 @@ const STATE_TITLES: ReadonlyMap<SiteState, string> = new Map<SiteState, string>(
   ["ahead", "with a newer version than the rollout"],
 ]);
 
-const RANKS: readonly string[] = [...CAUSE_TITLES.keys(), ...STATE_TITLES.keys(), "behind"];
+const RANKS: readonly string[] = [...CAUSE_TITLES.keys(), ...STATE_TITLES.keys(), "network", "behind"];
 
 /**
  * Returns the problems that need a person, most urgent first. `isFailureTold` is true if the item
@@ -63,6 +64,7 @@ export function siteProblems(site: SiteView, isFailureTold: boolean): SiteProble
   return [
     ...causeProblem(site),
     ...states.map((state) => stateProblem(site, state)),
+    ...(warningsOf(site).includes("network") ? networkProblems(site).map(networkProblem) : []),
     ...behind.map(behindProblem),
   ].toSorted((a, b) => a.rank - b.rank);
 }
@@ -92,6 +94,10 @@ function stateProblem(site: SiteView, state: SiteState): SiteProblem {
     reason: own?.text ?? SITE_STATE[state].text,
     ...(state === "reconnecting" && { next: RECONNECT_ADVICE }),
   };
+}
+
+function networkProblem({ key, ...texts }: NetworkProblem): SiteProblem {
+  return { key: `network ${key}`, rank: RANKS.indexOf("network"), state: "network", ...texts };
 }
 
 function behindProblem({ rollout, reason, message, next }: BehindView): SiteProblem {

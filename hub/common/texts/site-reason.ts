@@ -7,6 +7,7 @@ import type { BehindView } from "../contract/standing.ts";
 import { CODE_TEXT } from "./code-text.ts";
 import { siteCrashText } from "./crash-text.ts";
 import { flagText, hasWantedFailed, headText, isStillFailed, type SiteWarning } from "./labels.ts";
+import { connectionProblems } from "./network-problems.ts";
 import { reconnectText } from "./network-text.ts";
 import { causesOf, isBroken } from "./site-health.ts";
 import { SITE_WARNINGS } from "./site-warnings.ts";
@@ -109,6 +110,7 @@ export function reasonsOf(site: SiteView): Reason[] {
   }
   if (site.unproven === true) add("connects without proof of its identity", { warning: "unproven" });
   if (site.reconnectSeconds !== undefined) add(reconnectText(site.reconnectSeconds), { warning: "reconnecting" });
+  for (const { reason } of connectionProblems(site)) add(reason, { warning: "network" });
   if (site.proxy) add(`a proxy can read the connection: ${site.proxy}`);
   // A dead node comes first unless something else is broken, or the site's report is old.
   if (!causes.some(({ code }) => code === "node") || causes.some(isOwnCause) || site.bundles.some(isBroken))

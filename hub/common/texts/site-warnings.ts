@@ -1,6 +1,7 @@
 import type { MachineWarning } from "../contract/facts.ts";
 import type { SiteView } from "../contract/fleet.ts";
 import { hasWantedFailed, type ShownCondition, type SiteState, type SiteWarning, WARNING } from "./labels.ts";
+import { networkProblems } from "./network-problems.ts";
 import { healthOf } from "./site-health.ts";
 
 /** A site has one condition, and any number of warnings. */
@@ -23,18 +24,19 @@ export function hasCrashes({ condition, bundles }: Pick<SiteView, "condition" | 
 }
 
 /** A retired site has no warnings. */
-export function warningsOf({
-  condition,
-  barred,
-  withheld,
-  heldSince,
-  suspended,
-  bundles,
-  behind = [],
-  unproven,
-  reconnectSeconds,
-  facts,
-}: SiteView): SiteWarning[] {
+export function warningsOf(site: SiteView): SiteWarning[] {
+  const {
+    condition,
+    barred,
+    withheld,
+    heldSince,
+    suspended,
+    bundles,
+    behind = [],
+    unproven,
+    reconnectSeconds,
+    facts,
+  } = site;
   if (condition === "retired") return [];
   const warns = (warning: MachineWarning) => facts?.warnings.some(({ code }) => code === warning) === true;
   const applies: Readonly<Record<SiteWarning, boolean>> = {
@@ -48,6 +50,7 @@ export function warningsOf({
     behind: behind.length > 0,
     unproven: unproven === true,
     reconnecting: reconnectSeconds !== undefined,
+    network: networkProblems(site).length > 0,
     node: warns("node"),
     disk: warns("disk"),
     clock: warns("clock"),

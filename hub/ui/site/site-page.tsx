@@ -5,7 +5,7 @@ import { keptText } from "../../common/texts/kept-objects.ts";
 import { CONDITION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { type Reason, reasonsOf } from "../../common/texts/site-reason.ts";
-import { hasCrashes, shownCondition } from "../../common/texts/site-warnings.ts";
+import { hasCrashes, shownCondition, warningsOf } from "../../common/texts/site-warnings.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Badge } from "../parts/icon.tsx";
@@ -50,6 +50,7 @@ export function SitePage({ id }: { id: string }) {
         {site.heldSince != null && <Badge sign={WARNING.held} />}
         {site.suspended !== undefined && <Badge sign={WARNING.suspended} />}
         {site.reconnectSeconds !== undefined && <Badge sign={WARNING.reconnecting} />}
+        {warningsOf(site).includes("network") && <Badge sign={WARNING.network} />}
         <Facts site={site} record={details?.record} />
       </PageTitle>
       <SiteActions site={site} />

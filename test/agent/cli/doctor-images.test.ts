@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { expect, it } from "vitest";
 import { imagesFinding } from "../../../agent/cli/doctor-images.ts";
 import { downloadImage } from "../../../agent/images/download-image.ts";
+import { SET_UP_NODE } from "../../../agent/images/image-state.ts";
 import { ImageStore } from "../../../agent/images/image-store.ts";
 import { fileChunks } from "../../../shared/source/directory.ts";
 import { imageOf, noise, writeBlobs } from "../../support/oci-image.ts";
@@ -34,6 +35,11 @@ it("names a node that does not ask the agent, and damaged files", async () => {
     isOk: false,
     message: "nodes b, c do not ask the agent for images",
   });
+  const cure = expect.stringContaining("install --images");
+  const notSetUp = { ...site, nodes: others };
+  expect(await imagesFinding(notSetUp)).toMatchObject({ isOk: true, message: cure });
+  const messages = [`till:2 to node b; the last try failed: dial tcp: i/o timeout: run \`${SET_UP_NODE}\``];
+  expect(await imagesFinding({ ...notSetUp, messages })).toMatchObject({ isOk: false, fix: cure });
   writeFileSync(store.blobFile(image.digest), "damaged");
   expect(await imagesFinding(site)).toMatchObject({ isOk: false, message: "files are missing or damaged: 1" });
 });

@@ -7,7 +7,9 @@ import { SiteConnector } from "../../../agent/network/site-connector.ts";
 import type { Status } from "../../../agent/status/status.ts";
 import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
 import type { Finding } from "../../../shared/finding.ts";
+import { answersSmallHandshake } from "../../../shared/http/large-packets.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 
 const company = createAuthority("Company");
 const valid = company.issue(["127.0.0.1"]);
@@ -45,4 +47,14 @@ test("a missing WebSocket is a failure, unless the site is connected with MQTT a
   expect(
     await failures(valid, 200, { url: "mqtts://broker.test", connected: true, heardAt: null, transport: "mqtts" }),
   ).toEqual([]);
+});
+
+test("a server that is up answers the small handshake that tells a small MTU from a dead hub", async () => {
+  const server = createServer(valid);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const url = new URL(`https://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const answers = () => answersSmallHandshake(url, new SiteConnector({}), PATIENCE_MS);
+  expect(await answers()).toBe(true);
+  await once(server.close(), "close");
+  expect(await answers()).toBe(false);
 });

@@ -100,3 +100,17 @@ it("an event that the hub would refuse does not block the outbox", async () => {
     { number: 2, at, kind: "failed", bundle: "pos", digest, code: "kube" },
   ]);
 });
+
+it.each([
+  ["0.7.0", "it is gone", true],
+  ["0.6.0", undefined, undefined],
+])("hub %s learns why a proxy has failed, and that a node needs a person", async (hub, proxyProblem, needsSetUp) => {
+  const site = await connectedTo(hub);
+  const keepalive = { seconds: 45, reason: "default" } as const;
+  const network = { transport: "https", keepalive, failedProxy: "proxy:3128", proxyProblem: "it is gone" } as const;
+  const images = [{ bundle: "pos", digest, state: "downloading", message: "till:2", needsSetUp: true } as const];
+  await site.talk.sendReport(reportWith({ network, images }), HOUR);
+  const body = validate(report, site.said("up/report")[0]?.body, "report");
+  expect(body).toMatchObject({ network: { failedProxy: "proxy:3128" }, images: [{ message: "till:2" }] });
+  expect([body.network?.proxyProblem, body.images?.[0]?.needsSetUp]).toEqual([proxyProblem, needsSetUp]);
+});

@@ -6,12 +6,16 @@ import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { createWebSocketStream, WebSocketServer } from "ws";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
+import { SiteConnector } from "../../../agent/network/site-connector.ts";
 import { type BrokerOptions, embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { PollingSites } from "../../../hub/http/polling-sites.ts";
+import { connectorOf } from "../../../shared/http/connect.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { FAST, recordLinkEvents, text } from "../../contract/bus/link-events.ts";
+import { startProxy } from "../../lab/git/proxy.ts";
 import { JumpingClock } from "../../support/clock.ts";
+import { freePort } from "../../support/free-port.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { waitFor, waitUntil } from "../../support/wait.ts";
 
@@ -29,7 +33,7 @@ async function listening(server: Server): Promise<string> {
 }
 
 /** The proxy buffers each request and answer, and passes on no header. */
-async function siteBehind(rule: ProxyRule, options: Partial<BrokerOptions> = {}) {
+async function siteBehind(rule: ProxyRule, options: Partial<BrokerOptions> = {}, connector = connectorOf({})) {
   const [stored, violations, paths]: [string[], string[], string[]] = [[], [], []];
   const broker = await embeddedBroker(
     { host: "", port: null, fleet: "harbour", isKnownSite: () => true, log: quiet, ...options },
@@ -57,7 +61,7 @@ async function siteBehind(rule: ProxyRule, options: Partial<BrokerOptions> = {})
   const [clock, events] = [new JumpingClock(), recordLinkEvents()];
   const site = { fleet: "harbour", site: "pos-1", will: text("offline"), ca: own.cert, keepaliveSeconds: 600 };
   const url = `mqtts://${await listening(proxy)}`;
-  const link = mqttLink({ ...site, url, clock, random: () => 0.5, backoff: FAST }, events);
+  const link = mqttLink({ ...site, url, connector, clock, random: () => 0.5, backoff: FAST }, events);
   onTestFinished(async () => {
     await link.close();
     await broker.close();
@@ -157,4 +161,31 @@ test("a site stays connected while it probes, and returns to a WebSocket when on
   await passHoursUntil(() => events.connects() === 2);
   expect(link.network).toEqual({ transport: "websocket", keepalive: { seconds: 600, reason: "configured" } });
   expect(violations).toEqual([]);
+});
+
+test("a site that has left out its proxy stays connected, and returns when the hub answers through it", async () => {
+  const dead = `127.0.0.1:${await freePort()}`;
+  const connector = new SiteConnector({}, {}, { proxy: `http://${dead}` });
+  const livez = { status: 200, body: Buffer.alloc(0) };
+  const rule: ProxyRule = async (path, forward) => (path === "/livez" ? livez : await forward());
+  const { link, events, clock, count } = await siteBehind(rule, {}, connector);
+  const passHoursUntil = (condition: () => boolean) =>
+    waitUntil(() => {
+      if (link.connected) clock.jump(HOUR_MS);
+      return condition();
+    });
+  await passHoursUntil(() => count("/livez") > 1);
+  expect(link.network).toMatchObject({ failedProxy: dead, proxyProblem: expect.stringContaining("ECONNREFUSED") });
+
+  const repaired = await startProxy();
+  onTestFinished(repaired.stop);
+  livez.status = 503;
+  connector.use({ proxy: repaired.url });
+  const probes = count("/livez");
+  await passHoursUntil(() => count("/livez") > probes + 2);
+  expect(events.connects()).toBe(1);
+
+  livez.status = 200;
+  await passHoursUntil(() => events.connects() === 2);
+  expect(link.network).toEqual({ transport: "https", proxy: new URL(repaired.url).host, keepalive: expect.anything() });
 });

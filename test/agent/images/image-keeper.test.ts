@@ -77,6 +77,7 @@ function cluster(...present: KubeObject[]) {
   };
   const registries = {
     answer: null as RegistryAnswer | null,
+    hasProxy: false,
     answerFor: (): RegistryAnswer | null => registries.answer,
   };
   const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries });
@@ -135,7 +136,7 @@ describe("a version", () => {
   it.each([
     ["r.test/till: not found", "refused the registry refuses till:2"],
     ["pull access denied, repository does not exist", "refused the registry refuses till:2"],
-    ["dial tcp: lookup r.test: i/o timeout", "downloading till:2 to node a; the last try failed"],
+    ["proxyconnect tcp: dial tcp 10.0.0.8:3128: i/o timeout", "downloading till:2 to node a; the last try failed"],
     ["429 Too Many Requests - Server message: denied: slow down", "downloading till:2 to node a; the last try failed"],
     ["429 Too Many Requests", "downloading till:2 to node a; the last try failed"],
   ])("names the error %s, also during the backoff", async (cause, start) => {
@@ -146,6 +147,20 @@ describe("a version", () => {
     expect(await site.sync(NEXT)).toBe(`${start}: ${cause}`);
     site.kubelet("a till:2", { waiting: { reason: "ImagePullBackOff", message: 'Back-off pulling image "till:2"' } });
     expect(await site.sync(NEXT)).toBe(`${start}: ${cause}`);
+  });
+
+  it.each([
+    [false, /i\/o timeout\. To get images from the hub instead, run .*--images.*`imageMirror`$/],
+    [true, /i\/o timeout\. The node does not use the agent's proxy.*--images.*`imageMirror` true$/],
+  ])("names the mirror if the node does not reach the registry (proxy: %s)", async (hasProxy, message) => {
+    const site = cluster();
+    site.registries.hasProxy = hasProxy;
+    await site.sync(NEXT);
+    const cause = 'failed to do request: Head "https://r.test/v2/till/manifests/2": dial tcp 10.1.1.1:443: i/o timeout';
+    site.kubelet("a till:2", {
+      waiting: { reason: "ErrImagePull", message: `failed to pull image "till:2": ${cause}` },
+    });
+    expect(await site.sync(NEXT)).toMatch(message);
   });
 
   it("is refused for a digest only when a second pull does not find it either", async () => {
@@ -240,6 +255,10 @@ describe("a node that asks the agent", () => {
     expect(await site.sync(NEXT)).toMatch(/^downloading .*the registry does not answer, and/);
     site.registries.answer = "answers";
     expect(await site.sync(NEXT)).toMatch(/^downloading .*probably refuses the login/);
+    site.registries.hasProxy = true;
+    expect(await site.sync(NEXT)).toMatch(
+      /^downloading .*proxy does not apply to the node: give the bundle `imageMirror`/,
+    );
     site.registries.answer = "limits";
     expect(await site.sync(NEXT)).toMatch(/^downloading .*failed: the registry limits the rate of requests/);
   });

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer, type Server } from "node:net";
+import { type AddressInfo, connect, createServer, type Server } from "node:net";
+import { pipeline } from "node:stream";
 import * as tls from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { SiteConnector } from "../../../agent/network/site-connector.ts";
@@ -91,11 +92,42 @@ test.each([
   ["50%off", "50%off"],
   ["50%25off%231", "50%off#1"],
   ["a@b:ü%", "a@b:ü%"],
+  ["12\\3/4?5#6", "12\\3/4?5#6"],
 ])("the password %s in a proxy's address means %s", async (written, meant) => {
   const { url, stop } = await startProxy(`till:${meant}`);
   onTestFinished(stop);
   const { host } = new URL(url);
   expect((await reach(new SiteConnector({ HTTPS_PROXY: `http://till:${written}@${host}` }), hub)).proxy).toBe(host);
+});
+
+test.each([
+  "HTTP/1.0 200 OK\n\n",
+  "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nTransfer-Encoding: chunked\r\n\r\n",
+  "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nContent-Length: 0\r\n\r\n",
+  "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200\r\n\r\n",
+])("the answer %j opens a tunnel, as it does for curl", async (answer) => {
+  const server = createServer((socket) =>
+    socket.once("data", (request) => {
+      const [, port] = /^CONNECT 127.0.0.1:(\d+) HTTP/.exec(String(request)) ?? [];
+      socket.write(answer);
+      pipeline(socket, connect(Number(port), "127.0.0.1"), socket, () => {});
+    }),
+  );
+  const host = await listening(server);
+  expect((await reach(new SiteConnector({ HTTPS_PROXY: host }).withoutFallback(), hub)).proxy).toBe(host);
+});
+
+test("a server that is no HTTP proxy is named at once", async () => {
+  const host = await listening(
+    createServer((socket) =>
+      socket
+        .on("error", () => {})
+        .resume()
+        .write("SSH-2.0-box\r\n"),
+    ),
+  );
+  const connector = new SiteConnector({ HTTPS_PROXY: host }).withoutFallback();
+  await expect(reach(connector, hub)).rejects.toThrow("does not answer like an HTTP proxy");
 });
 
 test("each new connection follows the settings, and the environment where they say nothing", async () => {
@@ -121,6 +153,7 @@ test("a proxy that is gone or has lost its line is left out, unless the settings
     expect(await reach(connector, hub)).toMatchObject({
       proxy: undefined,
       failedProxy: expect.stringContaining("127.0.0.1:"),
+      proxyProblem: expect.stringMatching(/ECONNREFUSED|answers 503/),
     });
     await expect(reach(connector.withoutFallback({}), hub)).rejects.toThrow("the proxy 127.0.0.1");
     await expect(reach(connector, company.issue(HERE))).rejects.toMatchObject({ code: "signature" });

@@ -49,7 +49,7 @@ export function newBox(cluster: Cluster, id: string, dir: string): Box {
 }
 
 /** Without that key, clients refuse plain HTTP. */
-export function kubeconfigOf({ server, adminToken }: Cluster): object {
+export function kubeconfigOf({ server, adminToken }: Pick<Cluster, "server" | "adminToken">): object {
   return {
     apiVersion: "v1",
     kind: "Config",

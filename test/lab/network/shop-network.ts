@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor, waitUntil } from "../../support/wait.ts";
 import { type Internet, shell } from "./internet.ts";
@@ -17,6 +17,9 @@ export interface NetworkOptions {
   firewall?: Firewall;
 }
 
+const LARGE_UPLOADS = "leaving oifname line meta length > 1420 drop";
+const LARGE_DOWNLOADS = "arriving iifname line meta length > 1420 drop";
+
 /** The router's rules for nftables, each with its chain. */
 const FIREWALLS = {
   open: [],
@@ -26,6 +29,11 @@ const FIREWALLS = {
   "transparent inspection": [`prerouting iifname lan tcp dport 443 redirect to ${INTERCEPT_PORT}`],
   // On the backup line, packets to the proxy vanish.
   LTE: [`input tcp dport { ${PROXY_PORT}, ${INTERCEPT_PORT} } drop`],
+  // No ICMP message tells the sender of the loss.
+  "small packets": [LARGE_UPLOADS, LARGE_DOWNLOADS],
+  "small packets in the upload": [LARGE_UPLOADS],
+  "small packets in the download": [LARGE_DOWNLOADS],
+  "no data": ["forward tcp flags & psh == psh drop"],
 } satisfies Record<string, string[]>;
 export type Firewall = keyof typeof FIREWALLS;
 
@@ -35,7 +43,7 @@ export type Firewall = keyof typeof FIREWALLS;
  */
 export class ShopNetwork {
   /** Put this before a command to run it at the machine. */
-  readonly atMachine: readonly string[];
+  readonly atMachine: string[];
   /** The two ends of the second cable. */
   readonly testAddress: string;
   readonly machineAddress: string;
@@ -62,6 +70,7 @@ export class ShopNetwork {
     await this.addMachine(options);
     await this.addLine(options);
     await this.addNat(options);
+    await this.splitIntoPackets();
     await this.setFirewall(firewall);
     if (squid !== undefined) await this.startSquid(squid);
   }
@@ -74,6 +83,18 @@ export class ShopNetwork {
   async setFirewall(firewall: Firewall): Promise<void> {
     const rules = FIREWALLS[firewall].map((rule) => `add rule inet firewall ${rule}`);
     await shell(`${this.atRouter} nft '${["flush table inet firewall", ...rules].join("; ")}'`);
+  }
+
+  /** The Pods of k3s get their MTU from the machine's network interface. */
+  async setMtu(bytes: number): Promise<void> {
+    await shell(`ip -n machine${this.number} link set lan mtu ${bytes}`);
+  }
+
+  /** Gives the programs that start at the machine from now on this DNS server, and no other. */
+  useDnsServer(address: string): void {
+    const file = join(this.internet.folder, `resolv${this.number}.conf`);
+    writeFileSync(file, `nameserver ${address}\n`);
+    this.atMachine.push("sh", "-c", `mount --bind ${file} /etc/resolv.conf && exec "$@"`, "-");
   }
 
   /** Counts the TCP traffic on the line so far, in both directions and with IP headers. */
@@ -136,12 +157,22 @@ export class ShopNetwork {
     await waitFor(() => shell(`ip link show end${n} | grep LOWER_UP`), { everyMs: 200 });
   }
 
+  /** A virtual cable would carry many TCP segments as one, whose size no real line ever sees. */
+  private async splitIntoPackets(): Promise<void> {
+    const n = this.number;
+    await shell(`ip link set line${n} gso_max_segs 1
+      ip -n router${n} link set line gso_max_segs 1
+      ip -n machine${n} link set lan gso_max_segs 1`);
+  }
+
   private async addNat({ natSeconds = 86_400, lossPercent = 0 }: NetworkOptions): Promise<void> {
     await shell(`${this.atRouter} nft '
       table inet firewall {
         chain prerouting { type nat hook prerouting priority dstnat; }
         chain input { type filter hook input priority 0; }
         chain forward { type filter hook forward priority 0; }
+        chain arriving { type filter hook prerouting priority 0; }
+        chain leaving { type filter hook postrouting priority 0; }
       }
       table inet line {
         counter traffic {}

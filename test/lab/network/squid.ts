@@ -82,6 +82,7 @@ function authentication(folder: string, login: string): string[] {
   writeFileSync(join(folder, "users"), `${user}:${run(folder, "openssl", "passwd", "-apr1", password)}`);
   return [
     `auth_param basic program ${HELPERS}/basic_ncsa_auth ${folder}/users`,
+    "auth_param basic casesensitive on",
     "acl logged_in proxy_auth REQUIRED",
     "http_access deny !logged_in",
   ];

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { formatError } from "../../../shared/errors.ts";
+import { readNetworkOptions } from "../../../shared/http/network-options.ts";
 import { proxyFor } from "../../../shared/http/proxy.ts";
 
 const host = (url: string, env: Record<string, string>) => proxyFor(new URL(url), env)?.host ?? null;
@@ -11,11 +12,21 @@ test.each([
   ["https://a.example/x", { https_proxy: "http://low:1", HTTPS_PROXY: "http://up:1" }, "low:1"],
   ["https://a.example/x", { https_proxy: "", HTTPS_PROXY: "http://up:1" }, "up:1"],
   ["https://a.example/x", { HTTPS_PROXY: "p:3128" }, "p:3128"],
+  ["https://a.example/x", { HTTPS_PROXY: "http://SHOP\\till:secret@p:3128" }, "p:3128"],
+  ["https://a.example/x", { HTTPS_PROXY: "SHOP\\till:secret@p:3128/" }, "p:3128"],
   ["https://a.example/x", { ALL_PROXY: "http://all:1" }, null],
   ["mqtts://a.example", { HTTP_PROXY: "http://p:1", HTTPS_PROXY: "http://p:1" }, null],
   ["https://a.example/x", {}, null],
 ])("%s with %j", (url, env, expected) => {
   expect(host(url, env)).toBe(expected);
+});
+
+test("--proxy stores a domain's user in a form that agents of 0.6.0 read, too", async () => {
+  const input = { path: String, readHidden: async (question: string) => Buffer.from(question) };
+  const { proxy = "" } = await readNetworkOptions({ proxy: "http://SHOP\\till@p:3128" }, input);
+  const { host, username, password } = new URL(proxy);
+  const asked = "Password of SHOP\\till at the proxy: ";
+  expect([host, username, password].map(decodeURIComponent)).toEqual(["p:3128", "SHOP\\till", asked]);
 });
 
 describe("NO_PROXY", () => {

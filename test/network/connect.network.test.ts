@@ -1,22 +1,11 @@
 import { expect, test } from "vitest";
-import type { Finding } from "../../shared/finding.ts";
+import { HUB_HOST } from "../lab/network/internet.ts";
 import type { LabShop } from "../lab/network/lab.ts";
 import { waitFor } from "../support/wait.ts";
-import { expectToBeServed, useLab } from "./served-shop.ts";
+import { doctor, failures, STEPS } from "./doctor.ts";
+import { curlOfManual, expectToBeServed, useLab } from "./served-shop.ts";
 
 const lab = useLab();
-const STEPS = ["DNS", "TCP", "proxy", "TLS", "WebSocket", "hub"];
-
-async function doctor(shop: LabShop, env: Record<string, string> = {}): Promise<Finding[]> {
-  const findings = JSON.parse((await shop.agent(["doctor", "-o", "json"], env)).out) as Finding[];
-  return findings.filter(({ check }) => STEPS.includes(check));
-}
-
-/** Returns each step that fails, as `step: message; fix`. */
-async function failures(shop: LabShop, env: Record<string, string> = {}): Promise<string> {
-  const failed = (await doctor(shop, env)).filter(({ isOk }) => !isOk);
-  return failed.map(({ check, message, fix }) => `${check}: ${message}; ${fix}`).join("\n");
-}
 
 /** The settings stay as they are. The restart only ends the connections of the old line. */
 async function expectToWorkOnLte(shop: LabShop, env: Record<string, string> = {}): Promise<void> {
@@ -26,9 +15,9 @@ async function expectToWorkOnLte(shop: LabShop, env: Record<string, string> = {}
   await waitFor(async () => expect(await shop.status()).toMatchObject(working), { everyMs: 500 });
 }
 
-test.concurrent("a proxy with a password inspects TLS, and allows only port 443 and no WebSockets; then LTE", async () => {
-  const shop = await lab().addShop("strict", { squid: { login: "till:50%off", inspects: true } });
-  const env = { https_proxy: `http://till:50%off@${shop.network.proxy}` };
+test.concurrent("a proxy with the login of a domain inspects TLS, and allows only port 443 and no WebSockets; then LTE", async () => {
+  const shop = await lab().addShop("strict", { squid: { login: "SHOP\\till:50%off", inspects: true } });
+  const env = { https_proxy: `http://SHOP\\till:50%off@${shop.network.proxy}` };
   await shop.prepare(["--ca", shop.network.squid?.caFile ?? ""]);
   await expectToBeServed(lab(), shop, env);
   expect(await failures(shop, env)).toMatch(
@@ -37,6 +26,9 @@ test.concurrent("a proxy with a password inspects TLS, and allows only port 443 
   await expectToWorkOnLte(shop, env);
   const shown = `none, because ${shop.network.proxy} failed`;
   await waitFor(async () => expect(await lab().skerry("site", "show", "strict")).toContain(shown), { everyMs: 2_000 });
+  expect(await lab().skerry("network", "status")).toMatch(
+    /^strict +connected without its proxy: .*no connection within/m,
+  );
 });
 
 test.concurrent("a firewall inspects TLS without a proxy setting, and `hub.caFile` names it; then LTE", async () => {
@@ -90,4 +82,30 @@ test.concurrent("`doctor` says which port to ask for if the proxy forbids it", a
   expect(await failures(shop, { HTTPS_PROXY: shop.network.proxy })).toMatch(
     /^proxy: .*403.*allow HTTPS to hub.lab.test:443$/,
   );
+});
+
+test.concurrent("a line drops large packets: `doctor` names the MTU, and its cure works", async () => {
+  const shop = await lab().addShop("mtu", { firewall: "small packets" });
+  await shop.prepare();
+  expect((await shop.run(["curl", "-sS", "--insecure", `https://${HUB_HOST}/livez`])).out).toBe("ok\n");
+  const [found, curl] = await Promise.all([failures(shop), curlOfManual(shop)]);
+  expect(found).toMatch(/^TLS: .*large ones get lost.*MTU of this machine's network interface to 1350 and reboot$/);
+  expect(curl.out).toBe("");
+  await shop.network.setMtu(1350);
+  expect([await failures(shop), (await curlOfManual(shop)).out]).toEqual(["", "ok\n"]);
+});
+
+test.concurrent("`doctor` names the DNS server of k3s, and an entry of NO_PROXY that curl ignores", async () => {
+  const shop = await lab().addShop("dns", { squid: {} });
+  await shop.prepare();
+  // The shop's router rejects the packets to this address.
+  shop.network.useDnsServer("8.8.8.8");
+  const inPod = { KUBERNETES_SERVICE_HOST: "10.43.0.1" };
+  expect(await failures(shop, inPod)).toMatch(/^DNS: .*8\.8\.8\.8.*start k3s with --resolv-conf FILE, and reboot$/);
+  expect(await failures(shop, { ...inPod, HTTPS_PROXY: "proxy.lab.test:3128" })).toMatch(/^DNS: .*--resolv-conf FILE/);
+  for (const no_proxy of ["*.lab.test", "localhost,*", `${HUB_HOST}:443`]) {
+    const env = { https_proxy: shop.network.proxy, no_proxy };
+    expect((await curlOfManual(shop, env)).out).toBe("ok\n");
+    expect(await failures(shop, env)).toMatch(/^DNS: .*NO_PROXY or --noproxy covers hub.lab.test.*remove that entry/);
+  }
 });
