@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, expect, test } from "vitest";
@@ -6,6 +7,7 @@ import { labClusters } from "../lab/demo/clusters.ts";
 import { setStage } from "../lab/demo/stage.ts";
 import { join1, ROLLOUT } from "../lab/demo/story.ts";
 import { Undo } from "../lab/demo/undo.ts";
+import { blockOf } from "../support/page-blocks.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
 /** The commands of `docs/operate/daily-work.md`, with real programs. */
@@ -26,17 +28,27 @@ async function fleet(hubPrograms?: string) {
   });
   await join1.play(stage, () => {});
   const env = { ...process.env, SKERRY_HUB: stage.hub.url, SKERRY_TOKEN: "a-token-that-no-hub-knows" };
-  return async (command: string): Promise<{ out: string; err: string }> => {
+  const skerry = async (command: string): Promise<{ out: string; err: string }> => {
     const args = [SKERRY, ...command.split(" ")];
     const { stdout, stderr } = await run(process.execPath, args, { env, cwd: stage.dir }).catch(
       (error: { stdout: string; stderr: string }) => error,
     );
     return { out: stdout, err: stderr };
   };
+  /** Runs an example of the page. Its `trivy` prints its arguments, and ends with `code`. */
+  const scan = async (start: string, code: number): Promise<string> => {
+    const programs = { skerry: `exec "${process.execPath}" "${SKERRY}" "$@"`, trivy: `echo "$@"; exit ${code}` };
+    const bin = mkdtempSync(join(stage.dir, "bin-"));
+    for (const [name, script] of Object.entries(programs))
+      writeFileSync(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const options = { env: { ...env, PATH: `${bin}:${process.env["PATH"]}` }, cwd: stage.fleet.dir };
+    return (await run("sh", ["-ec", blockOf("operate/daily-work.md", start)], options)).stdout;
+  };
+  return { skerry, scan };
 }
 
 test("a fleet with this hub", async () => {
-  const skerry = await fleet();
+  const { skerry, scan } = await fleet();
   expect((await skerry("site ls")).out).toMatch(
     /^SITE .*\ns-1 +healthy +pos 1\.0\.0 +-\ns-2 +healthy +pos 1\.0\.0 +-\n$/,
   );
@@ -49,10 +61,14 @@ test("a fleet with this hub", async () => {
   expect((await skerry("fleet events --site s-1")).out).toContain("committed");
   expect((await skerry("rollout history pos")).out).toContain("committed it in");
   expect((await skerry("fleet pause --reason x")).err).toMatch(/^sender: the request carries no token/);
+
+  const scanned = `image --severity CRITICAL --exit-code 1 registry.example/till:1@sha256:${"1".repeat(64)}\n`;
+  expect([await scan("skerry bundle show", 0), await scan("for image in", 0)]).toEqual([scanned, scanned]);
+  expect(await scan("for image in", 1)).toMatch(/^image .*\nSITE .*\ns-1 .*\ns-2 .*\n$/);
 });
 
 test("a fleet with a hub of 0.1.0 @long", async () => {
-  const skerry = await fleet(releasedPrograms("0.1.0", undo));
+  const { skerry } = await fleet(releasedPrograms("0.1.0", undo));
   expect((await skerry("site ls --version pos@1.0.0")).out).toMatch(/\ns-1 +healthy +pos 1\.0\.0 +-\ns-2 /);
   expect((await skerry("site show s-1")).out).toMatch(/\nbundle +pos 1\.0\.0, committed since/);
   expect((await skerry("fleet status")).out).toContain("nothing needs you");

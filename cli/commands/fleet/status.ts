@@ -49,8 +49,16 @@ export function fleetStatusCommand(context: CliContext): Command {
     }));
     const ending = endingSoon(Date.parse(status.now), joins.batches, metrics, hub.certificateEndsAt);
     const { dependencies, crashes = [] } = fleet;
+    const images = fleet.images && [...new Set(Object.values(fleet.images).flat())].toSorted();
     if (wantsData(options.output))
-      return context.printData({ ...status, attention, crashes, ending, ...(dependencies && { dependencies }) });
+      return context.printData({
+        ...status,
+        attention,
+        crashes,
+        ending,
+        ...(images && { images }),
+        ...(dependencies && { dependencies }),
+      });
     context.print(describeHealth(status.health), "", attention.length === 0 ? "nothing needs you" : "needs you:");
     // The items are not printed as a table, because a table would cut off the advice.
     for (const { title, reason, next } of attention)
