@@ -9,10 +9,11 @@ import {
 import { durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { valueProblem } from "../../shared/documents/variable.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { actionRefusal } from "../../shared/messages/action-refusal.ts";
 import type { ActionRequest } from "../../shared/messages/site-operation.ts";
 import { jobLimits } from "../../shared/render/action-jobs.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
-import { type OperableBundle, refusalWhileMoving, type SiteAction } from "../operations/operable-bundle.ts";
+import type { OperableBundle, SiteAction } from "../operations/operable-bundle.ts";
 import {
   type ActionRunRecord,
   actionRunsOfLastDay,
@@ -46,10 +47,10 @@ export function admitAction(
   const { bundle, action: name, id } = request;
   const source = sources.find((each) => each.bundle === bundle);
   if (source === undefined) return { refused: `the site does not run ${bundle}` };
-  if (source.isMoving) return { refused: refusalWhileMoving(source) };
-  const { version, actions } = source;
-  if (actions === null)
-    return { refused: `the site has not committed ${bundle} ${version}, so it runs none of its actions` };
+  const refusal = actionRefusal({ ...source, isCommitted: source.actions !== null });
+  if (refusal !== null) return { refused: refusal };
+  const { version } = source;
+  const actions = source.actions ?? [];
   const action = actions.find((each) => each.name === name);
   if (action === undefined) {
     const names = actions.map((each) => each.name).join(", ") || "none";

@@ -1,5 +1,6 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { actionRefusal } from "../../shared/messages/action-refusal.ts";
 import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import type { SiteDetails, SiteRow } from "../common/contract/site.ts";
@@ -65,7 +66,8 @@ function withoutLogs({ bundle, digest, failed }: SiteRow["bundles"][number], { b
   return digests.length === 0 ? {} : { withoutLogs: digests };
 }
 
-function actionsOf({ bundle, digest }: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
+function actionsOf(running: SiteRow["bundles"][number], { bundles, member }: SiteFacts) {
+  const { bundle, digest } = running;
   const actions = [...(bundles.get(bundle)?.values() ?? [])]
     .flatMap((version) =>
       version.kind === "accepted" && shortenDigest(version.digest) === digest
@@ -74,7 +76,19 @@ function actionsOf({ bundle, digest }: SiteRow["bundles"][number], { bundles, me
     )
     .filter(([, { sites }]) => matchesLabels(sites, member.labels))
     .map(([name, { description, timeout, parameters = {} }]) => ({ name, description, timeout, parameters }));
-  return actions.length === 0 ? {} : { actions };
+  if (actions.length === 0) return {};
+  const refusal = whyNoAction(running, member);
+  return refusal === null ? { actions } : { actions, actionsRefused: refusal };
+}
+
+function whyNoAction({ bundle, version, digest, state }: SiteRow["bundles"][number], { site }: FleetMember) {
+  if (site.presence === "offline") return "the site is offline, and the hub does not queue actions";
+  return actionRefusal({
+    bundle,
+    version: version ?? "",
+    isMoving: state === "applying" || state === "verifying" || state === "reverting",
+    isCommitted: commitsOf(site, bundle).at(-1)?.digest === digest,
+  });
 }
 
 function preparedDiff(

@@ -51,7 +51,8 @@ export const REPAIR_CHECKS: readonly Check[] = [
       const actions = { "printer-test": action, reboot: { ...action, sites: { region: "moon" } } };
       const digest = items?.find(({ bundle }) => bundle === "pos")?.digest;
       const version = { kind: "accepted", digest, pair: [1, 1], actions } as unknown as BundleVersion;
-      hub.show({ ...scene, bundles: new Map([["pos", new Map([["1.4.2", version]])]]) });
+      const bundles = new Map([["pos", new Map([["1.4.2", version]])]]);
+      hub.show({ ...scene, bundles });
       const hash = sha256Hex("operator");
       hub.people.set(hash, { name: "operator", hash, roles: ["operator"], emails: [], createdAt: 0 });
       hub.operationCommands.length = 0;
@@ -75,7 +76,14 @@ export const REPAIR_CHECKS: readonly Check[] = [
       assert.deepEqual(await axeViolations(page), []);
       await page.getByRole("button", { name: "Last result of printer-test" }).click();
       await page.getByText("printer-test succeeded with exit code 0.").waitFor();
-      hub.show(scene);
+      for (const item of items ?? []) item.state = "verifying";
+      hub.show({ ...scene, bundles });
+      await page.reload();
+      await page.getByText("the actions of other bundles still run").waitFor();
+      assert.equal(await page.getByRole("button", { name: "Run printer-test" }).count(), 0);
+      await stage.shot(page, "site-action-refused");
+      assert.deepEqual(await axeViolations(page), []);
+      hub.show(rolling(Date.now()));
       const [first, ...later] = hub.operationCommands.map(({ request }) => request);
       assert.ok(first?.do === "run");
       assert.deepEqual(first.parameters, { PRINTER: "back", COPIES: "2" });

@@ -40,7 +40,8 @@ const OBJECT_TONES = { healthy: "good", progressing: "moving", failed: "bad" } a
 /** The details are optional, because a hub of version 0.1.0 does not send them. */
 type Site = Omit<SiteRow, "bundles"> & Partial<Pick<SiteDetails, "record">> & { bundles: Bundle[] };
 type KubeObject = SiteObjectList["bundles"][number]["objects"][number];
-type Bundle = SiteRow["bundles"][number] & Partial<Pick<BundleDetails, "lastFailure" | "history" | "actions">>;
+type Bundle = SiteRow["bundles"][number] &
+  Partial<Pick<BundleDetails, "lastFailure" | "history" | "actions" | "actionsRefused">>;
 type BundleDetails = SiteDetails["bundles"][number];
 
 export function siteShowCommand(context: CliContext): Command {
@@ -195,6 +196,7 @@ function bundleRows(bundle: Bundle, site: Site): Cell[][] {
     ...(lastFailure == null ? [] : [["  last failure", failureText(lastFailure)]]),
     ...(before === undefined ? [] : [["  ran before", `${before.version ?? before.digest} until ${before.until}`]]),
     ...actions.map((action) => ["  action", actionText(action)]),
+    ...(bundle.actionsRefused === undefined ? [] : [["  note", `no action can start: ${bundle.actionsRefused}`]]),
   ];
 }
 

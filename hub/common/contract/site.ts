@@ -109,6 +109,8 @@ export const siteDetails = z.extend(siteView, {
       isFirstVersion: z.optional(z.literal(true)),
       /** Lists the running version's actions for this site. It is left out if there are none. */
       actions: z.optional(z.array(actionView)),
+      /** Says why none of these actions can start now. Hubs before 0.7.0 leave it out. */
+      actionsRefused: z.optional(z.string()),
       /** Lists the versions found in the site's last 1000 events, newest first. */
       history: z.array(pastVersion),
       /**

@@ -13,8 +13,16 @@ const PAUSE_MS = 2_000;
 /** The run that the page follows. Without an id, it is the action's last run. */
 type Followed = Answer<ActionAnswer> & { id: string | undefined };
 
+interface Props {
+  site: string;
+  bundle: string;
+  action: ActionView;
+  /** If this is false, the page only offers the result of an earlier run. */
+  canRun: boolean;
+}
+
 /** Shows the buttons of one action, and follows a run until it has ended. */
-export function SiteAction({ site, bundle, action }: { site: string; bundle: string; action: ActionView }) {
+export function SiteAction({ site, bundle, action, canRun }: Props) {
   const [followed, setFollowed] = useState<Followed | null>(null);
   const { name, description } = action;
   useEffect(() => {
@@ -38,11 +46,13 @@ export function SiteAction({ site, bundle, action }: { site: string; bundle: str
   const showLast = (): void => setFollowed({ id: undefined, data: null, refusal: null });
   return (
     <div class="site-logs">
-      <button type="button" class="verb" onClick={open}>
-        Run {name}
-      </button>
+      {canRun && (
+        <button type="button" class="verb" onClick={open}>
+          Run {name}
+        </button>
+      )}
       <button type="button" class="verb" aria-label={`Last result of ${name}`} onClick={showLast}>
-        Last result
+        {canRun ? "Last result" : `Last result of ${name}`}
       </button>
       <span class="quiet">{description}</span>
       {followed !== null && <Result {...followed} />}

@@ -112,8 +112,19 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           canRevert={isSame && details !== null && details.isFirstVersion !== true}
         />
       )}
+      {details?.actionsRefused !== undefined && (
+        <p class="site-why">
+          <b>No action can start:</b> {details.actionsRefused}.
+        </p>
+      )}
       {details?.actions?.map((action) => (
-        <SiteAction key={`${site} ${action.name}`} site={site} bundle={name} action={action} />
+        <SiteAction
+          key={`${site} ${action.name}`}
+          site={site}
+          bundle={name}
+          action={action}
+          canRun={details.actionsRefused === undefined}
+        />
       ))}
       {objects !== null && (
         <SiteObjects

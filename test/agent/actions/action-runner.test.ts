@@ -169,6 +169,7 @@ test("only the committed version's actions for this site run, and none during an
   site.assign(2, [job("ready"), SETTINGS, deployment("till", "stuck")], { actions: { next: declared() } });
   await site.until("the update", () => site.state() === "verifying 1.1.0");
   expect(await run("a", {}, "next")).toEqual(refusal("is under way"));
+  expect(await run("a", {}, "next")).toEqual(refusal("the actions of other bundles still run"));
   site.skip(2 * MINUTE);
   await site.until("the rollback", () => site.state() === "reverted 1.0.0");
   expect([await run("a", {}, "next"), sent]).toEqual([refusal("no action next"), []]);
@@ -185,6 +186,23 @@ test("a first version that has failed runs no action", async () => {
     .map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
   const request = { do: "run", ...TARGET, id: "a", parameters: {} } as const;
   expect(admitAction(request, sources, NO_OPERATIONS, 0)).toEqual(refusal("has not committed pos 1.0.0"));
+});
+
+test("the actions of one bundle run while another bundle is updated", async () => {
+  const { site } = await shop();
+  const [checks] = site.cache
+    .bundleStates()
+    .map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
+  const updated = {
+    bundle: "till",
+    version: "2.0.0",
+    workloads: [],
+    allowed: undefined,
+    actions: null,
+    isMoving: true,
+  };
+  const request = { do: "run", ...TARGET, id: "a", parameters: {} } as const;
+  expect(admitAction(request, [updated, checks ?? updated], NO_OPERATIONS, 0)).toHaveProperty("job");
 });
 
 test("a kubelet that is away for a moment does not cost the output", async () => {
