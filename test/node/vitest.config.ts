@@ -11,7 +11,7 @@ export default defineConfig({
     // Each file has a node, and mostly waits for it.
     maxWorkers: 5,
     sequence: {
-      sequencer: longestFirst(/\b(?:chart|download|nodes|cause|rollback|agent|image-mirror|keep-images)\.node/),
+      sequencer: longestFirst(/\b(?:crashes|chart|download|nodes|cause|rollback|agent|image-mirror|keep-images)\.node/),
     },
     testTimeout: 1_200_000,
     hookTimeout: 1_200_000,
