@@ -51,6 +51,7 @@ export const REPAIR_CHECKS: readonly Check[] = [
       const actions = { "printer-test": action, reboot: { ...action, sites: { region: "moon" } } };
       const digest = items?.find(({ bundle }) => bundle === "pos")?.digest;
       const version = { kind: "accepted", digest, pair: [1, 1], actions } as unknown as BundleVersion;
+      for (const item of items ?? []) item.state = "committed";
       const bundles = new Map([["pos", new Map([["1.4.2", version]])]]);
       hub.show({ ...scene, bundles });
       const hash = sha256Hex("operator");

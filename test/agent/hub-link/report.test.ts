@@ -116,7 +116,18 @@ describe("a report", () => {
   });
 });
 
-it("a report of one bundle without changes is small", () => {
+const QUIET = {
+  age: 1_234_567,
+  total: 0,
+  watched: 1_230_987,
+  day: { crashes: 0, hours: 0, watched: 86_400 },
+  before: { crashes: 1, hours: 1, watched: 604_800 },
+};
+
+it.each([
+  ["", undefined, 205],
+  [", also with its counts of crashes", QUIET, 270],
+])("a report of one bundle without changes is small%s", (_, crashes, bytes) => {
   const bundleState = {
     ...holdOf({ runs: "committed v2" }),
     running: { ...hex(holdOf({ runs: "committed v2" })).running, digest: sha256Hex(Buffer.from("running")) },
@@ -125,7 +136,7 @@ it("a report of one bundle without changes is small", () => {
   const summary = { total: 41, healthy: 41, verdict: { health: "healthy" } as const };
   const made = buildReport(
     situation(
-      { bundleState, summary, drifted: 0, waitingOn: null },
+      { bundleState, summary, drifted: 0, waitingOn: null, crashes },
       { head: 77, boot: sha256Hex(Buffer.from("boot")).slice(0, 16) },
     ),
   );
@@ -138,7 +149,7 @@ it("a report of one bundle without changes is small", () => {
     format: "deflate",
     key: keys.report,
   });
-  expect(frame.byteLength).toBeLessThanOrEqual(205);
+  expect(frame.byteLength).toBeLessThanOrEqual(bytes);
 });
 
 describe("a report is due", () => {
