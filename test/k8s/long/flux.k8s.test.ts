@@ -23,8 +23,9 @@ import { cloneOverSsh, joinSite, SLOWLY, type SshFleet } from "../../lab/git/ssh
 import { freePort } from "../../support/free-port.ts";
 import { PATIENCE_MS, waitFor } from "../../support/wait.ts";
 import { findBinaries } from "../binaries.ts";
+import { startControlPlane } from "../cluster.ts";
 import { prebuilt } from "../prebuilt.ts";
-import { type SiteAccess, sitesOfThisRun } from "../sites.ts";
+import type { SiteCluster } from "../site.ts";
 import { startFlux } from "./flux-controllers.ts";
 
 const BUILD_TIMEOUT_MS = 3_600_000;
@@ -35,7 +36,7 @@ useImportTools();
 const undo = new Undo();
 afterAll(() => undo.all());
 
-let site: SiteAccess;
+let site: SiteCluster;
 let fleet: SshFleet;
 let sh: (script: string) => Promise<string>;
 
@@ -44,7 +45,10 @@ async function listed(what: string): Promise<KubeObject[]> {
 }
 
 beforeAll(async () => {
-  [site] = (await sitesOfThisRun()) as [SiteAccess];
+  // Flux and the agent stay in the cluster, so other tests cannot share it.
+  const plane = await startControlPlane({ sites: 1 });
+  undo.add(() => plane.stop());
+  [site] = plane.sites as [SiteCluster];
   fleet = await cloneOverSsh(undo, join(import.meta.dirname, "../../../dist"));
   const home = fleet.sshd.folder;
   const [registry, git] = [await startFakeRegistry(), await startGitServer({ root: home })];

@@ -5,9 +5,9 @@ import { delimiter, dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import { chartYaml, DIGEST } from "../cli/build/chart-fleet.ts";
-import { startFakeRegistry } from "../cli/build/fake-registry.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { chartYaml, DIGEST } from "../../cli/build/chart-fleet.ts";
+import { startFakeRegistry } from "../../cli/build/fake-registry.ts";
 import {
   ENCRYPT_SECRET,
   helmRelease,
@@ -17,16 +17,16 @@ import {
   SOPS_AGE_KEY,
   useImportTools,
   writeFiles,
-} from "../cli/import/old-fleet.ts";
-import { realClusters } from "../lab/demo/clusters.ts";
-import { Undo } from "../lab/demo/undo.ts";
-import { cloneOverSsh, joinSite, SLOWLY } from "../lab/git/ssh-fleet.ts";
-import { NEEDS_SSHD } from "../lab/git/sshd.ts";
-import { freePort } from "../support/free-port.ts";
-import { blockOf } from "../support/page-blocks.ts";
-import { PATIENCE_MS, waitFor } from "../support/wait.ts";
-import { findBinaries } from "./binaries.ts";
-import { writeAccess } from "./sites.ts";
+} from "../../cli/import/old-fleet.ts";
+import { realClusters } from "../../lab/demo/clusters.ts";
+import { Undo } from "../../lab/demo/undo.ts";
+import { cloneOverSsh, joinSite, SLOWLY } from "../../lab/git/ssh-fleet.ts";
+import { NEEDS_SSHD } from "../../lab/git/sshd.ts";
+import { freePort } from "../../support/free-port.ts";
+import { blockOf } from "../../support/page-blocks.ts";
+import { PATIENCE_MS, waitFor } from "../../support/wait.ts";
+import { findBinaries } from "../binaries.ts";
+import { writeAccess } from "../sites.ts";
 
 useImportTools();
 
@@ -59,7 +59,7 @@ async function startTakeover(sites: 1 | 2, liveTag = "1") {
   registry.tags.set("till:1", DIGEST);
   // The agent keeps its identity in the cluster, so it cannot share one with other tests.
   const clusters = await realClusters(sites, undo);
-  const fleet = await cloneOverSsh(undo, join(import.meta.dirname, "../../dist"));
+  const fleet = await cloneOverSsh(undo, join(import.meta.dirname, "../../../dist"));
   const home = fleet.sshd.folder;
   const accesses = await Promise.all(
     clusters.map((cluster, index) =>

@@ -12,15 +12,15 @@ import {
   SOPS_AGE_KEY,
   useImportTools,
   writeFiles,
-} from "../cli/import/old-fleet.ts";
-import { ask } from "../lab/demo/cluster.ts";
-import { realClusters } from "../lab/demo/clusters.ts";
-import { Undo } from "../lab/demo/undo.ts";
-import { cloneOverSsh, SLOWLY, startMachine } from "../lab/git/ssh-fleet.ts";
-import { NEEDS_SSHD } from "../lab/git/sshd.ts";
-import { freePort } from "../support/free-port.ts";
-import { blockOf } from "../support/page-blocks.ts";
-import { PATIENCE_MS, waitFor } from "../support/wait.ts";
+} from "../../cli/import/old-fleet.ts";
+import { ask } from "../../lab/demo/cluster.ts";
+import { realClusters } from "../../lab/demo/clusters.ts";
+import { Undo } from "../../lab/demo/undo.ts";
+import { cloneOverSsh, SLOWLY, startMachine } from "../../lab/git/ssh-fleet.ts";
+import { NEEDS_SSHD } from "../../lab/git/sshd.ts";
+import { freePort } from "../../support/free-port.ts";
+import { blockOf } from "../../support/page-blocks.ts";
+import { PATIENCE_MS, waitFor } from "../../support/wait.ts";
 
 useImportTools();
 
@@ -28,7 +28,7 @@ test("after the printed commands, each store has its own values and applications
   const undo = new Undo();
   onTestFinished(() => undo.all());
   const clusters = await realClusters(2, undo);
-  const fleet = await cloneOverSsh(undo, join(import.meta.dirname, "../../dist"));
+  const fleet = await cloneOverSsh(undo, join(import.meta.dirname, "../../../dist"));
   const home = fleet.sshd.folder;
   const sh = (script: string) => promisify(execFile)("sh", ["-ec", script], { cwd: home });
   writeFiles(home, {
