@@ -10,8 +10,8 @@ export async function recordPostgresBackup(access: PostgresAccess): Promise<void
   const postgres = await connectPostgres(access, noJournal);
   try {
     await postgres.transaction("backup.record", async (query) => {
-      await query("CREATE TABLE IF NOT EXISTS backups (at BIGINT NOT NULL)");
-      await query(`INSERT INTO backups VALUES (${SERVER_TIME})`);
+      await query("CREATE TABLE IF NOT EXISTS backups (at BIGINT PRIMARY KEY)");
+      await query(`INSERT INTO backups VALUES (${SERVER_TIME}) ON CONFLICT DO NOTHING`);
     });
   } finally {
     await postgres.close();

@@ -19,9 +19,10 @@ export interface Postgres {
   query: PostgresQuery;
   /**
    * Works like `transaction` for SQLite. Statements that `work` does not await are sent together.
-   * After `unreachable`, the changes may or may not be stored.
+   * After `unreachable`, the changes may or may not be stored. `queryMs` replaces the usual
+   * timeout of each statement.
    */
-  transaction<T>(effect: string, work: (query: PostgresQuery) => Promise<T>): Promise<T>;
+  transaction<T>(effect: string, work: (query: PostgresQuery) => Promise<T>, queryMs?: number): Promise<T>;
   close(): Promise<void>;
 }
 
@@ -84,10 +85,11 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
   };
 
   const queryOver =
-    (client: PoolClient): PostgresQuery =>
+    (client: PoolClient, queryMs = QUERY_MS): PostgresQuery =>
     async <Row>(sql: string, ...values: unknown[]) => {
       try {
-        return (await client.query(numbered(sql), values)).rows as Row[];
+        const statement = { text: numbered(sql), values, query_timeout: queryMs };
+        return (await client.query(statement)).rows as Row[];
       } catch (error) {
         throw postgresError(error);
       }
@@ -104,13 +106,13 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
         client.release(isFailed);
       }
     },
-    transaction: async (effect, work) => {
+    transaction: async (effect, work, queryMs) => {
       journal(effect, "before");
       const client = await connect();
       let isFailed = true;
       let result: Awaited<ReturnType<typeof work>>;
       try {
-        const query = queryOver(client);
+        const query = queryOver(client, queryMs);
         [, result] = await Promise.all([query(BEGIN), work(query)]);
         journal(effect, "between");
         await query("COMMIT");
@@ -151,7 +153,6 @@ async function optionsOf({ url, password, ca }: PostgresAccess): Promise<PoolCon
       // The connections serve commits, renewals of the lease, and read requests from people.
       max: 4,
       connectionTimeoutMillis: CONNECT_MS,
-      query_timeout: QUERY_MS,
       keepAlive: true,
     }));
   } catch (cause) {

@@ -7,7 +7,7 @@ import type { PostgresQuery } from "./postgres-connection.ts";
 import { isAway } from "./retry-while-away.ts";
 
 export const ORIGIN_TABLE = `CREATE TABLE IF NOT EXISTS origin (
-  started TEXT NOT NULL, timeline TEXT NOT NULL, database OID NOT NULL, written XID NOT NULL
+  started TEXT PRIMARY KEY, timeline TEXT NOT NULL, database OID NOT NULL, written XID NOT NULL
 )`;
 
 export interface Origin {

@@ -1,12 +1,15 @@
 import { AppError } from "../../shared/errors.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
+import { addPrimaryKeys } from "./postgres-keys.ts";
 import { isLeaseTaken, type PostgresLease, readLease } from "./postgres-lease.ts";
 import { ORIGIN_TABLE } from "./postgres-origin.ts";
 import { MIGRATIONS, SQLITE_ONLY } from "./schema.ts";
 
 /** An arbitrary key for the advisory lock. Hubs that start together migrate one at a time. */
 const MIGRATION_LOCK = 7_305_517;
+/** An index on the runs of a large fleet can take minutes to build. */
+const MIGRATION_QUERY_MS = 3_600_000;
 
 /**
  * These exist only in PostgreSQL. After a lost connection, `last_commit` tells whether the last
@@ -44,7 +47,7 @@ export async function migratePostgres(
   migrations: readonly string[] = MIGRATIONS,
 ): Promise<void> {
   if ((await knownSchema(postgres.query, migrations.length)) === migrations.length) return;
-  await postgres.transaction("database.migrate", async (query) => {
+  const migrate = async (query: PostgresQuery): Promise<void> => {
     await query(`SELECT pg_advisory_xact_lock(${MIGRATION_LOCK})`);
     const found = await knownSchema(query, migrations.length);
     if (found === migrations.length) return;
@@ -52,8 +55,10 @@ export async function migratePostgres(
     for (const text of migrations.slice(found)) if (!text.startsWith(SQLITE_ONLY)) await query(inPostgres(text));
     if (found === 0) await query(OWN_TABLES);
     await query(ORIGIN_TABLE);
+    await addPrimaryKeys(query);
     await query("INSERT INTO programs VALUES (?, ?)", migrations.length, VERSION);
-  });
+  };
+  await postgres.transaction("database.migrate", migrate, MIGRATION_QUERY_MS);
 }
 
 /** Returns the version of the schema, which is 0 for an empty database. */

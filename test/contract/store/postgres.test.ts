@@ -1,19 +1,21 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { postgresStore } from "../../../hub/store/postgres.ts";
+import { recordPostgresBackup } from "../../../hub/store/postgres-backups.ts";
+import { postgresRoster } from "../../../hub/store/postgres-roster.ts";
 import type { Store } from "../../../hub/store/store.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
 import type { ProcessIdentity } from "../../../shared/process/process-identity.ts";
 import { FakeMachine } from "../../support/machine.ts";
 import { writerOf } from "../../support/writer.ts";
 import { NEEDS_POSTGRES, PostgresServer } from "./postgres-server.ts";
-import { archived, run } from "./samples.ts";
+import { archived, everything, run } from "./samples.ts";
 import { retentionContract, storeContract } from "./suite.ts";
 
 describe("PostgreSQL", NEEDS_POSTGRES, () => {
   let server: PostgresServer;
   let databases = 0;
   beforeAll(async () => {
-    server = await PostgresServer.start();
+    server = await PostgresServer.start(["wal_level=logical"]);
   });
   afterAll(() => server.remove());
 
@@ -71,6 +73,51 @@ describe("PostgreSQL", NEEDS_POSTGRES, () => {
     expect(await store.load()).toMatchObject({ meta: { isUnconverted: true }, runs: [run("r1")], archive: [] });
     await (await writerOf(store)).commit("second", { archive: [archived("r1")] });
     expect(await store.load()).toMatchObject({ runs: [], archive: [archived("r1")] });
+    await store.close();
+  });
+
+  const tablesWithoutKey = (url: string) =>
+    server.sql(
+      `SELECT relname FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace
+         AND (relreplident <> 'd' OR NOT EXISTS (SELECT FROM pg_index WHERE indrelid = pg_class.oid AND indisprimary))`,
+      url,
+    );
+
+  it("gives every table a primary key, which logical replication needs", async () => {
+    const url = await server.database("keys");
+    await (await postgresStore({ url }, { journal: noJournal })).close();
+    await recordPostgresBackup({ url });
+    const roster = await postgresRoster({ url });
+    await roster.write("a", "{}");
+    await roster.close();
+    expect(await tablesWithoutKey(url)).toEqual([]);
+  });
+
+  it("adds the keys to a database of 0.6.0 that is already published, and keeps its content", async () => {
+    const url = await server.ownedDatabase("published");
+    const before = await postgresStore({ url }, { journal: noJournal });
+    const writer = await writerOf(before);
+    await writer.commit("first", everything);
+    await writer.release();
+    const content = await before.load();
+    await before.close();
+    await server.sql(
+      `ALTER TABLE run_sites DROP CONSTRAINT run_sites_pkey, ADD UNIQUE (run, site);
+       ALTER TABLE origin DROP CONSTRAINT origin_pkey;
+       INSERT INTO origin VALUES ('1', '1', 1, '0'); UPDATE origin SET written = xmin;
+       CREATE TABLE backups (at BIGINT NOT NULL); INSERT INTO backups VALUES (5), (7), (7);
+       UPDATE programs SET schema = 13`,
+      url,
+    );
+    await server.sql("CREATE PUBLICATION upgrade FOR ALL TABLES", server.url("published"));
+    await expect(server.sql("UPDATE run_sites SET body = body", url)).rejects.toThrow("replica identity");
+
+    const store = await postgresStore({ url }, { journal: noJournal });
+    expect(await tablesWithoutKey(url)).toEqual([]);
+    expect([await store.load(), await store.newestBackupAt()]).toEqual([content, 7]);
+    // A rewritten row would make the hub take the database for a restored dump, and pause all runs.
+    expect(await server.sql("SELECT written = xmin AS same FROM origin", url)).toEqual([{ same: true }]);
+    await server.sql("UPDATE run_sites SET body = body; DELETE FROM origin; DELETE FROM backups", url);
     await store.close();
   });
 });
