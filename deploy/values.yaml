@@ -23,7 +23,9 @@ service:
 
 # The Ingress passes TLS through, so that sites see the certificate that the root pins.
 ingress:
-  enabled: false
+  # Set this to true or false. If it is not set, the hub gets an Ingress only on k3s, if the hub's port
+  # is 443, which Traefik already has there.
+  enabled: null
   # The chart knows the classes with "traefik" or "nginx" in their name. For another class, add the
   # annotation that turns on TLS passthrough.
   className: ""

@@ -1,15 +1,13 @@
 {{- $config := include "skerry-hub.config" . | fromYaml }}
-{{- if .Values.ingress.enabled }}
-{{- $class := required "The value `ingress.className` is missing. `kubectl get ingressclass` lists the classes of your cluster." .Values.ingress.className }}
+{{- $class := include "skerry-hub.ingressClass" . }}
+{{- if $class }}
 {{- $annotations := deepCopy .Values.ingress.annotations }}
-{{- $hosts := list }}
-{{- range $config.tls.names }}
-  {{- if not (regexMatch "^[0-9.]+$" .) }}{{ $hosts = append $hosts . }}{{ end }}
-{{- end }}
+{{- $hosts := include "skerry-hub.hostNames" $config.tls | splitList " " | compact }}
 {{- if not $hosts }}
   {{- fail "An Ingress routes by host name, but `tls.names` in hub.yaml has only IP addresses. Turn the Ingress off, or give the hub a DNS name." }}
 {{- end }}
 {{- if contains "traefik" $class }}
+{{- $annotations = merge $annotations (dict "kubernetes.io/ingress.class" $class) }}
 # Traefik passes TLS through only for this kind, and not for an Ingress.
 apiVersion: traefik.io/v1alpha1
 kind: IngressRouteTCP

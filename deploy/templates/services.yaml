@@ -9,7 +9,7 @@ metadata:
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  type: {{ .Values.service.type | default (ternary "ClusterIP" "LoadBalancer" .Values.ingress.enabled) }}
+  type: {{ .Values.service.type | default (include "skerry-hub.ingressClass" . | empty | ternary "LoadBalancer" "ClusterIP") }}
   selector:
     {{- include "skerry-hub.selector" . | nindent 4 }}
     {{- if $config.store }}

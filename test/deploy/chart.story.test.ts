@@ -45,8 +45,10 @@ function helm(args: string[], values: object): string {
 }
 
 /** Returns the objects by `KIND/NAME`. */
-function render(values: object, chart = CHART) {
-  const objects = parseAllDocuments(helm(["template", "hub", chart], values)).map((document) => document.toJS());
+function render(values: object, chart = CHART, flags: readonly string[] = []) {
+  const objects = parseAllDocuments(helm(["template", "hub", chart, ...flags], values)).map((document) =>
+    document.toJS(),
+  );
   return Object.fromEntries(objects.map((object) => [`${object.kind}/${object.metadata.name}`, object]));
 }
 
@@ -140,6 +142,42 @@ describe("the chart", skipUnless(hasHelm, "helm is not on the PATH"), () => {
       "PrometheusRule/hub": { metadata: { labels } },
     });
     expect(helm(["lint", "--strict", CHART], values)).toContain("0 chart(s) failed");
+  });
+
+  test("the route names the class of its Traefik, unless an annotation names another one", () => {
+    const annotationsOf = (annotations: object) =>
+      render({ ingress: { enabled: true, className: "traefik-internal", annotations } })["IngressRouteTCP/hub"].metadata
+        .annotations;
+    expect(annotationsOf({})).toEqual({ "kubernetes.io/ingress.class": "traefik-internal" });
+    const own = { "kubernetes.io/ingress.class": "edge" };
+    expect(annotationsOf(own)).toEqual(own);
+  });
+
+  const traefik = "--api-versions=traefik.io/v1alpha1/IngressRouteTCP";
+  const k3s = "--kube-version=v1.34.3+k3s1";
+
+  test("on k3s, a hub with port 443 is reached through Traefik, which has that port", () => {
+    expect(render({}, CHART, [k3s, traefik])).toMatchObject({
+      "Service/hub": { spec: { type: "ClusterIP" } },
+      "IngressRouteTCP/hub": {
+        metadata: { annotations: { "kubernetes.io/ingress.class": "traefik" } },
+        spec: { tls: { passthrough: true }, routes: [{ match: "HostSNI(`hub.example.com`)" }] },
+      },
+    });
+  });
+
+  test.each<[string, object, string[]]>([
+    ["k3s without Traefik", {}, [k3s]],
+    ["Traefik without k3s", {}, [traefik]],
+    ["another port", { config: hubYaml({ tls: { ...tls, https: { port: 8443 } } }) }, [k3s, traefik]],
+    ["a port for MQTT", { config: hubYaml({ tls: { ...tls, mqtts: { port: 8883 } } }) }, [k3s, traefik]],
+    ["no DNS name", { config: hubYaml({ tls: { ...tls, names: ["192.0.2.1"] } }) }, [k3s, traefik]],
+    ["`ingress.enabled: false`", { ingress: { enabled: false } }, [k3s, traefik]],
+    ["`service.type`", { service: { type: "LoadBalancer" } }, [k3s, traefik]],
+  ])("the hub keeps its own LoadBalancer with %s", (_case, values, flags) => {
+    const objects = render(values, CHART, flags);
+    expect(objects["Service/hub"].spec.type).toBe("LoadBalancer");
+    expect(objects).not.toHaveProperty(["IngressRouteTCP/hub"]);
   });
 
   test("the chart in the npm package has the rules of deploy/alerts.yaml", () => {
