@@ -1,6 +1,6 @@
 import { listFirst } from "../../shared/list-first.ts";
 import type { Failure, PauseReason } from "../common/contract/run-status.ts";
-import { CODE_TEXT } from "../common/texts/code-text.ts";
+import { hasNotStarted, resultText } from "../common/texts/code-text.ts";
 import { sitesOf } from "../common/texts/site-health.ts";
 
 interface PauseText<Reason> {
@@ -19,7 +19,10 @@ type FailedWave = Extract<PauseReason, { kind: "failures" | "cannotPass" }>;
 const FAILED_WAVE = {
   briefly: ({ wave }) => `because too many sites failed in wave "${wave}"`,
   sites: ({ failed }) => byCode(failed),
-  next: (_, rollout) => `Release a fix, or run \`skerry rollout revert ${rollout} --reason TEXT\``,
+  next: ({ failed }, rollout) =>
+    failed.length > 0 && failed.every(hasNotStarted)
+      ? `Remove what keeps the sites from starting, and run \`skerry rollout retry ${rollout} --reason TEXT\``
+      : `Release a fix, or run \`skerry rollout revert ${rollout} --reason TEXT\``,
 } satisfies Partial<PauseText<FailedWave>>;
 
 /** This table turns the reason for a pause or a revert into sentences. */
@@ -122,10 +125,10 @@ function wasOrWere(sites: readonly unknown[]): string {
 const MAX_CODES = 3;
 
 function byCode(failed: readonly Failure[]): string[] {
-  const groups = [...Map.groupBy(failed, ({ code }) => code)].toSorted(([, a], [, b]) => b.length - a.length);
-  return groups.slice(0, MAX_CODES).map(([code, group]) => {
+  const groups = [...Map.groupBy(failed, resultText)].toSorted(([, a], [, b]) => b.length - a.length);
+  return groups.slice(0, MAX_CODES).map(([text, group]) => {
     const sites = group.map(({ site }) => site);
     // Without "and", the last comma of the list would look like the end of it.
-    return `At ${listFirst(sites, 3).replace(/, (\S+)$/, " and $1")}, ${code === null ? "the update failed" : CODE_TEXT[code]}`;
+    return `At ${listFirst(sites, 3).replace(/, (\S+)$/, " and $1")}, ${text ?? "the update failed"}`;
   });
 }

@@ -13,6 +13,8 @@ export interface StatusDetails {
   version?: string;
   /** Lists the versions to which sites have rolled back. */
   rolledBackTo?: readonly string[];
+  /** Is true if a revert covers sites that may never have applied the version. */
+  hasUnchangedSites?: boolean;
   /** Lists the updated sites that are unhealthy because of another bundle or their machine. */
   unhealthy?: readonly string[];
 }
@@ -92,7 +94,9 @@ const ONLY_OWN = "Only your sites are counted";
 /** Says what has happened to a run and what it waits for, in whole sentences on one line. */
 export function describeStatus(status: RunStatus, details: StatusDetails = {}): string {
   const describe = SENTENCES[status.kind] as (status: RunStatus, details: Details) => Sentence[];
-  return joinSentences(describe(status, { version: "the version", rolledBackTo: [], unhealthy: [], ...details }));
+  return joinSentences(
+    describe(status, { version: "the version", rolledBackTo: [], hasUnchangedSites: false, unhealthy: [], ...details }),
+  );
 }
 
 /** Every other reason to defer a site has a code. */
@@ -137,16 +141,20 @@ function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string, { u
 function rollback(
   phase: string,
   status: StatusOf<"reverting" | "reverted">,
-  { version, rolledBackTo }: Details,
+  { version, rolledBackTo, hasUnchangedSites }: Details,
 ): Sentence[] {
   const { why, back, of, behind, left, jobs, keeping, partial } = status;
   // The run also waits for the answer of a site that had already rolled back by itself.
   const done = behind.count > 0 ? "confirmed the rollback" : "rolled back";
-  const to = rolledBackTo.length === 0 ? "" : ` to ${rolledBackTo.join(" or ")}`;
+  const versions = rolledBackTo.join(" or ");
+  const result =
+    hasUnchangedSites && behind.count === 0
+      ? `${isOrAre(back)} on ${versions || "the previous version"}`
+      : `${back === 1 ? "has" : "have"} ${done}${versions && ` to ${versions}`}`;
   return [
     `${phase} ${describeRevert(why, { version, partial })}`,
     ...pauseDetails(why),
-    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${back === 1 ? "has" : "have"} ${done}${to}`,
+    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${result}`,
     waitingFor(behind),
     left.length > 0 && `${firstOf(left)} cannot roll back`,
     keepingIt(keeping),

@@ -3,8 +3,9 @@ import { listFirst } from "../../shared/list-first.ts";
 import type { CrashesView } from "../common/contract/crashes.ts";
 import type { HealthCounts, RunView } from "../common/contract/fleet.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import { hasNotStarted } from "../common/texts/code-text.ts";
 import { countHealth, type Health } from "../common/texts/site-health.ts";
-import { versionKey } from "../fleet/commits.ts";
+import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { describePause, describeRevert, stepAfterPause } from "../rollout/pause-text.ts";
@@ -132,7 +133,18 @@ function detailsOf(
   for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {
     if (outcome === "reverted" && rollbackTo != null) versions.add(rollbackTo.version);
   }
-  return { version: keepsVersions ? "the new site records" : target.version, unhealthy, rolledBackTo: [...versions] };
+  const version = keepsVersions ? "the new site records" : target.version;
+  const hasUnchangedSites =
+    revert !== undefined &&
+    [...sites].some(([site, { outcome }]) => outcome === "reverted" && !hasRun(fleet.members.get(site), target));
+  return { version, unhealthy, rolledBackTo: [...versions], hasUnchangedSites };
+}
+
+/** A revert also covers the sites that were assigned the version, but refused or never started it. */
+function hasRun(member: FleetMember | undefined, { bundle, digest }: Run["target"]): boolean {
+  if (member === undefined) return false;
+  const versions = [...commitsOf(member.site, bundle), itemOf(member.site, bundle)?.failed];
+  return versions.some((each) => each?.digest === shortenDigest(digest));
 }
 
 export function runHealth({ sites }: Run, fleet: FleetFacts): HealthCounts {
@@ -212,6 +224,7 @@ function adviceForFailure(
   const member = failure && members.get(failure.site);
   if (failure === undefined || member === undefined) return null;
   const { site, code } = failure;
+  if (hasNotStarted(failure)) return `To see what ${site} waits for, run \`skerry site show ${site}\``;
   // Without its image, the version has not started, so it has no logs.
   if (code === "image")
     return `Once the sites can pull the image, run \`skerry rollout retry ${rollout} --reason TEXT\``;
@@ -253,7 +266,7 @@ function recoveredSites(
   const failed = failures.map(({ site }) => site);
   // "Both" would point at other sites if the sentence before names any.
   const followsFailed = also === undefined && (finishing?.count ?? 0) + (keeping?.count ?? 0) === 0;
-  const refused = new Set(failures.flatMap(({ site, outcome }) => (outcome === "failed" ? site : [])));
+  const rolledBack = new Set(failures.flatMap(({ site, outcome }) => (outcome === "reverted" ? site : [])));
   const digestAt = (site: string) => {
     const member = healthOf(site) === "healthy" ? members.get(site) : undefined;
     return member && itemOf(member.site, target.bundle)?.digest;
@@ -265,7 +278,7 @@ function recoveredSites(
     const [has, is] = sites.length === 1 ? ["has", "is"] : ["have", "are"];
     if (digest === shortenDigest(target.digest)) return `${subject} ${is} healthy again`;
     const version = versions.get(digest) ?? "the previous version";
-    if (sites.some((site) => refused.has(site))) return `${subject} ${is} healthy on ${version}`;
+    if (sites.some((site) => !rolledBack.has(site))) return `${subject} ${is} healthy on ${version}`;
     return `${subject} ${has} rolled back to ${version} and ${is} healthy`;
   });
 }

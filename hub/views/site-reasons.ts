@@ -3,7 +3,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked } from "../../shared/messages/blocked.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
-import { CODE_TEXT } from "../common/texts/code-text.ts";
+import { hasNotStarted, resultText } from "../common/texts/code-text.ts";
 import {
   describePin,
   REASON_IN_RUN,
@@ -67,7 +67,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<ConditionContext, "ru
     const digest = shortenDigest(run.target.digest);
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
-    const codeText = progress?.code == null ? null : CODE_TEXT[progress.code];
+    const codeText = progress === undefined || hasNotStarted(progress) ? null : resultText(progress);
     // The site's own message says more than an error code, provided that it is about this version.
     const ownMessage = blocked !== undefined || bundle.digest === digest ? bundle.waitingOn : null;
     // After a refusal has paused the run, the site reports only that its assignment has ended.
@@ -93,6 +93,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<ConditionContext, "ru
       isOpen,
       status,
       cause,
+      hasStarted: progress === undefined || !hasNotStarted(progress),
       isSigned: progress?.why !== undefined,
       opensAt: progress?.outcome === "deferred" ? found.opensAt(site.labels) : null,
     };

@@ -1,3 +1,4 @@
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 
 /** Explains each error code. These texts are shown if a site has sent a code without a message. */
@@ -40,5 +41,21 @@ export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   fenced: "another hub has taken over",
   internal: "the program has a bug",
 };
+
+interface SiteResult {
+  outcome: SiteOutcome;
+  code: ErrorCode | null;
+}
+
+/** Whether a site has timed out while it was in contact, but had applied nothing of the version. */
+export function hasNotStarted({ outcome, code }: SiteResult): boolean {
+  return outcome === "timedOut" && code === "assignment";
+}
+
+/** Explains the code of a site in a run, or returns null if the site has no code. */
+export function resultText(result: SiteResult): string | null {
+  if (hasNotStarted(result)) return "the update did not start in time";
+  return result.code === null ? null : CODE_TEXT[result.code];
+}
 
 export const UNAPPROVED_TEXT = "its takeover may change values or restart Pods, and needs an approval";

@@ -145,6 +145,8 @@ interface RunFacts {
   status: string;
   /** Says why the site does not run the version. */
   cause: string | null;
+  /** Is false if the site has timed out before it applied the version. */
+  hasStarted: boolean;
   /** Is true if the cause is a delay or a requirement that the bundle's owners have signed. */
   isSigned: boolean;
   /** Says when the site's next window opens, if the site waits for it. */
@@ -189,7 +191,8 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   succeeded: atRest,
   failed,
   reverted: failed,
-  timedOut: ({ version, cause }) => `was not healthy with ${version} in time${detail(cause)}`,
+  timedOut: ({ version, cause, hasStarted }) =>
+    `${hasStarted ? "was not healthy with" : "did not start"} ${version} in time${detail(cause)}`,
   offline: ({ version, site }) => isAway(version, site),
   held: isHeld,
   deferred: ({ version, run, cause, isSigned, opensAt, bundle: { blocked } }) =>

@@ -1,5 +1,5 @@
 import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
-import { isHealthy } from "../../../shared/messages/report.ts";
+import { isHealthy, isReportOf } from "../../../shared/messages/report.ts";
 import type { SiteState } from "./evidence.ts";
 import { isReportValid } from "./follow-assignment.ts";
 import type { SiteContext } from "./site-context.ts";
@@ -18,8 +18,7 @@ export function withVerdict(
   const { now } = context;
   const dueAt = deadlineOf(before, verdict, site, context);
   const isOverdue = dueAt !== null && now >= dueAt;
-  const timeout = isOverdue && isReportValid(before, site, context) ? "unhealthy" : "unreachable";
-  const { outcome, code, why, notReady }: SiteVerdict = isOverdue ? { outcome: "timedOut", code: timeout } : verdict;
+  const { outcome, code, why, notReady } = isOverdue ? timedOut(before, site, context) : verdict;
   const assignedAt = verdict.isAssigned === true ? (before.assignedAt ?? now) : null;
   const isSame = outcome === before.outcome && code === before.code && notReady === before.notReady;
   if (isSame && why === before.why && dueAt === before.dueAt && assignedAt === before.assignedAt) return before;
@@ -29,6 +28,14 @@ export function withVerdict(
   if (why === before.why && notReady === before.notReady) return after;
   const { notReady: _notReady, why: _why, ...rest } = after;
   return { ...rest, ...(notReady && { notReady }), ...(why && { why }) };
+}
+
+/** The code says what the site was last known to do. Only a version that it has applied is unhealthy. */
+function timedOut(before: SiteProgress, site: SiteState, context: SiteContext): SiteVerdict {
+  const { item, sent } = site;
+  if (!isReportValid(before, site, context)) return { outcome: "timedOut", code: "unreachable" };
+  const hasStarted = item !== undefined && sent !== undefined && isReportOf(item, sent);
+  return { outcome: "timedOut", code: hasStarted ? "unhealthy" : "assignment" };
 }
 
 /**

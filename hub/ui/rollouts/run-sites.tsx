@@ -1,6 +1,7 @@
 import { awaitsApproval, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { ErrorCode } from "../../../shared/errors.ts";
 import type { RunView } from "../../common/contract/fleet.ts";
-import { CODE_TEXT, UNAPPROVED_TEXT } from "../../common/texts/code-text.ts";
+import { resultText, UNAPPROVED_TEXT } from "../../common/texts/code-text.ts";
 import { formatCount, outcomeLabel } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
@@ -80,13 +81,9 @@ export function RunSites({ run }: { run: RunView }) {
 }
 
 /** A missing approval comes first, so that an unrelated warning of the site cannot hide it. */
-function whyOf(
-  run: RunView,
-  id: string,
-  progress: { outcome: SiteOutcome; code: keyof typeof CODE_TEXT | null },
-): string {
+function whyOf(run: RunView, id: string, progress: { outcome: SiteOutcome; code: ErrorCode | null }): string {
   if (awaitsApproval(progress)) return UNAPPROVED_TEXT;
-  return reasonOfSite(run, id) ?? (progress.code === null ? "" : CODE_TEXT[progress.code]);
+  return reasonOfSite(run, id) ?? resultText(progress) ?? "";
 }
 
 /** Returns the site's reason for this bundle, or else its most important other reason. */

@@ -35,3 +35,21 @@ test.each([
   const run = runOf({ "s-1": [0, "succeeded"] }, { milestones, phase: { kind: "completed", at: NOW } });
   expect(bundleHistory([run], [], new Map()).versions[0]?.hasFailed).toBe(hasFailed);
 });
+
+test.each([
+  ["timedOut", "assignment", "the update did not start in time. s-1 is healthy on"],
+  ["timedOut", "unreachable", "there was no answer in time. s-1 is healthy on"],
+  ["failed", "privilege", "one of its objects. s-1 is healthy on"],
+  ["reverted", "unhealthy", "did not become healthy. s-1 has rolled back to"],
+] as const)("a site that is %s with the code %s is told so: %s", (outcome, code, words) => {
+  const why = {
+    kind: "failures",
+    wave: "lab",
+    failed: [{ site: "s-1", outcome, code }],
+    ended: 1,
+    over: "0%",
+  } as const;
+  const run = runOf({ "s-1": [0, "pending"] }, { phase: { kind: "paused", because: why, since: NOW } });
+  const snapshot = snapshotOf({ members: [siteOf("s-1")], runs: [seen(run, { kind: "paused", why })] });
+  expect(fleetView(snapshot).runs[0]?.words).toContain(words);
+});
