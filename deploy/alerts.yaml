@@ -144,13 +144,37 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The hub's certificate has ended, or its files cannot be used"
+          summary: "The hub's certificate has ended, the root does not pin it, or its files cannot be used"
       - alert: SkerryStandbyNotReady
         expr: sum without (state) (skerry_hub_dependency_state{of="standby", state=~"warning|failed"}) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "A standby hub is not ready to take over"
+      - alert: SkerryRecordRefused
+        expr: skerry_hub_dependency_state{of="repository", state="warning"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The hub refuses a published site record"
+      - alert: SkerryRootUnusable
+        expr: sum without (state) (skerry_hub_dependency_state{of="root", state=~"warning|failed"}) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The hub cannot use the published root"
+      - alert: SkerryAssignKeyRefused
+        expr: skerry_hub_problem{of="key"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Sites refuse the hub's assign key, because the root does not name it"
+      - alert: SkerryAlertsUndelivered
+        expr: sum without (state) (skerry_hub_dependency_state{of="receivers", state=~"warning|failed"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The hub cannot deliver alerts to all receivers"
       - alert: SkerryHubFull
         expr: rate(skerry_hub_event_loop_busy_seconds_total[5m]) > 0.9
         for: 15m

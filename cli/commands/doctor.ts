@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
 import { meView } from "../../hub/common/contract/verb.ts";
-import { dependencyFinding, usedDependencies } from "../../hub/common/texts/dependency-text.ts";
+import { dependencyFinding, isTried, usedDependencies } from "../../hub/common/texts/dependency-text.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, findingLines, ok } from "../../shared/finding.ts";
@@ -115,9 +115,11 @@ async function checkHubAccess(context: CliContext, options: PersonOptions): Prom
 }
 
 async function checkDependencies(client: HubClient): Promise<Finding[]> {
-  return usedDependencies(await client.sites()).map((dependency) =>
-    dependencyFinding("hub", { ...dependency, message: `${dependency.name}: ${dependency.message}` }),
-  );
+  return usedDependencies(await client.sites())
+    .filter(isTried)
+    .map((dependency) =>
+      dependencyFinding("hub", { ...dependency, message: `${dependency.name}: ${dependency.message}` }),
+    );
 }
 
 async function checkToken(client: HubClient): Promise<Finding> {

@@ -9,6 +9,7 @@ import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
 import type { CliContext } from "../context.ts";
 import type { HubOptions } from "../hub-client.ts";
+import { mainSizeWarnings } from "../release/main-size.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { rolloutsOf } from "../release/rollout-files.ts";
 import { release } from "../release/run-release.ts";
@@ -144,7 +145,9 @@ async function releasedFolders({ context, checkout }: SigningContext, errors: Er
   return found;
 }
 
-async function finish({ context, dryRun }: SigningContext, plans: readonly ReleasePlan[], options: WatchOptions) {
+async function finish(signing: SigningContext, plans: readonly ReleasePlan[], options: WatchOptions) {
+  const { context, checkout, dryRun } = signing;
+  context.printNotes("warning", await mainSizeWarnings(checkout.repository.folder));
   if (dryRun) return context.print("dry run: nothing was changed");
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
   for (const { version, rollouts, wentBack } of options.watch ? plans : []) {

@@ -1,24 +1,25 @@
-import type { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { webAddressOf } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { bad, type Finding, ok } from "../../shared/finding.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
-import { certificatesIn, pinProblem } from "../../shared/http/pinned-certificate.ts";
+import { certificatesIn } from "../../shared/http/pinned-certificate.ts";
 import { shellLine } from "../../shared/shell-line.ts";
-import type { Source } from "../../shared/source/source.ts";
 import { readDeployKey } from "../../shared/source/ssh-access.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { allParts, findDamage, isLayer } from "../common/mirror/find-damage.ts";
-import { dependencyFinding } from "../common/texts/dependency-text.ts";
+import { dependencyFinding, isTried } from "../common/texts/dependency-text.ts";
 import { certificateAlertMs, databaseFile, type HubConfig, plainPorts, readAssignKey, readToken } from "../config.ts";
 import { freeSpaceOf } from "../mirror/mirror-watch.ts";
+import { NO_ROOT, unreadableBranch } from "../repository/poll-result.ts";
+import type { FleetSource } from "../repository/repository-state.ts";
 import { addressText, listenHost } from "../tls/listen.ts";
+import { checkPins, unpinned } from "../tls/pin-check.ts";
 import { OWN_CERTIFICATE } from "../tls/server-certificate.ts";
-import { certificateState, mirrorState } from "../views/dependency-states.ts";
+import { mirrorState } from "../views/dependency-states.ts";
+import { certificateState, keyState, rootState } from "../views/trust-states.ts";
 import { checkDatabase } from "./check-database.ts";
 import { type ServerStore } from "./server-store.ts";
 
@@ -68,23 +69,19 @@ export async function checkMirror({ dataDir }: HubConfig): Promise<Finding[]> {
 
 /** Also returns the newest root in the fleet repository that follows from the pinned root. */
 export async function checkRepository(
-  source: Source,
+  source: FleetSource,
   { root: { digest }, fleet }: HubConfig,
 ): Promise<{ findings: Finding[]; root: TrustedRoot | null }> {
   const findings: Finding[] = [];
   try {
-    const trust = (await source.heads(["trust"])).get("trust");
+    const heads = await source.heads(["trust", "main"]);
+    const trust = heads.get("trust");
     if (trust === undefined) throw new AppError("not-found", `${source.address} has no branch trust`);
-    findings.push(ok("source", `${source.address} answers`));
+    findings.push(await checkMain(source, heads.get("main")));
     const { newRoots, refused } = extendRootChain(new Map(), await source.roots(trust, 0), digest);
     const root = newRoots.at(-1)?.root ?? null;
-    if (refused !== null) return { findings: [...findings, badBy("root", refused, "see `skerry root show`")], root };
-    if (root === null) return { findings: [...findings, bad("root", "there is none", "run `skerry publish`")], root };
-    if (root.document.fleet === fleet) {
-      return { findings: [...findings, ok("root", `root ${root.document.number} follows from the pinned one`)], root };
-    }
-    const message = `the root is for fleet ${root.document.fleet}, and the hub for ${fleet}`;
-    return { findings: [...findings, bad("root", message, "correct `fleet` or `repository.git`")], root };
+    const failure = refused === null ? (root === null ? NO_ROOT : null) : formatError(refused);
+    return { findings: [...findings, dependencyFinding("root", rootState({ fleet, root, failure }))], root };
   } catch (error) {
     const check = findings.length === 0 ? "source" : "root";
     const fix = "publish the root with `skerry publish`; else check address, network, proxy and credentials";
@@ -92,15 +89,22 @@ export async function checkRepository(
   }
 }
 
+/** A server that answers proves nothing about `main`, which can be too large to read. */
+async function checkMain(source: FleetSource, head: string | undefined): Promise<Finding> {
+  if (head === undefined) return ok("source", `${source.address} answers, but has no branch main yet`);
+  try {
+    await source.files(head, "rollouts");
+    return ok("source", `${source.address} answers, and its branch main can be read`);
+  } catch (error) {
+    const message = unreadableBranch("main", error);
+    return dependencyFinding("source", { name: "repository", state: "failed", message });
+  }
+}
+
 /** Checks that sites will accept what this hub signs. */
 export function checkAssignKey({ assignKey }: HubConfig, root: TrustedRoot): Finding {
   try {
-    const { spki } = readAssignKey(assignKey).public;
-    const names = root.document.roles.assign.keys;
-    const name = names.find((each) => root.keys.get(each)?.spki === spki);
-    if (name !== undefined) return ok("assign key", `is ${name} in the root`);
-    const fix = "use the key that the root names, or publish a root with this key in the role `assign`";
-    return bad("assign key", `is none of ${names.join(", ")}: sites refuse what this hub signs`, fix);
+    return dependencyFinding("assign key", keyState(readAssignKey(assignKey).public.spki, root));
   } catch (error) {
     return badBy("assign key", error, "name the private key in `assignKey`");
   }
@@ -120,15 +124,15 @@ export function checkCertificate(config: HubConfig, root: TrustedRoot | null, no
     const [certificate] = chain;
     if (certificate === undefined)
       return [bad("TLS", `${file} has no certificate`, "name a PEM file in `tls.certFile`")];
-    const facts = { endsAt: Date.parse(certificate.validTo), failure: null, alertMs: certificateAlertMs(config) };
-    const expiry = dependencyFinding("TLS", certificateState(facts, now));
-    // If the hub listens on loopback, sites see a proxy's certificate instead. With an external
-    // `broker`, the root does not have to name the hub's certificate.
-    const isSeenBySites = !isLoopback(tls.https.host) || tls.names.some(isLoopback);
-    const problems = root !== null && isSeenBySites ? pinProblems(chain, tls, root, broker === undefined) : [];
+    const pins = root && checkPins(chain, { ...tls, hasBroker: broker !== undefined }, root.document);
+    const endsAt = Date.parse(certificate.validTo);
+    const state = certificateState({ endsAt, failure: null, alertMs: certificateAlertMs(config), pins }, now);
     const fix = `write it to a file with \`openssl x509 -in ${shellLine(file)} -out hub.crt\`, and publish a root with \`hubs: [{ url: "mqtts://${tls.names[0]}:${tls.https.port}", ca: hub.crt }]\``;
-    const findings = problems.map((problem) => bad("TLS", problem, fix));
-    return findings.length > 0 && expiry.isOk ? findings : [...findings, expiry];
+    if (pins?.kind === "refused") return [bad("TLS", state.message, fix)];
+    // Sites that use the port without TLS keep working, so the running hub shows no fault for this.
+    if (root !== null && pins?.kind === "unnamed" && pins.needsPin)
+      return [bad("TLS", unpinned(root.document.number), fix)];
+    return isTried(state) ? [dependencyFinding("TLS", state)] : [];
   } catch (error) {
     return [badBy("TLS", error, "name the PEM files of one certificate in `tls`")];
   }
@@ -139,35 +143,6 @@ export function checkCertificate(config: HubConfig, root: TrustedRoot | null, no
  */
 export function certificateFile({ tls, dataDir }: HubConfig): string {
   return tls?.certFile ?? join(dataDir, OWN_CERTIFICATE);
-}
-
-/**
- * Returns the reasons why sites would refuse this certificate, or would not connect to these names.
- */
-function pinProblems(
-  chain: readonly X509Certificate[],
-  { names, https }: NonNullable<HubConfig["tls"]>,
-  { document: { hubs, number } }: TrustedRoot,
-  mustBeNamed: boolean,
-): string[] {
-  const named = hubs.filter(
-    (hub) => webAddressOf(hub) !== null && names.includes(new URL(hub.url).hostname.toLowerCase()),
-  );
-  const isSelfMade = chain[0]?.verify(chain[0].publicKey) === true;
-  const unpinned = `root ${number} does not pin the certificate, and no public authority has issued it`;
-  if (named.length === 0) return mustBeNamed && isSelfMade ? [unpinned] : [];
-  // The root may also name a standby, or the address before a move, each with its own certificate.
-  const atOwnPort = named.filter(({ url }) => Number(new URL(url).port) === https.port);
-  const problems = (atOwnPort.length > 0 ? atOwnPort : named).map(({ ca, url }) => {
-    if (ca === "") return isSelfMade ? [unpinned] : [];
-    const problem = pinProblem(chain, certificatesIn(ca), new URL(url).hostname);
-    return problem === null ? [] : [`sites refuse the certificate: ${problem}`];
-  });
-  return problems.some((each) => each.length === 0) ? [] : problems.flat();
-}
-
-function isLoopback(host: string): boolean {
-  return /^(?:localhost|::1|127\.[\d.]+)$/.test(host);
 }
 
 /** If `isRunning`, a hub with this configuration answers, so that hub is what uses the ports. */

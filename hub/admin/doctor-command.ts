@@ -8,9 +8,9 @@ import { bad, type Finding, findingLines } from "../../shared/finding.ts";
 import { OUTPUT_FORMATS } from "../../shared/output/formats.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
-import type { Source } from "../../shared/source/source.ts";
-import { dependencyFinding, usedDependencies } from "../common/texts/dependency-text.ts";
+import { dependencyFinding, isTried, usedDependencies } from "../common/texts/dependency-text.ts";
 import { type HubConfig, readConfig } from "../config.ts";
+import type { FleetSource } from "../repository/repository-state.ts";
 import {
   checkAssignKey,
   checkCertificate,
@@ -24,7 +24,7 @@ import { askForDependencies, isRunning } from "./local-hub.ts";
 import { type ServerStore } from "./server-store.ts";
 
 /** Opens the fleet repository. It may write into `folder`. */
-export type OpenSource = (config: HubConfig, folder: string) => Source;
+export type OpenSource = (config: HubConfig, folder: string) => FleetSource;
 
 /** Adds `skerry-hub doctor`, which exits with 0 if all checks pass, and with 1 otherwise. */
 export function doctorCommand(program: Command, server: ServerStore, openSource: OpenSource): Command {
@@ -74,16 +74,17 @@ async function examine(
 }
 
 /** These checks had their names before the hub had states for its dependencies. */
-const CHECK_NAMES: Readonly<Record<string, string>> = { repository: "source", certificate: "TLS" };
+const CHECK_NAMES: Readonly<Record<string, string>> = { repository: "source", certificate: "TLS", key: "assign key" };
 
 const POLL_SECONDS = 20;
+const CHECKED_BY_POLL: ReadonlySet<string> = new Set(["source", "mirror", "root", "assign key"]);
 
 /**
  * People run this command right after a repair, which the hub notices only at its next poll. Each
  * question starts a poll, so the hub is asked again while only the hub sees such a problem.
  */
 async function freshFindingsOfHub(config: HubConfig, own: readonly Finding[]): Promise<Finding[]> {
-  const failsPoll = ({ check, isOk }: Finding): boolean => !isOk && (check === "source" || check === "mirror");
+  const failsPoll = ({ check, isOk }: Finding): boolean => !isOk && CHECKED_BY_POLL.has(check);
   for (let seconds = 0; ; seconds += 1) {
     const findings = await findingsOfHub(config);
     if (!findings.some(failsPoll) || own.some(failsPoll) || seconds === POLL_SECONDS) return findings;
@@ -94,7 +95,7 @@ async function freshFindingsOfHub(config: HubConfig, own: readonly Finding[]): P
 async function findingsOfHub(config: HubConfig): Promise<Finding[]> {
   try {
     const dependencies = usedDependencies({ dependencies: await askForDependencies(config) });
-    return dependencies.map((each) => dependencyFinding(CHECK_NAMES[each.name] ?? each.name, each));
+    return dependencies.filter(isTried).map((each) => dependencyFinding(CHECK_NAMES[each.name] ?? each.name, each));
   } catch (error) {
     return [bad("hub", `the running hub does not tell its state: ${formatError(error)}`, "read the log of the hub")];
   }

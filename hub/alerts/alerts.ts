@@ -3,11 +3,11 @@ import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import type { HealthCounts } from "../common/contract/fleet.ts";
-import { RetryingSender } from "../sending/retrying-sender.ts";
+import { type Deliveries, RetryingSender } from "../sending/retrying-sender.ts";
 import type { Alert, AlertState } from "../store/alert-state.ts";
 import type { Writer } from "../store/store.ts";
 import { nextAlerts, type Problems, unsentAlerts, withSent } from "./next-alerts.ts";
-import { notificationOf } from "./notification.ts";
+import { notificationOf, oneLine } from "./notification.ts";
 import type { Receiver } from "./receivers/receiver.ts";
 
 export interface AlertsOptions {
@@ -38,7 +38,7 @@ const LAST_ANSWER_MS = 1_000;
 export class Alerts {
   private readonly options: AlertsOptions;
   private state: AlertState;
-  private readonly senders: readonly RetryingSender<Alert>[];
+  private readonly senders: ReadonlyMap<string, RetryingSender<Alert>>;
   /**
    * Records when each alert was last sent to each receiver, on the monotonic clock. Some receivers
    * forget an alert unless it is repeated.
@@ -52,12 +52,12 @@ export class Alerts {
   constructor(options: AlertsOptions) {
     this.options = options;
     this.state = options.stored;
-    this.senders = options.receivers.map((receiver) => this.senderFor(receiver));
+    this.senders = new Map(options.receivers.map((receiver) => [receiver.name, this.senderFor(receiver)]));
   }
 
   start(): void {
     if (this.stopped) return;
-    for (const sender of this.senders) sender.sendSoon();
+    for (const sender of this.senders.values()) sender.sendSoon();
     this.cancel = this.options.clock.after(EVERY_MS, () => {
       const { problems, clock, log } = this.options;
       void problems()
@@ -70,10 +70,17 @@ export class Alerts {
   async stop(): Promise<void> {
     this.stopped = true;
     this.cancel();
-    const stopped = Promise.all(this.senders.map((sender) => sender.stop()));
+    const stopped = Promise.all(Array.from(this.senders.values(), (sender) => sender.stop()));
     await withTimeout<unknown>(stopped, { clock: this.options.clock, ms: LAST_ANSWER_MS, whenLate: () => {} });
     for (const receiver of this.options.receivers) receiver.close();
     await this.writes.finished();
+  }
+
+  deliveries(): (Deliveries & { name: string })[] {
+    return Array.from(this.senders, ([name, { deliveries }]) => {
+      const { sentAt, failure } = deliveries;
+      return { name, sentAt, failure: failure && oneLine(failure) };
+    });
   }
 
   private senderFor(receiver: Receiver): RetryingSender<Alert> {

@@ -24,12 +24,14 @@ export class HubCounters {
    * the first increase of a new series.
    */
   readonly refusals = { hub: noRefusals(), site: noRefusals() };
-  /** Holds the hub's last refusal for each code. */
+  /** Holds the last refusal for each code, apart from the versions that sites list in their reports. */
   readonly lastRefusals = new Map<ErrorCode, { at: number; message: string }>();
   /** This is a wall-clock time in ms, or null before the first successful poll. */
   repositoryReadAt: number | null = null;
   /** Says why the last poll of the repository failed, or is null if it succeeded. */
   pollFailure: string | null = null;
+  /** The newest commit of `main` that a poll has read, and when it did. */
+  mainRead: { commit: string; at: number } | null = null;
   private readonly clock: Clock;
 
   constructor(clock: Clock) {
@@ -78,6 +80,9 @@ export class HubCounters {
           const state = await repository.poll(onRead);
           this.repositoryReadAt = this.clock.now();
           this.pollFailure = null;
+          const commit = state?.mainCommits[0]?.id;
+          if (commit !== undefined && commit !== this.mainRead?.commit)
+            this.mainRead = { commit, at: this.clock.now() };
           return state;
         } catch (error) {
           this.pollFailure = formatError(error);
@@ -93,8 +98,13 @@ export class HubCounters {
       increment(this.refusals.hub, event.code);
       this.lastRefusals.set(event.code, { at, message: event.words ?? "" });
     }
-    for (const { event } of events)
-      if (event.kind === "refused" && event.code !== undefined) increment(this.refusals.site, event.code);
+    for (const { site, at, event } of events) {
+      const { kind, code, digest, words = "" } = event;
+      if (kind !== "refused" || code === undefined) continue;
+      increment(this.refusals.site, code);
+      if (digest === undefined && REFUSAL_CODES.some((each) => each === code))
+        this.lastRefusals.set(code, { at, message: `${site}: ${words}` });
+    }
   }
 }
 

@@ -3,13 +3,16 @@ import { readFile, stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { durationMs } from "../../shared/documents/schema-types.ts";
+import { certificatesIn } from "../../shared/http/pinned-certificate.ts";
 import { processIdentity } from "../../shared/process/process-identity.ts";
 import { VERSION } from "../../shared/version.ts";
 import { certificateFile } from "../admin/doctor-checks.ts";
 import { type HubConfig, readAssignKey, retentionOf } from "../config.ts";
+import type { Credentials } from "../standby/credentials.ts";
 import { HubGroup } from "../standby/hub-group.ts";
 import { HEARTBEAT_MS } from "../standby/peers.ts";
 import { StandbyMirror } from "../standby/standby-mirror.ts";
+import { readPair } from "../tls/server-certificate.ts";
 import type { HubEnvironment } from "./environment.ts";
 import { LeaderMirror } from "./leader-mirror.ts";
 import { openRepository } from "./open-repository.ts";
@@ -42,6 +45,21 @@ export async function openGroup(config: HubConfig, { clock, log, gitChild }: Hub
       clock,
       log,
     });
+  const hasBroker = config.broker !== undefined;
+  const credentials = (): Credentials => ({
+    assignKey: assignKey.public.spki,
+    tls: tls === undefined ? null : { names: tls.names, https: tls.https, hasBroker, chain: usableChain(config) },
+  });
   const heartbeatMs = Math.min(pollMs, HEARTBEAT_MS);
-  return new HubGroup({ roster, self, mirror: folder, openMirror, heartbeatMs, clock, log });
+  return new HubGroup({ roster, self, mirror: folder, openMirror, credentials, heartbeatMs, clock, log });
+}
+
+/** The file of a certificate can also hold its private key, which must not get into the store. */
+function usableChain(config: HubConfig): string | null {
+  const certFile = certificateFile(config);
+  try {
+    return certificatesIn(readPair({ certFile, keyFile: config.tls?.keyFile ?? certFile }).cert).join("");
+  } catch {
+    return null;
+  }
 }

@@ -4,6 +4,7 @@ import { formatError } from "../../shared/errors.ts";
 import { followFile } from "../../shared/files/follow-files.ts";
 import { processIdentity } from "../../shared/process/process-identity.ts";
 import { doctorToken } from "../admin/local-hub.ts";
+import type { Alerts } from "../alerts/alerts.ts";
 import { certificateAlertMs, type HubConfig, plainPorts, readAssignKey, readToken, retentionOf } from "../config.ts";
 import { Engine } from "../engine/engine.ts";
 import { EngineState } from "../engine/engine-state.ts";
@@ -22,6 +23,7 @@ import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts"
 import type { HubGroup } from "../standby/hub-group.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
 import { notice } from "../store/notice.ts";
+import { PinWatch } from "../tls/pin-watch.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
 import { type DependencyFacts, dependencyStates } from "../views/dependency-states.ts";
 import type { HubEnvironment } from "./environment.ts";
@@ -109,20 +111,37 @@ export async function runHub(
     }
     const retentionMs = retentionOf(config);
     const served = servedMirror({ repository, mirror, retentionMs, state, engine: () => engine, report, clock, log });
+    const pins = config.tls && new PinWatch({ ...config.tls, hasBroker: config.broker !== undefined });
+    let alerts: Alerts | undefined;
     const dependencyFacts = (): DependencyFacts => ({
       database: { failure: leaderLease.writeFailure(), isLeaseValid: leaderLease.isValid() },
-      repository: { failure: counters.pollFailure },
-      broker: { failure: bus.failure?.() ?? null },
+      repository: { failure: counters.pollFailure, result: repository.result, read: counters.mainRead },
+      broker: { failure: bus.failure?.() ?? null, hasMessages: counters.messages.size > 0 },
       mirror: served.facts(),
-      certificate: certificate && { ...certificate.facts, alertMs: certificateAlertMs(config) },
+      trust: {
+        fleet,
+        root: repository.root,
+        failure: repository.result?.trust ?? null,
+        assignKey: assignKey.public.spki,
+      },
+      certificate: certificate && {
+        ...certificate.facts,
+        alertMs: certificateAlertMs(config),
+        pins: pins?.result ?? null,
+      },
       standbys: group?.standbys() ?? [],
+      receivers: alerts?.deliveries() ?? [],
     });
+    const checkPins = () => {
+      if (certificate !== undefined && repository.root !== null)
+        void pins?.check(certificate.current.cert, repository.root.document);
+    };
     const engine: Engine = new Engine({
       fleet: config.fleet,
       store,
       writer,
       state,
-      repository: counters.countPolls(served),
+      repository: counters.countPolls({ poll: (onRead) => served.poll(onRead).finally(checkPins) }),
       observe: () => ({
         connected: bus.connections(),
         dependencies: dependencyStates(dependencyFacts(), clock.now()),
@@ -226,9 +245,9 @@ export async function runHub(
     cleanups.push(async () => stopAuditLog());
     const { status } = config.repository;
     if (status !== undefined) cleanups.push(startStatusSender(status, { engine, state, environment }));
-    const { alerts } = config;
-    if (alerts !== undefined) {
-      cleanups.push(await startAlerts(alerts, { sources, stored: stored.alerts, writer, environment }));
+    if (config.alerts !== undefined) {
+      alerts = await startAlerts(config.alerts, { sources, stored: stored.alerts, writer, environment });
+      cleanups.push(async () => alerts?.stop());
     }
     for (const [key, { host: plainHost }] of Object.entries(plainPorts(config))) {
       if (!isPrivateHost(plainHost))
@@ -236,6 +255,7 @@ export async function runHub(
     }
     if (broker?.url.startsWith("mqtt:") && !isPrivateHost(new URL(broker.url).hostname))
       log.warn({}, `broker.url has no TLS: use mqtts://, else others can read the hub's password`);
+    checkPins();
     engine.start(leaderLease.fence(bus));
     return { url: api.url, httpsUrl: api.httpsUrl, mqttUrl: bus.url, lost: leaderLease.lost, isLeading, metrics, stop };
   } catch (error) {

@@ -17,11 +17,10 @@ interface AlertParts {
   environment: HubEnvironment;
 }
 
-/** Returns a function that stops the alerts. */
 export async function startAlerts(
   config: AlertsConfig,
   { sources, stored, writer, environment }: AlertParts,
-): Promise<() => Promise<void>> {
+): Promise<Alerts> {
   const { read, counters, backupAt } = sources;
   const times = {
     offline: durationMs(config.offline),
@@ -45,5 +44,5 @@ export async function startAlerts(
     writer,
   });
   alerts.start();
-  return () => alerts.stop();
+  return alerts;
 }

@@ -2,9 +2,11 @@ import { delegationFor } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { signedDocuments, siteOfPath } from "../common/repository/document-files.ts";
 import { checkFiles, readVersions } from "./bundle-versions.ts";
+import { type PollResult, pollResult } from "./poll-result.ts";
 import type {
   AcceptedHead,
   AcceptedRecord,
@@ -40,11 +42,15 @@ type RepositoryFiles = Awaited<ReturnType<FleetSource["files"]>>;
  * document stays in use if its successor is refused, or if it is deleted.
  */
 export class RepositoryReader {
+  /** The result of the last poll that has reached the Git server, or null before that. */
+  result: PollResult | null = null;
   private readonly options: RepositoryOptions;
   private roots: readonly AcceptedRoot[];
   private earlierRoots: readonly AcceptedRoot[] = [];
   private readonly records: Map<string, AcceptedRecord>;
   private readonly bundles = new Map<string, Map<string, BundleVersion>>();
+  /** This is false if the last attempt to fetch the roots has failed, before any was verified. */
+  private hasFetchedRoots = false;
   private signedHead: AcceptedHead | null = null;
   private rollouts: ReadonlyMap<string, RolloutFile> | null = null;
   private mainCommits: RepositoryState["mainCommits"] = [];
@@ -65,6 +71,10 @@ export class RepositoryReader {
     this.records = new Map(options.records);
   }
 
+  get root(): TrustedRoot | null {
+    return this.roots.at(-1)?.root ?? null;
+  }
+
   /**
    * Returns null if nothing changed. If it throws `unreachable`, the next poll continues where this
    * poll stopped. Other errors appear among the state's refusals, and the next poll tries again.
@@ -76,7 +86,7 @@ export class RepositoryReader {
       await this.readSignedHead(head);
     });
     const root = this.roots.at(-1);
-    if (root === undefined) return this.takeState(false);
+    if (root === undefined) return this.takeState(heads, false);
     await this.recheckRecords(root);
     const branches = [...heads.keys()].toSorted();
     const recordBranches = branches.filter((branch) => /^sites-[0-9a-f]$/.test(branch));
@@ -87,10 +97,14 @@ export class RepositoryReader {
     // A missing `main` does not delete the rollouts.
     await this.readBranch("main", heads, (head) => this.readRollouts(head, root));
     await this.checkNamedVersions(root);
-    return this.takeState(recordBranches.every((branch) => this.readHeads.get(branch) === heads.get(branch)));
+    return this.takeState(
+      heads,
+      recordBranches.every((branch) => this.readHeads.get(branch) === heads.get(branch)),
+    );
   }
 
-  private takeState(hasAllRecords: boolean): RepositoryState | null {
+  private takeState(heads: ReadonlyMap<string, string>, hasAllRecords: boolean): RepositoryState | null {
+    this.result = pollResult(heads, this.refusals, this.records, this.hasFetchedRoots);
     if (!this.hasChanged) return null;
     this.hasChanged = false;
     return {
@@ -117,6 +131,8 @@ export class RepositoryReader {
       await read(head);
     } catch (error) {
       this.refuse(branch, refusalOrThrow(error));
+      // A force push back to the last good head must end the refusal.
+      this.readHeads.delete(branch);
       return;
     }
     this.refusals.delete(branch);
@@ -126,8 +142,10 @@ export class RepositoryReader {
 
   private async readRoots(head: string): Promise<void> {
     const { digest } = this.options;
+    this.hasFetchedRoots = false;
     // All roots are fetched, to detect a second document with the number of an accepted root.
     const documents = await this.fetch((source) => source.roots(head, 0));
+    this.hasFetchedRoots = true;
     const { roots, refused } = extendRoots(this.roots, documents, digest);
     if (roots.length > this.roots.length) {
       // Everything is verified again with the new keys.

@@ -1,5 +1,5 @@
 import { type Backoff, backoffMs } from "../../shared/backoff.ts";
-import { formatError } from "../../shared/errors.ts";
+import { formatError, messageOf } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { ServerRefusal } from "./server-refusal.ts";
 
@@ -22,6 +22,19 @@ export interface SenderOptions<T> {
   log: Log;
 }
 
+/** Says how a sender has fared since it was created. */
+export interface Deliveries {
+  /** The wall-clock time at which the server last accepted an item. */
+  sentAt: number | null;
+  /** Says why an item of the last round was not accepted. The address is left out as a secret. */
+  failure: string | null;
+}
+
+interface Failure {
+  message: string;
+  retryAfterMs: number;
+}
+
 /** Changes within this time are sent together. */
 const DEBOUNCE_MS = 1_000;
 const MIN_BACKOFF_MS = 5_000;
@@ -32,6 +45,7 @@ const MAX_BACKOFF_MS = 600_000;
  * was sent but not recorded as sent is sent again.
  */
 export class RetryingSender<T> {
+  readonly deliveries: Deliveries = { sentAt: null, failure: null };
   readonly #options: SenderOptions<T>;
   #failures = 0;
   #running: Promise<void> | null = null;
@@ -58,6 +72,7 @@ export class RetryingSender<T> {
       this.#cancel = null;
       this.#running = this.#sendAll().then((failure) => {
         this.#running = null;
+        this.deliveries.failure = failure?.message ?? null;
         const { random, unsent, maxBackoffMs = MAX_BACKOFF_MS } = this.#options;
         const retries = this.#failures;
         const backoff: Backoff = { firstMs: MIN_BACKOFF_MS, maxMs: maxBackoffMs, jitter: "half" };
@@ -72,19 +87,20 @@ export class RetryingSender<T> {
    * Returns null if all items were sent. A server that asks the hub to wait gets nothing more in
    * the meantime.
    */
-  async #sendAll(): Promise<{ retryAfterMs: number } | null> {
-    const { what, effect, unsent, send, onSent, describe, journal, log } = this.#options;
-    let failure: { retryAfterMs: number } | null = null;
+  async #sendAll(): Promise<Failure | null> {
+    const { what, effect, unsent, send, onSent, describe, clock, journal, log } = this.#options;
+    let failure: Failure | null = null;
     for (const item of unsent()) {
       if (this.#stopped) break;
       try {
         journal(effect, "before");
         await send(item);
+        this.deliveries.sentAt = clock.now();
         journal(effect, "after");
         await onSent(item);
       } catch (error) {
         log.warn(describe(item), `sending ${what} failed: ${formatError(error)}`);
-        failure = { retryAfterMs: error instanceof ServerRefusal ? error.retryAfterMs : 0 };
+        failure = { message: messageOf(error), retryAfterMs: error instanceof ServerRefusal ? error.retryAfterMs : 0 };
         if (failure.retryAfterMs > 0) break;
       }
     }

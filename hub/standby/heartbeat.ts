@@ -24,6 +24,7 @@ export class Heartbeat {
   private readonly options: HeartbeatOptions;
   private readonly startedAt: number;
   private hasReplaced = false;
+  private hasWritten = false;
   private peers: Group["peers"] = [];
 
   constructor(options: HeartbeatOptions) {
@@ -32,13 +33,15 @@ export class Heartbeat {
   }
 
   /** Throws if the roster cannot be read or written. */
-  async send(state: Pick<Announcement, "role" | "failure">): Promise<Group> {
+  async send(state: Pick<Announcement, "role" | "failure" | "credentials">): Promise<Group> {
     const { roster, mirror } = this.options;
     const { id, ...self } = this.options.self;
     const rows = await roster.list();
     // A hub that has never had a standby writes nothing.
     if (rows.length === 0 && state.role !== "standby") return { peers: [], holds: EMPTY_INVENTORY };
     const others = rows.filter((row) => row.id !== id);
+    // A database from before this hub's start has been restored, with the row of its predecessor.
+    if (this.hasWritten && others.length === rows.length) this.hasReplaced = false;
     for (const row of others) if (row.silentMs > FORGOTTEN_MS) await roster.remove(row.id);
     const known = others.filter(({ silentMs }) => silentMs <= FORGOTTEN_MS).flatMap((row) => peerOf(row) ?? []);
     const peers = (await this.withoutPredecessor(known)).filter(({ role }) => role !== "stopped");
@@ -49,6 +52,7 @@ export class Heartbeat {
     const hash = sha256Hex(text);
     const isStored = rows.some((row) => row.id === id && row.inventoryHash === hash);
     await roster.write(id, JSON.stringify({ ...self, ...state }), isStored ? undefined : { hash, text });
+    this.hasWritten = true;
     const withInventories: Group["peers"] = [];
     for (const peer of peers) withInventories.push({ ...peer, holds: await this.inventoryOf(peer) });
     this.peers = withInventories;
@@ -58,7 +62,7 @@ export class Heartbeat {
   private async withoutPredecessor(peers: readonly Peer[]): Promise<readonly Peer[]> {
     const { roster, self, clock } = this.options;
     const predecessor = predecessorOf({ name: self.name, uptimeMs: clock.monotonic() - this.startedAt }, peers);
-    if (this.hasReplaced || predecessor === undefined) return peers;
+    if (predecessor === undefined || (this.hasReplaced && predecessor.name !== self.name)) return peers;
     await roster.remove(predecessor.id);
     this.hasReplaced = true;
     return peers.filter((peer) => peer !== predecessor);

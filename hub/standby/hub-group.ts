@@ -2,6 +2,7 @@ import { formatError } from "../../shared/errors.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
+import type { Credentials } from "./credentials.ts";
 import { type Group, Heartbeat, type HeartbeatOptions } from "./heartbeat.ts";
 import { EMPTY_INVENTORY, missingFrom } from "./inventory.ts";
 import { nameContent } from "./name-content.ts";
@@ -11,6 +12,7 @@ import type { StandbyMirror } from "./standby-mirror.ts";
 
 interface GroupOptions extends HeartbeatOptions {
   openMirror(): StandbyMirror;
+  credentials(): Credentials;
   heartbeatMs: number;
   clock: Clock;
   log: Log;
@@ -89,7 +91,9 @@ export class HubGroup {
   private async beat(): Promise<void> {
     const { role } = this;
     if (role !== "leader" && role !== "standby") return;
-    const group = await this.heartbeat.send({ role, failure: this.mirror?.failure ?? this.lastError });
+    const failure = this.mirror?.failure ?? this.lastError;
+    const credentials = role === "standby" ? this.options.credentials() : undefined;
+    const group = await this.heartbeat.send({ role, failure, credentials });
     if (this.role === "leader") await this.watch(group);
     else if (this.role === "standby") await this.follow(group);
     this.lastError = null;

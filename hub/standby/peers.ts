@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
 import type { RosterRow } from "../store/roster.ts";
+import { credentials } from "./credentials.ts";
 
 /** What a hub says of itself in the roster. A newer hub may add fields. */
 const announcement = z.object({
@@ -10,6 +11,8 @@ const announcement = z.object({
   /** This is the same for hubs that share one data folder. */
   folderId: z.string(),
   failure: z.nullable(z.string()),
+  /** Only a standby announces this, from 0.7.0 on. */
+  credentials: z.optional(credentials),
 });
 export type Announcement = z.infer<typeof announcement>;
 

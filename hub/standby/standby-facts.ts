@@ -1,3 +1,4 @@
+import type { Credentials } from "./credentials.ts";
 import { isMissing, type Peer } from "./peers.ts";
 
 /** What the leader knows of another hub of its store. */
@@ -12,12 +13,13 @@ export interface StandbyFacts {
   lacks: { count: number; examples: readonly string[] };
   /** Says why the standby's last attempt to fill its mirror failed. */
   failure: string | null;
+  credentials: Credentials | null;
 }
 
 const MAX_EXAMPLES = 10;
 
 export function standbyFacts(peer: Peer, lacks: readonly string[], now: number): StandbyFacts {
-  const { name, version, silentMs, failure } = peer;
+  const { name, version, silentMs, failure, credentials = null } = peer;
   return {
     name,
     version,
@@ -25,6 +27,7 @@ export function standbyFacts(peer: Peer, lacks: readonly string[], now: number):
     state: stateOf(peer, lacks),
     lacks: { count: lacks.length, examples: lacks.slice(0, MAX_EXAMPLES) },
     failure,
+    credentials,
   };
 }
 

@@ -95,7 +95,8 @@ function ownFiles({ dataDir, hosts, clock, log }: CertificateOptions): Certifica
   return { certFile: file, keyFile: file };
 }
 
-function readPair({ certFile, keyFile }: CertificateFiles): KeyAndCertificate {
+/** Throws `config` unless the files hold a matching key and certificate. */
+export function readPair({ certFile, keyFile }: CertificateFiles): KeyAndCertificate {
   try {
     const pair = { cert: readFileSync(certFile, "utf8"), key: readFileSync(keyFile, "utf8") };
     createSecureContext(pair);

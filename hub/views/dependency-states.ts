@@ -1,8 +1,12 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import type { DependencyName, DependencyState } from "../common/contract/dependencies.ts";
 import type { MirrorFacts } from "../mirror/mirror-watch.ts";
+import type { PollResult } from "../repository/poll-result.ts";
+import type { Deliveries } from "../sending/retrying-sender.ts";
 import type { StandbyFacts } from "../standby/standby-facts.ts";
+import { type Dependency, untried, unused } from "./dependency.ts";
+import { standbyState } from "./standby-state.ts";
+import { type CertificateFacts, certificateState, keyState, type RootFacts, rootState } from "./trust-states.ts";
 
 /**
  * Each failure is the message of an error, or null if the last attempt succeeded. The facts of a
@@ -10,31 +14,24 @@ import type { StandbyFacts } from "../standby/standby-facts.ts";
  */
 export interface DependencyFacts {
   database: { failure: string | null; isLeaseValid: boolean };
-  repository: { failure: string | null };
-  broker: { failure: string | null };
+  repository: RepositoryFacts;
+  broker: { failure: string | null; hasMessages: boolean };
   mirror?: MirrorFacts;
+  /** `assignKey` is the public part of the hub's key. */
+  trust?: RootFacts & { assignKey: string };
   certificate?: CertificateFacts | undefined;
   standbys?: readonly StandbyFacts[];
+  receivers?: readonly (Deliveries & { name: string })[];
 }
 
-interface CertificateFacts {
-  endsAt: number;
-  /** Says why the files of the certificate could not be read again. */
+interface RepositoryFacts {
   failure: string | null;
-  /** The operator wants an alert this long before the certificate ends. */
-  alertMs: number;
+  /** This is null until a poll has reached the Git server. */
+  result: PollResult | null;
+  /** The newest commit of `main` that the hub has read since its start, and when it read that. */
+  read: { commit: string; at: number } | null;
 }
 
-export interface Dependency {
-  name: DependencyName;
-  state: DependencyState;
-  message: string;
-  /** No alert is sent before this time. */
-  alertAt?: number;
-}
-
-/** This is long enough to publish a root with a new certificate, and for most sites to fetch it. */
-const RENEWAL_MS = 21 * 86_400_000;
 /** File systems refuse writes shortly before their last block is used. */
 const FULL_BYTES = 64 * 1024;
 /** A disk is nearly full if it is below both limits. */
@@ -43,27 +40,52 @@ const MAX_NAMES = 3;
 
 /**
  * Gives each dependency of the hub its state. The API, the web UI, the `doctor` commands, metrics
- * and alerts all show this result, so that they cannot disagree.
+ * and alerts all show this result, so that they cannot disagree. A message changes only when there
+ * is news, because each change is sent to every open page.
  */
 export function dependencyStates(facts: DependencyFacts, now: number): Dependency[] {
-  const { database, repository, broker, mirror, certificate, standbys = [] } = facts;
-  const silence = database.isLeaseValid ? null : "the database does not answer";
+  const { database, repository, broker, mirror, trust, certificate, standbys = [], receivers = [] } = facts;
+  const leader = { root: trust?.root ?? null, pins: certificate?.pins ?? null };
   return [
-    unlessFailed("database", database.failure ?? silence, "the hub can write to it"),
-    unlessFailed("repository", repository.failure, "the hub polls it without an error"),
-    unlessFailed("broker", broker.failure, "the hub can exchange messages with sites"),
+    databaseState(database),
+    repositoryState(repository),
+    brokerState(broker),
     mirror ? mirrorState(mirror) : unused("mirror"),
     certificate ? certificateState(certificate, now) : unused("certificate"),
-    standbys.length > 0 ? standbyState(standbys) : unused("standby"),
+    standbys.length > 0 ? standbyState(standbys, leader, now) : unused("standby"),
+    trust ? rootState(trust) : unused("root"),
+    trust ? keyState(trust.assignKey, trust.root) : unused("key"),
+    receivers.length > 0 ? receiversState(receivers) : unused("receivers"),
   ];
 }
 
-function unlessFailed(name: DependencyName, failure: string | null, message: string): Dependency {
-  return failure === null ? { name, state: "ok", message } : { name, state: "failed", message: failure };
+function databaseState({ failure, isLeaseValid }: DependencyFacts["database"]): Dependency {
+  const name = "database";
+  if (failure === null && isLeaseValid) return { name, state: "ok", message: "the hub's last write has succeeded" };
+  return { name, state: "failed", message: failure ?? "the database does not answer" };
 }
 
-function unused(name: DependencyName): Dependency {
-  return { name, state: "unused", message: `the hub has no ${name}` };
+function repositoryState({ failure, result, read }: RepositoryFacts): Dependency {
+  const name = "repository";
+  const { main = null, branches = [], records = [] } = result ?? {};
+  const blocking = failure ?? main;
+  if (blocking !== null) return { name, state: "failed", message: blocking };
+  if (branches.length > 0) return { name, state: "failed", message: firstOf(branches), isForWholeFleet: true };
+  if (records.length > 0) return { name, state: "warning", message: firstOf(records), isForWholeFleet: true };
+  if (read === null) return untried(name, "the hub has not read main since it started");
+  const commit = `commit ${read.commit.slice(0, 9)} of main`;
+  return { name, state: "ok", message: `the hub read ${commit} at ${formatTimestamp(read.at)}` };
+}
+
+function firstOf([first = "", ...others]: readonly string[]): string {
+  return others.length === 0 ? first : `${first}; \`skerry fleet events\` lists ${others.length} more`;
+}
+
+function brokerState({ failure, hasMessages }: DependencyFacts["broker"]): Dependency {
+  const name = "broker";
+  if (failure !== null) return { name, state: "failed", message: failure };
+  if (!hasMessages) return untried(name, "no site has sent a message since the hub started");
+  return { name, state: "ok", message: "the hub has received messages of sites" };
 }
 
 export function mirrorState({ failure, lacks, free }: MirrorFacts): Dependency {
@@ -80,27 +102,15 @@ export function mirrorState({ failure, lacks, free }: MirrorFacts): Dependency {
   return { name, state: "ok", message: "sites can download the versions of all rollouts" };
 }
 
-export function certificateState({ endsAt, failure, alertMs }: CertificateFacts, now: number): Dependency {
-  const name = "certificate";
-  if (endsAt <= now) return { name, state: "failed", message: `the certificate ended ${formatTimestamp(endsAt)}` };
-  if (failure !== null)
-    return { name, state: "failed", message: `the hub keeps its old certificate, and could not restart: ${failure}` };
-  const message = `the certificate ends ${formatTimestamp(endsAt)}`;
-  if (endsAt - now > Math.max(RENEWAL_MS, alertMs)) return { name, state: "ok", message };
-  return { name, state: "warning", message, alertAt: endsAt - alertMs };
-}
-
-function standbyState(standbys: readonly StandbyFacts[]): Dependency {
-  const states = new Set(standbys.map(({ state }) => state));
-  const state = states.has("missing") ? "failed" : states.has("lacking") ? "warning" : "ok";
-  return { name: "standby", state, message: standbys.map(describeStandby).join("; ") };
-}
-
-function describeStandby({ name, state, seenAt, lacks: { count, examples }, failure }: StandbyFacts): string {
-  if (state === "ready") return `${name} is ready to take over`;
-  if (state === "missing") return `${name} was last seen at ${formatTimestamp(seenAt)}`;
-  const more = count > examples.length ? ` and ${count - examples.length} more` : "";
-  const lacks = `${examples.join(", ")}${more}`;
-  if (state === "filling") return `${name} is filling its mirror${count > 0 ? `, and still lacks ${lacks}` : ""}`;
-  return `${name} ${count > 0 ? `lacks ${lacks}` : "cannot fill its mirror"}${failure === null ? "" : ` (${failure})`}`;
+function receiversState(receivers: NonNullable<DependencyFacts["receivers"]>): Dependency {
+  const name = "receivers";
+  const texts = receivers.map(({ name: receiver, failure, sentAt }) => {
+    if (failure !== null) return `${receiver} does not accept alerts: ${failure}`;
+    if (sentAt === null) return `no alert has been sent to ${receiver} since the hub started`;
+    return `${receiver} last accepted an alert at ${formatTimestamp(sentAt)}`;
+  });
+  const message = texts.join("; ");
+  const failed = receivers.filter(({ failure }) => failure !== null).length;
+  if (failed > 0) return { name, state: failed < receivers.length ? "warning" : "failed", message };
+  return receivers.some(({ sentAt }) => sentAt === null) ? untried(name, message) : { name, state: "ok", message };
 }

@@ -1,7 +1,8 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteConnection } from "../broker/bus.ts";
-import type { DependencyView } from "../common/contract/dependencies.ts";
+import type { DependencyName, DependencyView } from "../common/contract/dependencies.ts";
 import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "../common/contract/fleet.ts";
+import { dependencyText } from "../common/texts/dependency-text.ts";
 import { healthOf } from "../common/texts/site-health.ts";
 import type { JoinPort } from "../joins/join-port.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
@@ -71,8 +72,15 @@ export function fleetView(
 }
 
 export function dependencyViews({ dependencies = [] }: Snapshot): DependencyView[] {
-  return dependencies.map(({ name, state, message }) => ({ name, state, message }));
+  return dependencies.map(({ name, state, message, untried }) => ({
+    name,
+    state,
+    message,
+    ...(untried && { untried }),
+  }));
 }
+
+const READS_PUSH: ReadonlySet<DependencyName> = new Set(["database", "repository"]);
 
 interface RunQuery {
   commit?: string | undefined;
@@ -85,6 +93,7 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
   const wanted = allRuns(snapshot).filter(isWanted);
   const byRollout = [...Map.groupBy(wanted, ({ rollout }) => rollout).values()];
   const newest = new Set(last === undefined ? wanted : byRollout.flatMap((runs) => runs.slice(-last)));
+  const unread = whyPushIsUnread(snapshot);
   return {
     // Every release of `rollout watch --version` and `--commit` fails if `refused` is set.
     rollouts: rolloutViews(snapshot).map((view) => ({
@@ -96,7 +105,16 @@ export function rolloutList(snapshot: Snapshot, { commit, isWanted = () => true,
       snapshot,
     ),
     ...(commit !== undefined && { commit: commitView(snapshot, commit) }),
+    ...(unread !== undefined && { unread }),
   };
+}
+
+/** A refused site record is only a warning of the repository, and does not hold a push back. */
+function whyPushIsUnread({ dependencies = [] }: Snapshot): string | undefined {
+  const found = dependencies.find(({ name, state }) =>
+    name === "root" ? state === "failed" || state === "warning" : state === "failed" && READS_PUSH.has(name),
+  );
+  return found && `${dependencyText(found.name).title}: ${found.message}`;
 }
 
 /** `commit` may be abbreviated. */

@@ -26,7 +26,7 @@ import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { Standing } from "../rollout/standing.ts";
 import type { AvailableVerbs } from "../rollout/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
-import type { Dependency } from "./dependency-states.ts";
+import type { Dependency } from "./dependency.ts";
 
 /**
  * Holds the hub's state as of its last write to the store. It is shared, and must not be changed.

@@ -15,6 +15,7 @@ import { PackFolder } from "./git-pack-folder.ts";
 import { indexPack } from "./git-pack-index.ts";
 import type { RecentObjects } from "./git-pack-reader.ts";
 import { type Wanted } from "./git-protocol.ts";
+import { MAIN_LIMITS } from "./source.ts";
 
 /**
  * Each fetch adds a pack with an index, which costs memory. With this many packs, it is cheaper to
@@ -153,7 +154,7 @@ export class GitBranch {
         if (!(cause instanceof AppError) || cause.code !== "too-large") throw cause;
         this.#isHistoryTooLarge = true;
         if (wanted !== attempts.at(-1)) continue;
-        throw new AppError("too-large", cause.message, { cause, fix: "delete large files in main with a new commit" });
+        throw new AppError("too-large", cause.message, { cause, fix: MAIN_LIMITS });
       }
     }
   }

@@ -87,21 +87,22 @@ export const FLEET_CHECKS: readonly Check[] = [
       stage.hub.show({
         ...scene,
         dependencies: [
-          { name: "database", state: "ok", message: "the hub can write to it" },
+          { name: "database", state: "ok", message: "the hub's last write has succeeded" },
           { name: "repository", state: "failed", message: "the server answers 401" },
           { name: "standby", state: "warning", message: "hub-1 lacks pos 1.2.0" },
+          { name: "receivers", state: "unused", untried: true, message: "no alert has been sent to slack" },
         ],
       });
       const page = await stage.open();
       assert.match(
         await page.getByRole("region", { name: "Needs attention" }).innerText(),
-        /cannot read the fleet repository\s*the server answers 401.*s-0003: cannot write to its disk/s,
+        /cannot read the fleet repository, or a part of it\s*the server answers 401.*s-0003: cannot write to its disk/s,
       );
       await stage.shot(page, "problems");
       await page.getByText("A standby hub is not ready to take over").click();
       assert.match(
         await page.getByRole("region", { name: "Hub", exact: true }).innerText(),
-        /database\s+ok.*repository\s+failed.*standby\s+warning\s+hub-1 lacks pos 1.2.0/s,
+        /database\s+ok.*repository\s+failed.*standby\s+warning\s+hub-1 lacks pos 1.2.0.*receivers\s+not tried yet/s,
       );
       await stage.shot(page, "dependencies");
       await page.getByText("1 site with a disk that cannot be written").click();

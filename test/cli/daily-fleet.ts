@@ -12,6 +12,7 @@ import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-ty
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
 import { siteJoins } from "../hub/http/joins.ts";
+import { trustedRoot } from "../support/fleet.ts";
 import { quiet } from "../support/quiet-log.ts";
 
 const TOKEN = "a-long-random-word";
@@ -35,11 +36,11 @@ export interface DailyFleet {
  */
 export async function dailyFleet(terminal?: Terminal): Promise<DailyFleet> {
   const lab = new HubLab();
-  const well = { failure: null, isLeaseValid: true, lacks: [], free: null };
-  lab.dependencies = dependencyStates(
-    { database: well, repository: well, broker: well, mirror: well },
-    lab.clock.now(),
-  );
+  const now = lab.clock.now();
+  const well = { failure: null, isLeaseValid: true, hasMessages: true, lacks: [], free: null };
+  const repository = { failure: null, result: null, read: { commit: "7d2e5b400", at: now + 3_620_000 } };
+  const trust = { fleet: "shops", root: trustedRoot(), failure: null, assignKey: lab.assignKey.public.spki };
+  lab.dependencies = dependencyStates({ database: well, repository, broker: well, mirror: well, trust }, now);
   const shops = { "s-2": "north", "s-3": "north", "s-4": "south", "s-5": "south" };
   lab.addSite("s-1", { ring: "lab", region: "north" });
   for (const [id, region] of Object.entries(shops)) lab.addSite(id, { ring: "shop", region });

@@ -277,6 +277,10 @@ tests:
       - { series: 'skerry_hub_problem{of="certificate"}', values: 1x10 }
       - { series: 'skerry_hub_dependency_state{of="standby", state="warning"}', values: 1x3 0x6 }
       - { series: 'skerry_hub_dependency_state{of="standby", state="failed"}', values: 0x3 1x6 }
+      - { series: 'skerry_hub_dependency_state{of="repository", state="warning"}', values: 1x10 }
+      - { series: 'skerry_hub_dependency_state{of="root", state="warning"}', values: 1x10 }
+      - { series: 'skerry_hub_problem{of="key"}', values: 1x10 }
+      - { series: 'skerry_hub_dependency_state{of="receivers", state="failed"}', values: 1x10 }
     alert_rule_test:
       - { eval_time: 3m, alertname: SkerryMirrorFails, exp_alerts: [] }
       - { eval_time: 9m, alertname: SkerryMirrorFails, exp_alerts: [] }
@@ -300,9 +304,29 @@ tests:
         alertname: SkerryCertificateUnusable
         exp_alerts:
           - exp_labels: { severity: critical, of: certificate }
-            exp_annotations: { summary: "The hub's certificate has ended, or its files cannot be used" }
+            exp_annotations: { summary: "The hub's certificate has ended, the root does not pin it, or its files cannot be used" }
       - eval_time: 6m
         alertname: SkerryStandbyNotReady
         exp_alerts:
           - exp_labels: { severity: warning, of: standby }
             exp_annotations: { summary: "A standby hub is not ready to take over" }
+      - eval_time: 6m
+        alertname: SkerryRecordRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, of: repository, state: warning }
+            exp_annotations: { summary: "The hub refuses a published site record" }
+      - eval_time: 6m
+        alertname: SkerryRootUnusable
+        exp_alerts:
+          - exp_labels: { severity: critical, of: root }
+            exp_annotations: { summary: "The hub cannot use the published root" }
+      - eval_time: 6m
+        alertname: SkerryAssignKeyRefused
+        exp_alerts:
+          - exp_labels: { severity: critical, of: key }
+            exp_annotations: { summary: "Sites refuse the hub's assign key, because the root does not name it" }
+      - eval_time: 6m
+        alertname: SkerryAlertsUndelivered
+        exp_alerts:
+          - exp_labels: { severity: warning, of: receivers }
+            exp_annotations: { summary: "The hub cannot deliver alerts to all receivers" }

@@ -12,7 +12,7 @@ import type { JoinList } from "../../../hub/common/contract/joins.ts";
 import type { BehindView } from "../../../hub/common/contract/standing.ts";
 import { attentionItems, hasSeveralRollouts } from "../../../hub/common/texts/attention.ts";
 import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
-import { usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
+import { needsPerson, stateText, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { describeConditions, fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
 import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
 import { type KeptGroup, keptGroups, keptGroupText } from "../../../hub/common/texts/kept-objects.ts";
@@ -207,10 +207,9 @@ function versionCounts(running: readonly BundleView[]): FleetStatus["versions"] 
 
 function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetStatus, view: FleetView): Cell[][] {
   const byBundle = Map.groupBy(versions, ({ bundle }) => bundle);
-  const states = usedDependencies(view).map(({ name, state }) => `${name} ${state}`);
   return [
     ["fleet", `${fleet}, root ${root}, ${now}`],
-    ...(states.length === 0 ? [] : [["hub", states.join(", ")]]),
+    ...hubRows(view),
     ...(paused === null ? [] : [["paused", { text: `all rollouts, ${paused}`, tone: "warn" as const }]]),
     ...freezes.filter(({ hasBegun }) => !hasBegun).map((freeze) => ["freeze", freezeText(freeze)]),
     ["sites", sites === 0 ? "none" : `${sites}: ${describeConditions(view.sites)}`],
@@ -220,6 +219,14 @@ function headRows({ fleet, now, root, sites, versions, paused, freezes }: FleetS
         stuckNote(bundle, view),
     ]),
   ];
+}
+
+/** The message of a fault is already under "needs you". */
+function hubRows(view: FleetView): Cell[][] {
+  return usedDependencies(view).map((each, index) => [
+    index === 0 ? "hub" : "",
+    `${each.name} ${stateText(each)}${needsPerson(each) ? "" : `: ${each.message}`}`,
+  ]);
 }
 
 /** A stuck site reports a version, although some of its objects may be those of another version. */

@@ -130,15 +130,24 @@ function statusCommand(name: string, description: string): Command {
  */
 function runReader(client: HubClient, name: string, options: StatusOptions): () => Promise<RunView | string> {
   const { run, version, commit } = options;
-  if (commit !== undefined)
-    return async () => findRunOfCommit(await client.rollouts({ rollout: name, last: 1, commit }), name, commit);
+  if (commit !== undefined) {
+    return async () => {
+      const list = await client.rollouts({ rollout: name, last: 1, commit });
+      return withCause(findRunOfCommit(list, name, commit), list);
+    };
+  }
   if (version === undefined) return () => findRun(client, name, run);
   let first: RolloutList | null = null;
   return async () => {
     const list = await client.rollouts({ rollout: name, last: RUNS_PER_POLL });
     first ??= list;
-    return findRunOfVersion(list, name, version, first);
+    return withCause(findRunOfVersion(list, name, version, first), list);
   };
+}
+
+/** Adds to a message about a wait why the hub cannot read the push, if the hub knows a reason. */
+function withCause(run: RunView | string, { unread }: RolloutList): RunView | string {
+  return typeof run === "string" && unread !== undefined ? `${run}. ${unread}` : run;
 }
 
 function printStatus(context: CliContext, run: RunView | string, options: OutputOption): void {
@@ -154,7 +163,7 @@ function statusLine(run: RunView | string): string {
 async function findNextRun(client: HubClient, name: string): Promise<RunView | string> {
   const list = await client.rollouts({ rollout: name, last: 1 });
   const refused = list.rollouts.find((rollout) => rollout.name === name)?.refused;
-  return refused != null && isWaiting(refused) ? refused : runIn(list, name);
+  return refused != null && isWaiting(refused) ? withCause(refused, list) : runIn(list, name);
 }
 
 /**

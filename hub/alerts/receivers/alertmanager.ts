@@ -15,6 +15,7 @@ const WARNINGS: ReadonlySet<string> = new Set([
   "stuck",
   "backup",
   "standby",
+  "receivers",
   "disk",
   "clock",
   "kubeCertificate",

@@ -1,17 +1,33 @@
 import * as z from "zod/mini";
 
 /** These names stand for everything that a hub depends on. */
-export const DEPENDENCIES = ["database", "repository", "broker", "mirror", "certificate", "standby"] as const;
+export const DEPENDENCIES = [
+  "database",
+  "repository",
+  "broker",
+  "mirror",
+  "certificate",
+  "standby",
+  "root",
+  "key",
+  "receivers",
+] as const;
 
 export const DEPENDENCY_STATES = [
   "ok",
   "warning", // it still works, but needs a person
   "failed",
-  "unused", // the hub runs without it
+  "unused", // the hub runs without it, or has not tried it yet
 ] as const;
 
 /** Newer hubs may add names and states, so the schema accepts any string. */
-export const dependencyView = z.object({ name: z.string(), state: z.string(), message: z.string() });
+export const dependencyView = z.object({
+  name: z.string(),
+  state: z.string(),
+  message: z.string(),
+  /** This marks an `unused` dependency. Released programs would take a new state for a fault. */
+  untried: z.optional(z.boolean()),
+});
 
 export const dependencyList = z.object({ dependencies: z.array(dependencyView) });
 

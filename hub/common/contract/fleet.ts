@@ -492,6 +492,8 @@ export const rolloutList = z.object({
       changedSince: z.array(dnsLabel),
     }),
   ),
+  /** Says which fault of the hub can keep it from reading a push. */
+  unread: z.optional(z.string()),
 });
 
 export const eventView = z.object({

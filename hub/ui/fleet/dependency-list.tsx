@@ -1,5 +1,5 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { usedDependencies } from "../../common/texts/dependency-text.ts";
+import { stateText, usedDependencies } from "../../common/texts/dependency-text.ts";
 import { ListTable } from "../parts/list-table.tsx";
 import { WithCode } from "../parts/summary.tsx";
 
@@ -10,12 +10,12 @@ export function DependencyList({ fleet }: { fleet: FleetView }) {
     <section id="hub" aria-labelledby="hub-title">
       <h2 id="hub-title">Hub</h2>
       <ListTable columns={["Dependency", "State", "Details"]}>
-        {dependencies.map(({ name, state, message }) => (
-          <tr key={name}>
-            <th scope="row">{name}</th>
-            <td>{state}</td>
+        {dependencies.map((dependency) => (
+          <tr key={dependency.name}>
+            <th scope="row">{dependency.name}</th>
+            <td>{stateText(dependency)}</td>
             <td class="why">
-              <WithCode text={message} />
+              <WithCode text={dependency.message} />
             </td>
           </tr>
         ))}

@@ -4,7 +4,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun, type RunLimits } from "../../people/limit-run.ts";
 import type { Standing } from "../../rollout/standing.ts";
-import type { Dependency } from "../dependency-states.ts";
+import type { Dependency } from "../dependency.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Caches the limited copy of each member, so that the views cached for that copy stay valid. */
@@ -57,9 +57,9 @@ export function limitSnapshot(
   };
 }
 
-/** The messages about a mirror can name any bundle, image or site. */
+/** The messages about a mirror can name any bundle, image or site, and so can a receiver's answer. */
 function limitDependency(dependency: Dependency): Dependency {
-  const isAboutContent = dependency.name === "mirror" || dependency.name === "standby";
+  const isAboutContent = dependency.isForWholeFleet ?? ["mirror", "standby", "receivers"].includes(dependency.name);
   return isAboutContent ? { ...dependency, message: "only a role for the whole fleet shows the details" } : dependency;
 }
 

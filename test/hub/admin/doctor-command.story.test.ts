@@ -138,6 +138,11 @@ test("a key that the root does not name for assignments", async () => {
   ]);
 });
 
+test("a branch main that is too large to read", async () => {
+  commitFiles(join(dir, "fleet.git"), "main", { "firmware.bin": new Uint8Array(33 * 1024 * 1024) }, "firmware");
+  expect(wrong(await doctor())).toMatchObject([{ check: "source", message: expect.stringContaining("64 MiB") }]);
+});
+
 test("missing files and folders, and a Git server that does not answer", async () => {
   await git.stop();
   const findings = wrong(await doctor({ assignKey: "none", dataDir: "none" }));

@@ -6,7 +6,7 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import type { Receiver } from "../../../hub/alerts/receivers/receiver.ts";
 import { ServerRefusal } from "../../../hub/sending/server-refusal.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
-import { certificateState } from "../../../hub/views/dependency-states.ts";
+import { certificateState } from "../../../hub/views/trust-states.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -195,7 +195,9 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
     snapshotOf({
       members: [...members, refusing],
       connected: { has: (site) => site !== "s-5" },
-      dependencies: [certificateState({ endsAt: NOW + 24 * HOUR, failure: null, alertMs: 14 * 24 * HOUR }, NOW)],
+      dependencies: [
+        certificateState({ endsAt: NOW + 24 * HOUR, failure: null, alertMs: 14 * 24 * HOUR, pins: null }, NOW),
+      ],
     }),
     {
       refusals: new Map([["sender", { at: NOW - 60_000, message: "from a client" }]]),
@@ -205,6 +207,10 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
   );
   const subjects = Object.fromEntries(Object.entries(found).map(([kind, entries]) => [kind, [...entries.keys()]]));
   expect(subjects).toEqual({
+    crashes: [],
+    root: [],
+    key: [],
+    receivers: [],
     node: [],
     disk: [],
     clock: [],

@@ -34,7 +34,17 @@ function hubs() {
   const start = async (name: string, role: "lead" | "standBy") => {
     const self = { id: String((processes += 1)), name, version: "0.6.0", folderId: "shared" };
     const openMirror = () => expect.unreachable("the leader writes this mirror");
-    const group = new HubGroup({ roster, self, mirror: "", openMirror, heartbeatMs: 5_000, clock, log: quiet });
+    const credentials = () => ({ assignKey: "", tls: null });
+    const group = new HubGroup({
+      roster,
+      self,
+      mirror: "",
+      openMirror,
+      credentials,
+      heartbeatMs: 5_000,
+      clock,
+      log: quiet,
+    });
     await group[role]();
     await pass(20);
     return group;
@@ -92,6 +102,25 @@ test("one new hub replaces only one of two dead standbys", async () => {
   await start("d", "standBy");
   await pass(40);
   expect(states(leader)).toEqual(["c missing", "d ready"]);
+});
+
+test.each([
+  ["the same names", "a", "b"],
+  ["other names", "pod-3", "pod-4"],
+])("no hub is missed after a restore of the database, if the hubs have restarted with %s", async (_case, a, b) => {
+  const { start, pass, rows } = hubs();
+  const earlier = [await start("a", "lead"), await start("b", "standBy")];
+  const dump = new Map(rows);
+  for (const hub of earlier) await kill(hub);
+  await pass(20);
+  const leader = await start(a, "lead");
+  // Two processes do not send their heartbeats in the same millisecond.
+  await pass(1);
+  await start(b, "standBy");
+  rows.clear();
+  for (const [id, row] of dump) rows.set(id, row);
+  await pass(60);
+  expect(states(leader)).toEqual([`${b} ready`]);
 });
 
 test("an outage of the database does not make a standby missing", async () => {

@@ -5,22 +5,45 @@ import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { dependencyFinding, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
+import { pollResult } from "../../../hub/repository/poll-result.ts";
 import type { StandbyFacts } from "../../../hub/standby/standby-facts.ts";
 import { type DependencyFacts, dependencyStates } from "../../../hub/views/dependency-states.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
+import { AppError } from "../../../shared/errors.ts";
 import { FakeClock } from "../../support/clock.ts";
+import { keys, trustedRoot } from "../../support/fleet.ts";
 import { NOW, snapshotOf } from "./sample.ts";
 
 const DAY_MS = 86_400_000;
 const mirror = { failure: null, lacks: [], free: { bytes: 5e9, percent: 1 } };
-const certificate = { endsAt: NOW + 22 * DAY_MS, failure: null, alertMs: 14 * DAY_MS };
+const certificate = {
+  endsAt: NOW + 22 * DAY_MS,
+  failure: null,
+  alertMs: 14 * DAY_MS,
+  pins: { kind: "pinned" } as const,
+};
 const lacks = { count: 3, examples: ["pos 1.2.0"] };
-const standby: StandbyFacts = { name: "hub-1", version: "0.6.0", seenAt: NOW, state: "filling", lacks, failure: null };
+const standby: StandbyFacts = {
+  name: "hub-1",
+  version: "0.6.0",
+  seenAt: NOW,
+  state: "filling",
+  lacks,
+  failure: null,
+  credentials: null,
+};
+const result = { trust: null, main: null, branches: [], records: [] };
+const repository = { failure: null, result, read: { commit: "1f0c9a7e2", at: NOW } };
+const trust = { fleet: "shops", root: trustedRoot(), failure: null, assignKey: keys.assign.public.spki };
+const slack = { name: "slack", sentAt: NOW, failure: null };
+const webhook = { name: "webhook", sentAt: NOW, failure: "the server answers 500" };
 const WELL: DependencyFacts = {
   database: { failure: null, isLeaseValid: true },
-  repository: { failure: null },
-  broker: { failure: null },
+  repository,
+  broker: { failure: null, hasMessages: true },
+  trust,
+  receivers: [slack],
   mirror,
   certificate,
   standbys: [standby],
@@ -66,8 +89,21 @@ test.each([{}, { certificate: undefined, standbys: [] }])(
 test.each<[DependencyName, string, string, Partial<DependencyFacts>]>([
   ["database", "failed", "the disk is full", { database: { failure: "the disk is full", isLeaseValid: true } }],
   ["database", "failed", "the database does not answer", { database: { failure: null, isLeaseValid: false } }],
-  ["repository", "failed", "401 Unauthorized", { repository: { failure: "401 Unauthorized" } }],
-  ["broker", "failed", "ECONNREFUSED", { broker: { failure: "ECONNREFUSED" } }],
+  ["repository", "failed", "401 Unauthorized", { repository: { ...repository, failure: "401 Unauthorized" } }],
+  ["repository", "failed", "too-large", { repository: { ...repository, result: { ...result, main: "too-large" } } }],
+  [
+    "repository",
+    "failed",
+    "lists 1 more",
+    { repository: { ...repository, result: { ...result, branches: ["a", "b"] } } },
+  ],
+  ["repository", "warning", "s-1", { repository: { ...repository, result: { ...result, records: ["s-1"] } } }],
+  ["root", "failed", "no root", { trust: { ...trust, root: null, failure: "no root" } }],
+  ["root", "warning", "keeps using root 1", { trust: { ...trust, failure: "threshold" } }],
+  ["key", "failed", "does not name", { trust: { ...trust, assignKey: keys.pos.public.spki } }],
+  ["receivers", "failed", "answers 500", { receivers: [webhook] }],
+  ["receivers", "warning", "answers 500", { receivers: [slack, webhook] }],
+  ["broker", "failed", "ECONNREFUSED", { broker: { failure: "ECONNREFUSED", hasMessages: true } }],
   ["mirror", "failed", "EROFS", { mirror: { ...mirror, failure: "EROFS" } }],
   ["mirror", "failed", "cannot download pos 1.2.0", { mirror: { ...mirror, lacks: ["pos 1.2.0"] } }],
   ["mirror", "failed", "is full", { mirror: { ...mirror, free: { bytes: 0, percent: 0 } } }],
@@ -90,6 +126,26 @@ test.each<[DependencyName, string, string, Partial<DependencyFacts>]>([
   });
 });
 
+test("what the hub has not tried is neither ok nor a fault, also for a released `skerry`", async () => {
+  const facts: Partial<DependencyFacts> = {
+    repository: { failure: null, result: null, read: null },
+    broker: { failure: null, hasMessages: false },
+    trust: { ...trust, root: null },
+    certificate: { ...certificate, pins: null },
+    receivers: [{ ...slack, sentAt: null }],
+  };
+  expect(Object.values(await shown(facts)).flat()).toEqual([]);
+  const untried = usedDependencies(fleetView(snapshotWith(facts))).filter(({ state }) => state !== "ok");
+  const names = ["repository", "broker", "certificate", "standby", "root", "key", "receivers"];
+  expect(untried).toMatchObject(names.map((name) => ({ name, state: "unused", untried: true })));
+});
+
+test("a branch trust that Git cannot read is a fault of the repository, and not of the root", () => {
+  const refusals = new Map([["trust", new AppError("storage", "the disk is full")]]);
+  const found = pollResult(new Map([["trust", "trust@1"]]), refusals, new Map(), false);
+  expect(found).toMatchObject({ trust: null, branches: [expect.stringContaining("the disk is full")] });
+});
+
 test("the alert for a certificate waits for `alerts.certificate`", async () => {
   const found = await shown({ certificate: { ...certificate, endsAt: NOW + 15 * DAY_MS } });
   expect(found).toMatchObject({ doctor: ["certificate", expect.any(String)], alerts: [] });
@@ -105,7 +161,10 @@ test("the problems of a hub before 0.6.0 need a person", () => {
 });
 
 test("a limited role sees the states, but no names of other bundles", () => {
-  const snapshot = snapshotWith({ mirror: { ...mirror, lacks: ["pos 1.2.0"] } });
+  const snapshot = snapshotWith({
+    mirror: { ...mirror, lacks: ["pos 1.2.0"] },
+    repository: { ...repository, result: { ...result, records: ["pos 1.2.0"] } },
+  });
   const view = fleetView(limitSnapshot(snapshot, [{ roles: ["viewer"], bundles: ["kiosk"] }]));
   expect(view.problems).toMatchObject([{ code: "mirror" }]);
   expect(JSON.stringify(view)).not.toContain("pos 1.2.0");

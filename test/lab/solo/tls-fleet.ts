@@ -188,10 +188,10 @@ ${more}`,
       await Promise.race([ended, waitUntil(hasStarted)]);
       return replica;
     },
-    startAgent: async (root, { now = clock.now, log = quiet, ...options }) => {
+    startAgent: async (root, { now = () => clock.now(), log = quiet, ...options }) => {
       const agent = await runAgent(readAgentConfig(writeAgentConfig(root, options)), {
         ...world,
-        clock: { ...clock, now },
+        clock: { now, monotonic: () => clock.monotonic(), after: (ms, run) => clock.after(ms, run) },
         log,
         kernelSaysSynced: async () => false,
       });

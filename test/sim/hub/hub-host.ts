@@ -159,8 +159,8 @@ export class HubHost {
           dependencies: dependencyStates(
             {
               database: { failure: lead.writeFailure(), isLeaseValid: lead.isValid() },
-              repository: { failure: counters.pollFailure },
-              broker: { failure: null },
+              repository: { failure: counters.pollFailure, result: null, read: counters.mainRead },
+              broker: { failure: null, hasMessages: counters.messages.size > 0 },
             },
             clock.now(),
           ),
