@@ -24,7 +24,7 @@ export class HubCounters {
    * the first increase of a new series.
    */
   readonly refusals = { hub: noRefusals(), site: noRefusals() };
-  /** Holds the last refusal for each code, apart from the versions that sites list in their reports. */
+  /** Holds the last refusal for each code, except for the versions that sites report. */
   readonly lastRefusals = new Map<ErrorCode, { at: number; message: string }>();
   /** This is a wall-clock time in ms, or null before the first successful poll. */
   repositoryReadAt: number | null = null;

@@ -17,7 +17,7 @@ export class PinWatch {
 
   /**
    * An Ingress or a load balancer can have the certificate that the root pins, and the hub's
-   * configuration does not show that. So before the hub reports a fault, it connects as a site does.
+   * configuration does not show that. So the hub connects like a site before it reports a fault.
    */
   async check(certificate: string, root: RootDocument): Promise<void> {
     if (this.#isChecking) return;

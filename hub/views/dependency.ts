@@ -1,6 +1,6 @@
 import type { DependencyName, DependencyState } from "../common/contract/dependencies.ts";
 
-/** The state of one thing that the hub depends on. The message of `ok` says what the hub has seen. */
+/** The state of one thing that the hub needs. The message of `ok` says what the hub has seen. */
 export interface Dependency {
   name: DependencyName;
   state: DependencyState;

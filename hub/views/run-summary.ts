@@ -140,7 +140,7 @@ function detailsOf(
   return { version, unhealthy, rolledBackTo: [...versions], hasUnchangedSites };
 }
 
-/** A revert also covers the sites that were assigned the version, but refused or never started it. */
+/** A revert also covers the sites that refused their assignment, or never started it. */
 function hasRun(member: FleetMember | undefined, { bundle, digest }: Run["target"]): boolean {
   if (member === undefined) return false;
   const versions = [...commitsOf(member.site, bundle), itemOf(member.site, bundle)?.failed];

@@ -1,4 +1,4 @@
-/** Breaks each step between a push and a site, and expects the true cause in `skerry fleet status`. */
+/** Breaks each step between a push and a site, and expects the true cause in the status. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -91,7 +91,7 @@ async function openServer(status: number, headers: Record<string, string> = {}) 
 /** Git compresses this file to almost nothing, so the test is cheap. */
 const LARGE_FILE = { "firmware.bin": new Uint8Array(33 * 1024 * 1024) };
 
-/** `before` breaks the step, and may return changes of the hub's configuration. `after` follows the hub's start. */
+/** A fault comes `before` or `after` the hub starts. `before` may change the configuration. */
 interface Case {
   fault: string;
   before?(fleet: Fleet): Promise<HubChanges> | HubChanges | void;

@@ -30,7 +30,7 @@ export function withVerdict(
   return { ...rest, ...(notReady && { notReady }), ...(why && { why }) };
 }
 
-/** The code says what the site was last known to do. Only a version that it has applied is unhealthy. */
+/** A site counts as unhealthy only if its last report shows that it has applied the version. */
 function timedOut(before: SiteProgress, site: SiteState, context: SiteContext): SiteVerdict {
   const { item, sent } = site;
   if (!isReportValid(before, site, context)) return { outcome: "timedOut", code: "unreachable" };

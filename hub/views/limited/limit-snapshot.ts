@@ -57,7 +57,7 @@ export function limitSnapshot(
   };
 }
 
-/** The messages about a mirror can name any bundle, image or site, and so can a receiver's answer. */
+/** Messages about a mirror, and the answers of receivers, can name any bundle, image or site. */
 function limitDependency(dependency: Dependency): Dependency {
   const isAboutContent = dependency.isForWholeFleet ?? ["mirror", "standby", "receivers"].includes(dependency.name);
   return isAboutContent ? { ...dependency, message: "only a role for the whole fleet shows the details" } : dependency;

@@ -1,5 +1,4 @@
 import { execFileSync } from "node:child_process";
-import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,20 +8,23 @@ import { commitFiles, createRepository, type Files } from "../../lab/git/reposit
 
 const MiB = 1024 * 1024;
 
-function repositoryWith(files: Files): string {
+function repositoryWith(files: Files, compression = 1): string {
   const folder = mkdtempSync(join(tmpdir(), "skerry-main-size-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const repository = createRepository(folder, "fleet.git");
-  execFileSync("git", ["-C", repository, "config", "core.compression", "1"]);
+  execFileSync("git", ["-C", repository, "config", "core.compression", String(compression)]);
+  // Without this, Git spends most of the test's time on a search for deltas.
+  execFileSync("git", ["-C", repository, "config", "core.bigFileThreshold", "1m"]);
   commitFiles(repository, "main", files, "files");
   return repository;
 }
 
-const threeFiles = (content: (index: number) => Uint8Array): Files =>
-  Object.fromEntries([1, 2, 3].map((index) => [`firmware/${index}.bin`, content(index)]));
+const THREE_FILES: Files = Object.fromEntries(
+  [1, 2, 3].map((index) => [`firmware/${index}.bin`, Buffer.alloc(22 * MiB, index)]),
+);
 
 test("files that are too large together get the limit and the cure, until a commit deletes them", async () => {
-  const repository = repositoryWith(threeFiles(() => randomBytes(22 * MiB)));
+  const repository = repositoryWith(THREE_FILES, 0);
   expect(await mainSizeWarnings(repository)).toEqual([
     expect.stringMatching(/64 MiB.*delete large files with a new commit.*firmware\/1.bin \(22 MiB\)/),
   ]);
@@ -31,6 +33,6 @@ test("files that are too large together get the limit and the cure, until a comm
 });
 
 test("the sum counts after compression, and a single file before it", async () => {
-  expect(await mainSizeWarnings(repositoryWith(threeFiles((index) => Buffer.alloc(22 * MiB, index))))).toEqual([]);
+  expect(await mainSizeWarnings(repositoryWith(THREE_FILES))).toEqual([]);
   expect(await mainSizeWarnings(repositoryWith({ "one.bin": Buffer.alloc(33 * MiB) }))).toHaveLength(1);
 });
