@@ -47,8 +47,17 @@ function contentOf(name: string, path: string, files: readonly string[]): string
   return `{ ${isKustomize ? "kustomize" : "manifests"}: ${folder} }`;
 }
 
+/** Older hubs refuse a rollout file that has the key `crashes`. */
+export const CRASHES_SINCE = "0.7.0";
+
+export interface FleetOfNewRollout {
+  sites: number;
+  /** Is true if the hub is known to be older than `CRASHES_SINCE`. */
+  hasOldHub: boolean;
+}
+
 /** The waves fit a fleet of any size, because the file stays while the fleet grows. */
-export function firstRolloutYaml(bundle: string, version: string, sites: number): string {
+export function firstRolloutYaml(bundle: string, version: string, { sites, hasOldHub }: FleetOfNewRollout): string {
   return `kind: Rollout/v1
 bundle: ${nameInYaml(bundle)}
 version: ${versionInYaml(version)}
@@ -56,6 +65,6 @@ sites: {} # all sites in the scope of the bundle that have it in their record
 waves: # the remaining sites form the last wave; the first failure pauses the run
   - { name: canary, take: 5%, soak: ${sites < SOAK_FROM_SITES ? '"0"' : "10m"} } # soak: how long they must stay healthy
 pace: { ramp: 2 } # two sites may update for each one that is healthy on the version
-crashes: pause # the run also pauses if the version crashes more than the one before
+${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; needs a hub of ${CRASHES_SINCE}
 `;
 }

@@ -27,11 +27,12 @@ import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readText, writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
 import { readSiteRecord } from "../sign/write-site-records.ts";
+import { isHubOlderThan } from "./ask-hub.ts";
 import type { Checkout } from "./checkout.ts";
 import { saveDraft } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
-import { firstRolloutYaml } from "./first-files.ts";
+import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml } from "./first-files.ts";
 import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
 import { diffNotes } from "./moves/diff-notes.ts";
 import { confirmMoves, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
@@ -82,7 +83,8 @@ export async function release(
     );
     return plan;
   }
-  const sites = await countSites(signing, plan);
+  const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, CRASHES_SINCE));
+  const fleet = { sites: await countSites(signing, plan), hasOldHub };
   if (newDelegation !== null) await printNextRoot(signing, roots, root, newDelegation);
   const threshold = newDelegation?.threshold ?? 0;
   const hasVersions = plan.isPublished || plan.before !== null;
@@ -93,7 +95,7 @@ export async function release(
   await warnOfLostEffects(signing, plan);
   const review = await reviewMoves(signing, plan);
   await printPlan(signing, plan, review);
-  await printRollouts(signing, plan, toSign, sites);
+  await printRollouts(signing, plan, toSign, fleet);
   if (signing.dryRun) return plan;
   await confirmMoves(signing, plan, review);
   if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
@@ -108,7 +110,7 @@ export async function release(
   // An interrupted release may have left its root uncommitted.
   else await checkout.commit(rootFilesOf(plan), `Delegate ${name} in root ${root.number}`);
   if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
-  const unsigned = await writeRollouts(signing, plan, toSign, sites);
+  const unsigned = await writeRollouts(signing, plan, toSign, fleet);
   const files = (await listFolder(join(draft.folder, "rollouts"))).map((file) => `rollouts/${file}`);
   const paths = files.filter((file) => toSign.some((rollout) => file.startsWith(`rollouts/${rollout.name}.`)));
   await checkout.commit([...paths, signaturesPath(name)], `Roll out ${name} ${version}`, author);
@@ -157,7 +159,7 @@ async function printRollouts(
   signing: SigningContext,
   plan: ReleasePlan,
   toSign: readonly RolloutOfBundle[],
-  sites: number,
+  fleet: FleetOfNewRollout,
 ) {
   const { context } = signing;
   const { version, draft } = plan;
@@ -165,7 +167,7 @@ async function printRollouts(
   for (const { file, deployed } of plan.outdated)
     context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
   for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
-    const lines = nextRollout(plan, rollout, sites).trimEnd().split(/\r?\n/);
+    const lines = nextRollout(plan, rollout, fleet).trimEnd().split(/\r?\n/);
     context.print(
       `sign ${rollout.file}:`,
       lines.map((line) => `  ${line}`),
@@ -279,8 +281,12 @@ async function copyToFolder(
   if (branches.length > 0) context.print(`published to ${to}: ${branches.join(", ")}`);
 }
 
-function nextRollout({ name, version, built }: ReleasePlan, { text }: RolloutOfBundle, sites: number): string {
-  const next = text === null ? firstRolloutYaml(name, version, sites) : withVersion(text, version);
+function nextRollout(
+  { name, version, built }: ReleasePlan,
+  { text }: RolloutOfBundle,
+  fleet: FleetOfNewRollout,
+): string {
+  const next = text === null ? firstRolloutYaml(name, version, fleet) : withVersion(text, version);
   // A removal has no variables, and the hub refuses values for variables that do not exist.
   const dropsValues = built.manifest.remove === true && /^values:/m.test(next);
   return dropsValues ? editYaml(next, (yaml) => yaml.delete("values")) : next;
@@ -291,7 +297,7 @@ async function writeRollouts(
   { context: { journal }, keys }: SigningContext,
   plan: ReleasePlan,
   rollouts: readonly RolloutOfBundle[],
-  sites: number,
+  fleet: FleetOfNewRollout,
 ): Promise<{ file: string; missing: MissingSigners } | null> {
   const { root } = plan;
   const { folder } = plan.draft;
@@ -301,7 +307,7 @@ async function writeRollouts(
   let unsigned: { file: string; missing: MissingSigners } | null = null;
   for (const rollout of rollouts) {
     const { name, file, text } = rollout;
-    const next = nextRollout(plan, rollout, sites);
+    const next = nextRollout(plan, rollout, fleet);
     if (next !== text) await writeJournaled(join(folder, file), next, journal);
     if (rule === null) continue;
     const authorization = await writeRolloutAuthorization(folder, name, (await readRootChain(folder)).newest, journal);

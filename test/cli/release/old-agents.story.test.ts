@@ -1,6 +1,9 @@
+import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
 import { digestOf, memberOf, reportOf, targetOf, withReport } from "../../hub/rollout/samples.ts";
@@ -104,3 +107,23 @@ test.each([
     );
   },
 );
+
+test.each([
+  ["0.6.0", "# crashes: pause"],
+  ["0.7.0", "crashes: pause"],
+])("with a hub of %s, a new rollout file has `%s`", async (version, line) => {
+  const fleet = await releaseFleet();
+  const hub = createServer(({ url }, response) => {
+    response.statusCode = url === "/api/v1/openapi.json" ? 200 : 404;
+    response.end(JSON.stringify({ info: { version } }));
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void hub.close());
+  await once(hub, "listening");
+  rmSync(join(fleet.folder, "rollouts"), { recursive: true, force: true });
+  const err: string[] = [];
+  const output = { print: () => {}, printError: (text: string) => err.push(text) };
+  const env = { SKERRY_HUB: `http://127.0.0.1:${(hub.address() as AddressInfo).port}` };
+  const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
+  expect(await runSkerry(["release", "pos", ...ADA], environment), err.join("\n")).toBe(0);
+  expect(fleet.pushed("main", "rollouts/pos.yaml")).toContain(`\n${line} `);
+});

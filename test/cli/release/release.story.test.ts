@@ -63,6 +63,7 @@ test("manifests alone get a delegation, a bundle.yaml and a rollout file", async
   expect(first).toBe("sign root 2: signage is signed by 1 of ada, bob; namespaces signage; kinds *");
   expect(fleet.newest("signage")).toMatchObject({ version: "0.1.0", health: { holdFor: "30s" } });
   expect(fleet.pushed("main", "rollouts/signage.yaml")).toContain("{ name: canary, take: 5%");
+  expect(fleet.pushed("main", "rollouts/signage.yaml")).toMatch(/^crashes: pause /m);
   expect(fleet.git("status", "--short")).toBe("");
   // The draft gives the same delegations again, and keeps its comment.
   await fleet.ok("root", "rotate", "--from", "root.yaml");
