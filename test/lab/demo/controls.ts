@@ -1,11 +1,22 @@
 import { createServer } from "node:http";
+import { exhaustMemory } from "./leak.ts";
 import type { Site, Stage } from "./stage.ts";
 import { createToken } from "./token.ts";
 
-/** A guide to the running demo, and an HTTP server to cut the links of a site. */
-export async function startControls(stage: Stage): Promise<{ help: string; stop(): Promise<void> }> {
+/** A guide to the running demo, and an HTTP server to cut the links of a site or let tills crash. */
+export async function startControls(
+  stage: Stage,
+  { canCrash }: { canCrash: boolean },
+): Promise<{ help: string; stop(): Promise<void> }> {
   await stage.fleet.release({ version: "1.1.1", greeting: "nice to see you" });
   const server = createServer((request, response) => {
+    if (canCrash && request.method === "POST" && request.url === "/crash") {
+      void Promise.all(stage.sites.map(exhaustMemory)).then(
+        () => response.end("the tills of all sites were killed for their memory\n"),
+        (error: unknown) => response.writeHead(500).end(`${String(error)}\n`),
+      );
+      return;
+    }
     const [, verb, id] = (request.url ?? "").split("/");
     const site = stage.sites.find((other) => other.id === id);
     if (request.method !== "POST" || site === undefined || (verb !== "cut" && verb !== "mend")) {
@@ -21,6 +32,7 @@ export async function startControls(stage: Stage): Promise<{ help: string; stop(
   const help = guideFor(stage, {
     cuts: `http://127.0.0.1:${port}`,
     token: createToken(stage.hub, "ada", "admin"),
+    canCrash,
   });
   return {
     help,
@@ -32,9 +44,16 @@ export async function startControls(stage: Stage): Promise<{ help: string; stop(
   };
 }
 
-function guideFor({ hub, fleet, sites }: Stage, { cuts, token }: { cuts: string; token: string }): string {
+function guideFor(
+  { hub, fleet, sites }: Stage,
+  { cuts, token, canCrash }: { cuts: string; token: string; canCrash: boolean },
+): string {
   const [first, second = first] = sites as [Site, ...Site[]];
   const { adminToken, caFile, server } = first.cluster;
+  const crash = `
+ 5. Let the running version begin to crash at all sites. The hub names the cause and the way back.
+      curl -X POST ${cuts}/crash
+`;
   return `
 Open the page of the fleet: ${hub.url}/
 Sign in with this token:    ${token}
@@ -54,7 +73,7 @@ Try this, and watch the page:
       curl -s -X PATCH -H 'authorization: Bearer ${adminToken}' -H 'content-type: application/merge-patch+json' -d '{"data":{"greeting":"edited by hand"}}' ${caFile === null ? "" : `--cacert ${caFile} `}${server}/api/v1/namespaces/shop/configmaps/till
 
  4. See who runs which version, and who signed it: ${hub.url}/bundles/pos
-
+${canCrash ? crash : ""}
 Ctrl-C stops the demo and removes all its files.
 `;
 }

@@ -8,6 +8,7 @@ import { parseOptions } from "../../support/parse-options.ts";
 import { closeWith } from "../../support/run-vitest.ts";
 import { labClusters, realClusters } from "./clusters.ts";
 import { startControls } from "./controls.ts";
+import { leak } from "./leak.ts";
 import { type Stage, setStage } from "./stage.ts";
 import { type Part, ROLLOUT, STORY } from "./story.ts";
 import { Undo } from "./undo.ts";
@@ -51,7 +52,7 @@ try {
   const clusters = await (real ? realClusters : labClusters)(siteCount, undo);
   const stage = await setStage({ clusters, rollout: ROLLOUT, say, undo });
   for (const [index, site] of stage.sites.entries()) Object.assign(site.labels, TOWNS[index % TOWNS.length]);
-  const parts = values.exit ? STORY : STORY.slice(0, 2);
+  const parts = values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2);
   let passed = 0;
   for (const [index, part] of parts.entries()) {
     if (!(await playOne(index + 1, part, stage))) break;
@@ -62,7 +63,7 @@ try {
     if (passed < parts.length) say(`the logs are in ${stage.dir} until this program ends`);
     await leave(process.exitCode === 0 ? 0 : 1);
   }
-  const controls = await startControls(stage);
+  const controls = await startControls(stage, { canCrash: !real });
   undo.add(controls.stop);
   process.stdout.write(controls.help);
 } catch (error) {

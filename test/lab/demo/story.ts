@@ -22,7 +22,7 @@ site: { deadline: 5m, offlineAfter: 3s, reportEvery: 1s }
 `;
 
 /** Far more than a busy machine needs. */
-const PATIENCE_MS = 120_000;
+export const PATIENCE_MS = 120_000;
 const CONFIG_MAP = "/api/v1/namespaces/shop/configmaps/till";
 const SERVICE = "/api/v1/namespaces/shop/services/till";
 
@@ -272,7 +272,7 @@ export async function runIs(
 }
 
 /** Checks the ConfigMap at the API server of a site. */
-async function expectGreeting(site: Site, greeting: string, withinMs = PATIENCE_MS): Promise<void> {
+export async function expectGreeting(site: Site, greeting: string, withinMs = PATIENCE_MS): Promise<void> {
   await until(`the greeting of ${site.id} is "${greeting}"`, withinMs, async () => {
     const { body } = await ask(site.cluster, "GET", CONFIG_MAP);
     const current = (body["data"] as { greeting?: string } | undefined)?.greeting;
@@ -310,6 +310,6 @@ function last(sites: readonly Site[]): Site {
   return site;
 }
 
-function check(condition: boolean, expectation: string): asserts condition {
+export function check(condition: boolean, expectation: string): asserts condition {
   if (!condition) throw new Error(`expected: ${expectation}`);
 }
