@@ -19,8 +19,12 @@ export function pauseRuns(entries: readonly CrashEntry[], all: readonly Run[]): 
   const runs = all
     .filter((run) => isForCrashes(run.catchUpPause) && !entries.some((entry) => isOf(run, entry)))
     .map(({ catchUpPause: _ended, ...run }): Run => run);
+  const released = new Set(runs.map(({ id }) => id));
   const marked = entries.map((entry) => {
     const { blame, pausedRuns = [] } = entry;
+    // If the entry opens again, it must be able to pause these runs again.
+    if (pausedRuns.some((id) => released.has(id)))
+      return { ...entry, pausedRuns: pausedRuns.filter((id) => !released.has(id)) };
     if (blame === undefined || blame.isImprovement) return entry;
     const due = all.filter((run) => isOf(run, entry) && mayPause(run) && !pausedRuns.includes(run.id));
     runs.push(...due.map(paused));

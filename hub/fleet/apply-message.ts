@@ -5,6 +5,7 @@ import { isAtLeast } from "../../shared/semver.ts";
 import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
 import { rememberCommits } from "./commits.ts";
 import { rememberCrashes } from "./earlier-crashes.ts";
+import { withKnownCrashes } from "./known-crashes.ts";
 import { withTrueHealth } from "./older-health.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
@@ -40,13 +41,12 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
     case "report": {
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
       const complete = withKnownNetwork(withKnownFacts(message.body, site), site);
-      const body = withTrueHealth(withBlockCodes(complete, site.report?.body), site);
+      const sent = withTrueHealth(withBlockCodes(complete, site.report?.body), site);
+      const body = withKnownCrashes(sent, site, at);
+      const report = { body, at, ...(body !== sent && { hasOldCrashes: true as const }) };
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
       const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(site, body), body, at), body);
-      return withRefusals(
-        { ...known, boot: body.boot, heardAt: at, presence: "online", report: { body, at } },
-        refusals,
-      );
+      return withRefusals({ ...known, boot: body.boot, heardAt: at, presence: "online", report }, refusals);
     }
     case "event": {
       const newEvents = message.body.events.filter(({ number }) => number > site.event);

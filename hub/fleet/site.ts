@@ -16,8 +16,11 @@ export interface Site {
   presence: "online" | "offline" | "unknown";
   /** Says when the broker last reported that the connection had ended. */
   offlineAt?: number;
-  /** Holds the newest report and the time at which it was stored. */
-  report: { body: Report; at: number } | null;
+  /**
+   * Holds the newest report and the time at which it was stored. With `hasOldCrashes`, its crash
+   * counts were taken from the report before it.
+   */
+  report: { body: Report; at: number; hasOldCrashes?: true } | null;
   /**
    * Lists by bundle what the site committed before its newest report, oldest first. Use `commitsOf`
    * to read the complete list.

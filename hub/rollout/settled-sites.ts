@@ -29,7 +29,7 @@ const OF_SITE: (keyof Site)[] = [
   "today",
 ];
 const OF_REPORT: (keyof Report)[] = ["items", "assignment", "at", "boot", "facts", "head", "network", "number"];
-const OF_ITEM: (keyof ReportItem)[] = ["healthyFor"];
+const OF_ITEM: (keyof ReportItem)[] = ["crashes", "healthyFor"];
 
 /** Returns the bundles for which the site is still settled after this change, if it was before. */
 export function untouchedBundles(before: FleetMember | undefined, after: FleetMember | undefined): string[] {

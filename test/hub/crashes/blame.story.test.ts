@@ -120,6 +120,19 @@ describe("an entry", () => {
     expect((await lab.notices()).at(-1)).toBe("pos 1.1.0 has had a quiet day, so its crashes are no longer listed");
   });
 
+  test("outlasts the first report of a connection, which has no counts, but not a second one", async () => {
+    const lab = await crashingFleet();
+    const [before] = lab.listed();
+    for (const id of ALL) {
+      lab.site(id).crashesOf = () => undefined;
+      await lab.site(id).hello({ agent: "0.7.0" });
+    }
+    await lab.pass(1);
+    expect(lab.listed()).toEqual([before]);
+    await lab.pass(1);
+    expect(lab.listed()).toEqual([]);
+  });
+
   test("ends when a person accepts it, also after the run has completed", async () => {
     const lab = await crashingFleet();
     expect(lab.view("pos-2")?.verbs).toContain("resume");

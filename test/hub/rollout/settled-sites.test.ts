@@ -14,10 +14,13 @@ function reporting(pos: Partial<ReportItem> = {}, more: Partial<Report> = {}): F
 }
 
 const BEFORE = reporting();
+const HOUR = { crashes: 1, hours: 1, watched: 3600 };
+const COUNTS = { age: 3600, total: 1, watched: 3600, day: HOUR, before: HOUR };
 const HOLD = { who: "ada", reason: "stocktaking", at: 1 };
 
 test.each<[string, FleetMember | undefined, string[]]>([
   ["has been healthy for longer", reporting({ healthyFor: 9 }, { number: 7, assignment: [1, 3] }), ["pos", "menu"]],
+  ["has counted crashes for longer", reporting({ crashes: COUNTS }), ["pos", "menu"]],
   ["disconnects", { ...BEFORE, site: { ...BEFORE.site, presence: "offline" } }, ["pos", "menu"]],
   ["updates one bundle", reporting({ state: "applying" }), ["menu"]],
   ["has an unhealthy bundle", reporting({ healthyFor: 0 }), ["menu"]],

@@ -1,0 +1,28 @@
+import type { Report } from "../../shared/messages/report.ts";
+import { isAtLeast } from "../../shared/semver.ts";
+import { isSameVersion } from "./commits.ts";
+import type { Site } from "./site.ts";
+
+/**
+ * The first report of a connection has no crash counts, because the site does not know yet whether
+ * the hub accepts them. The last counts therefore stand in for one report. Returns the same object
+ * if there is nothing to add.
+ */
+export function withKnownCrashes(report: Report, site: Site, now: number): Report {
+  const { report: last, agent } = site;
+  const hasCounts = report.items.some(({ crashes }) => crashes !== undefined);
+  if (hasCounts || last === null || last.hasOldCrashes || !isAtLeast(agent ?? "", "0.7.0")) return report;
+  const passed = Math.max(0, Math.floor((now - last.at) / 1000));
+  const items = report.items.map((item) => {
+    const before = last.body.items.find(({ bundle }) => bundle === item.bundle);
+    if (before?.crashes === undefined || !isSameVersion(before, item)) return item;
+    const { age, last: crash } = before.crashes;
+    const crashes = {
+      ...before.crashes,
+      age: age + passed,
+      ...(crash && { last: { ...crash, ago: crash.ago + passed } }),
+    };
+    return { ...item, crashes };
+  });
+  return items.some(({ crashes }) => crashes !== undefined) ? { ...report, items } : report;
+}
