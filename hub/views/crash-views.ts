@@ -120,5 +120,5 @@ function adviceForLogs(
   const list = "To list the sites, run `skerry site ls --state crashing`";
   return published?.kind === "accepted" && forbidsLogs(published, member)
     ? list
-    : `${list}, and for a log \`skerry site logs ${site} ${bundle} --previous\``;
+    : `${list}, and for a log \`skerry site logs ${site} --crashed\``;
 }

@@ -39,6 +39,7 @@ export const CRASH_CHECKS: readonly Check[] = [
     await item.getByText("all 100 crashing sites have the label region=north").waitFor();
     await item.getByText("To go back to 1.3.0").waitFor();
     await counts(page.locator(".need"), 1);
+    await page.locator(".health.tone-warn", { hasText: "But pos crashes more than before." }).waitFor();
     await stage.shot(page, "crashes-fleet", false);
     await item.getByRole("link").click();
     await page.getByText('To go back to 1.3.0, choose "Revert".').waitFor();
@@ -55,7 +56,7 @@ export const CRASH_CHECKS: readonly Check[] = [
     const rows = page.getByRole("region", { name: "Crashes for each site and day" }).getByRole("listitem");
     await counts(rows, 4);
     // 600 crashes at 300 sites in a quarter of a day are 8 for each site and day.
-    assert.match(await rows.first().innerText(), /^1\.4\.0\s+8\s+600 crashes at 300 sites/);
+    assert.match(await rows.first().innerText(), /^1\.4\.0\s+8\s+600 crashes, counted at 300 sites/);
     const widths = await rows.locator("i").evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().width));
     const [newest = 0, ...earlier] = widths;
     assert.ok(earlier.length === 3 && earlier.every((width) => 20 * width < newest), `the bars are ${widths} wide`);

@@ -140,6 +140,7 @@ test("what would 1.0.0 change?", async () => {
 
 test("which shops fail?", async () => {
   expect(await sitesIn("site ls --state failed,unhealthy")).toEqual(["s-2"]);
+  expect(await sitesIn("site ls --state crashing,offline")).toEqual(["s-4"]);
 });
 
 test("where is 1.0.0 still?", async () => {

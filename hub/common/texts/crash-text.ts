@@ -79,7 +79,7 @@ export function crashingLabel(
   crash: Crash | undefined,
 ): (Label & { tone: "bad" | "warn" }) | null {
   if (health === "failed") return null;
-  if (reason?.includes("CrashLoopBackOff")) return { text: "crashing", icon: "bang", tone: "bad" };
+  if (reason?.includes("CrashLoopBackOff")) return { text: "unhealthy", icon: "bang", tone: "bad" };
   const hasCrashed = crash?.workload === `${apiVersion} ${kind} ${namespace}/${name}`;
   return hasCrashed
     ? { text: health === "healthy" ? "runs, but has crashed" : "has crashed", icon: "bang", tone: "warn" }

@@ -38,7 +38,8 @@ export function CrashBars({ versions, listed }: Props) {
             </span>
             <b class="crash-rate">{perDay.toLocaleString("en", { maximumSignificantDigits: 2 })}</b>
             <span class="quiet">
-              {crashCount(crashes)} at {formatCount(sites, "site")} in {formatDuration((86_400 * siteDays) / sites)}
+              {crashCount(crashes)}, counted at {formatCount(sites, "site")} for{" "}
+              {formatDuration((86_400 * siteDays) / sites)}
             </span>
           </li>
         ))}

@@ -30,7 +30,7 @@ export function FleetPage({ fleet }: { fleet: FleetView }) {
         <StateBar sites={fleet.sites} find="" />
         {behind > 0 && <a href={sitesHref({ is: "behind" })}>{formatCount(behind, "site")} behind</a>}
       </PageTitle>
-      {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} />}
+      {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} crashes={fleet.crashes} />}
       {fleet.sites.length > 0 && <PhoneSearch />}
       <AttentionList fleet={fleet} items={items} />
       <RunList fleet={fleet} told={toldRuns} />

@@ -1,3 +1,4 @@
+import type { CrashesView } from "../../common/contract/crashes.ts";
 import type { HealthCounts, RolloutView } from "../../common/contract/fleet.ts";
 import { standingText } from "../../common/texts/labels.ts";
 import { describeHealth } from "../../common/texts/site-health.ts";
@@ -7,10 +8,21 @@ import { Icon } from "./icon.tsx";
  * People read this line first in an incident. Its colour reflects the health of the sites, and not
  * the state of any rollout.
  */
-export function HealthLine({ health }: { health: HealthCounts }) {
+export function HealthLine({
+  health,
+  crashes = [],
+}: {
+  health: HealthCounts;
+  crashes: readonly CrashesView[] | undefined;
+}) {
+  const isBad = health.unhealthy > 0 || health.failed !== undefined;
+  // A site is healthy between two crashes, but the line must not be green then.
+  const crashing = isBad
+    ? []
+    : [...new Set(crashes.flatMap((each) => (each.verdict === "watched" ? [] : each.bundle)))];
   const [tone, icon] =
-    health.unhealthy > 0 || health.failed !== undefined
-      ? (["bad", "bang"] as const)
+    isBad || crashing.length > 0
+      ? ([isBad ? "bad" : "warn", "bang"] as const)
       : health.silent > 0
         ? (["away", "away"] as const)
         : (["good", "check"] as const);
@@ -18,6 +30,8 @@ export function HealthLine({ health }: { health: HealthCounts }) {
     <p class={`health tone-${tone}`}>
       <Icon name={icon} />
       {describeHealth(health)}
+      {crashing.length > 0 &&
+        ` But ${crashing.join(" and ")} ${crashing.length === 1 ? "crashes" : "crash"} more than before.`}
     </p>
   );
 }

@@ -80,7 +80,7 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
         <Origin run={run} bundle={bundle} rollout={rollout} />
         <Standing file={file} />
       </PageTitle>
-      {run.health && <HealthLine health={run.health} />}
+      {run.health && <HealthLine health={run.health} crashes={run.crashes} />}
       <div class="because">
         <WithCode text={withButtonNames(run.words, buttons)} />
         <Reasons reasons={run.reasons} />

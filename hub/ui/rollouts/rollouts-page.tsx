@@ -12,7 +12,7 @@ export function RolloutsPage({ fleet }: { fleet: FleetView }) {
   return (
     <>
       <PageTitle title="Rollouts" />
-      {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} />}
+      {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} crashes={fleet.crashes} />}
       {items.length > 0 && <AttentionRows items={items} fleet={fleet} />}
       <RunList fleet={fleet} isHeading={false} />
     </>

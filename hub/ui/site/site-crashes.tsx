@@ -1,5 +1,5 @@
 import type { SiteCrashes as Crashes } from "../../common/contract/crashes.ts";
-import { crashCount, crashText } from "../../common/texts/crash-text.ts";
+import { crashText } from "../../common/texts/crash-text.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 
@@ -11,8 +11,8 @@ export function CrashCounts({ crashes }: { crashes: Crashes | undefined }) {
       {crashes === undefined ? (
         <dd>not counted</dd>
       ) : (
-        <dd class={crashes.lastDay > 0 ? "tone-bad crash-count" : undefined}>
-          {crashes.total === 0 ? "none" : `${crashes.lastDay} in the last day, ${crashCount(crashes.total)} in all`}
+        <dd class={crashes.lastDay > 0 ? "tone-warn crash-count" : undefined}>
+          {crashes.total === 0 ? "none" : `${crashes.lastDay} in the last day, ${crashes.total} in all`}
         </dd>
       )}
     </div>
@@ -39,11 +39,7 @@ export function LastCrash({ site, bundle, last, hasLogs }: Props) {
         : {crashText(last)}, container <code>{last.container}</code>
       </p>
       {hasLogs && (
-        <SiteLogs
-          key={site}
-          site={site}
-          requests={{ "Log of the last crash": { bundles: [bundle], of: "previous" } }}
-        />
+        <SiteLogs key={site} site={site} requests={{ "Log of the last crash": { bundles: [bundle], of: "crashed" } }} />
       )}
     </>
   );

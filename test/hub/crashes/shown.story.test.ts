@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
@@ -34,6 +36,7 @@ test("both statuses and the alert say it once, and name the way back", async () 
       href: "/rollouts/pos",
     },
   ]);
+  expect(readFileSync(join(import.meta.dirname, "../../../docs/operate/crashes.md"), "utf8")).toContain(sentence);
   const status = runDetails(lab.view("pos-2") as RunView, null).join("\n");
   expect([status.split(sentence).length, status.split(WAY_BACK).length]).toEqual([2, 2]);
   const alert = nextAlerts(NO_ALERTS, lab.alerts(), lab.clock.now()).alerts.find(({ kind }) => kind === "crashes");
