@@ -107,7 +107,7 @@ export type Stage =
   | { kind: "rolling"; wave: number }
   | { kind: "completed"; at: number };
 
-/** A person, a gate, crashes or a restore can pause a single run. The pause lasts until `resume`. */
+/** A person, a gate, crashes or a restore can pause a run. The pause lasts until `resume`. */
 export interface Pause {
   kind: "person" | "gate" | "crashes" | "restore";
   because: PauseReason;
