@@ -22,8 +22,8 @@ export interface Applied {
 }
 
 /**
- * Adds or removes the one fact that a command stands for. The caller has already checked the command
- * with `refusalReason`.
+ * Adds or removes the one fact that a command stands for. The caller has already checked the
+ * command with `refusalReason`.
  */
 export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fleet: Fleet): Applied {
   const { id } = run;
@@ -91,8 +91,8 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
 }
 
 /**
- * Opens the next wave. The person has seen the broken sites of the earlier waves and goes on anyway,
- * so these sites must not stop the run again.
+ * Opens the next wave. The person has seen the broken sites of the earlier waves and goes on
+ * anyway, so these sites must not stop the run again.
  */
 function promoted(run: Run, now: number): Run {
   const open = openWave(run);
