@@ -114,7 +114,8 @@ async function planBundle(
   live: LiveView,
   ownership: OwnershipByBundle,
 ): Promise<PlannedBundle> {
-  const up = isUpgrade(state, store.versionMarks().get(bundle) ?? null, revision);
+  const isRemoved = running?.manifest.remove === true && state?.running.digest === state?.committed?.digest;
+  const up = isUpgrade(state, store.versionMarks().get(bundle) ?? null, revision, isRemoved);
   const isUpdate = state === null || !isSameRevision(state.running, revision);
   const jobs = isUpdate ? jobRecordsAtStart(state, revision, up) : { up: state.up ?? false, jobs: state.jobs ?? [] };
   const next = isUpdate ? { ...startUpdate(state, bundle, { state: revision, run: "look", up }, ""), ...jobs } : state;

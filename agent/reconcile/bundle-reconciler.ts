@@ -233,6 +233,7 @@ export class BundleReconciler {
       ...context,
       desired,
       bundleState,
+      isRemoved: this.resolver.isRemoved(bundleState, trust),
       versionMarks: this.deps.store.versionMarks().get(this.bundle) ?? null,
       record: trust.record,
       ...(desired !== null && { images: this.images.stateOf(desired, trust) }),

@@ -133,6 +133,11 @@ export class BundleResolver {
     return null;
   }
 
+  /** Returns true if the committed version removes the bundle. */
+  isRemoved(state: BundleState | null, trust: Trust): boolean {
+    return state?.committed != null && this.committed(state, trust) === null;
+  }
+
   /**
    * Returns the version that other bundles may depend on. Returns null if no version is committed,
    * or if the committed version removes the bundle.

@@ -137,7 +137,8 @@ export class Preparer {
     if (decision.do === "dry-run" && content !== null && basis !== null && !this.isStopped) {
       const running = bundleState === null ? null : renderedContent(resolver.content(bundleState.running, trust));
       const { onDisk, digest } = desired;
-      const isUp = onDisk !== null && isUpgrade(bundleState, versionMarks, onDisk);
+      const isUp =
+        onDisk !== null && isUpgrade(bundleState, versionMarks, onDisk, resolver.isRemoved(bundleState, trust));
       const jobs = jobRecordsAtStart(bundleState, { digest }, isUp);
       const committed = committedObjects(bundleState, (revision) => resolver.content(revision, trust));
       this.startDryRun(target, basis, {

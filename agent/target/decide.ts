@@ -118,12 +118,12 @@ function checkStart({ desired, images = PRESENT, ...site }: DecisionInput): Bloc
   return firstBlocker(desired, site) ?? start(desired, site, failed !== undefined);
 }
 
-function start(desired: DesiredState, { bundleState, versionMarks }: StartContext, isRetry: boolean): Blocked | Start {
+function start(desired: DesiredState, site: StartContext, isRetry: boolean): Blocked | Start {
   const { onDisk, values, given, record, run } = desired;
   if (onDisk === null) return blocked("not-on-disk");
   const { digest, version, pair, floor, recordFloor = 0 } = onDisk;
   const state = { digest, version, pair, floor, values, given, record, ...(recordFloor > 0 && { recordFloor }) };
-  const up = isUpgrade(bundleState, versionMarks, state);
+  const up = isUpgrade(site.bundleState, site.versionMarks, state, site.isRemoved);
   return { do: "start", state, run, up, reason: isRetry ? "retry" : desired.origin };
 }
 

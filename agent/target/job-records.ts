@@ -6,14 +6,16 @@ import type { BundleState, JobRecord, JobUpdate, Revision, VersionMarks } from "
 
 /**
  * Returns true if an update runs the Jobs of its version. That applies to a version above the
- * committed version, and to every version at a site that has committed none. After the loss of a
- * disk, the version marks tell what was committed.
+ * committed version, and to every version at a site that has committed none or has removed the
+ * bundle. After the loss of a disk, the version marks tell what was committed.
  */
 export function isUpgrade(
   state: BundleState | null,
   marks: VersionMarks | null,
   { digest, version, pair }: Pick<Revision, "digest" | "version" | "pair">,
+  isRemoved = false,
 ): boolean {
+  if (isRemoved) return true;
   if (state?.committed == null) return marks === null || compareVersionOrder(pair, marks.pair) > 0;
   const { committed, previous } = state;
   // A hotfix 1.2.1 may be published after 1.3.0. The step from it to 1.3.0 is still an upgrade, and

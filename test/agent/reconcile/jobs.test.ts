@@ -91,6 +91,17 @@ describe("a Job of a bundle", () => {
     expect(hold()?.jobs).toMatchObject([{ version: "1.0.0", result: "complete" }]);
   });
 
+  it("runs again if the site goes back to the version after it has removed the bundle", async () => {
+    const { assign, rests, ran } = await site();
+    assign(2, [migration("ready"), b], FIRST);
+    await rests("committed 1.1.0");
+    assign(3, [], { remove: true, files: [] });
+    await rests("committed 1.2.0");
+    assign(2, [migration("ready"), b], FIRST, { back: true });
+    await rests("committed 1.1.0");
+    expect(ran()).toBe(2);
+  });
+
   it("runs again with the next version, and not in a rollback", async () => {
     const { assign, rests, ran } = await site();
     assign(2, [migration("ready"), b], FIRST);
