@@ -5,12 +5,14 @@ import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { supersededBy } from "../rollout/apply-verb.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
+import { withoutEndOfRollout } from "../rollout/deleted-files.ts";
 import { goesUp, isEarlier, revertedByFile, stepsBack, whyNoRun } from "../rollout/file-change.ts";
 import type { Run } from "../rollout/run.ts";
 import { nextRunId } from "../rollout/run-id.ts";
 import { describeJobs } from "../rollout/run-status.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import { startRun } from "../rollout/start-run.ts";
+import { earlierSuccessors, isServing, successionOf } from "../rollout/succession.ts";
 import { notice } from "../store/notice.ts";
 import type { Notice } from "../store/store.ts";
 import { type RolloutChange, refusedChange } from "./rollout-changes.ts";
@@ -31,8 +33,7 @@ export function applyChanges(
 ): AppliedChanges {
   let applied: AppliedChanges = { hub, rollouts: [], notices: [] };
   for (const change of changes) {
-    const { runs, result } =
-      change.kind === "start" ? start(change, applied.hub, fleet, now) : { runs: [], result: change };
+    const { runs, result } = applyChange(change, applied.hub, fleet, now);
     const { seen } = result;
     const before = applied.hub.files.get(seen.name);
     // A refused file is tried again whenever the fleet repository changes.
@@ -43,8 +44,7 @@ export function applyChanges(
         : [];
     applied = {
       hub: {
-        ...applied.hub,
-        runs: new Map([...applied.hub.runs, ...runs.map((run) => [run.id, run] as const)]),
+        ...withRuns(applied.hub, runs),
         files: new Map(applied.hub.files).set(seen.name, seen),
       },
       rollouts:
@@ -55,19 +55,64 @@ export function applyChanges(
   return applied;
 }
 
-/** Returns the runs to store, with the new run last. If no run starts, `result` is a refusal. */
-function start(
-  change: Extract<RolloutChange, { kind: "start" }>,
-  hub: HubFacts,
-  fleet: Fleet,
-  now: number,
-): { runs: Run[]; result: RolloutChange } {
+type Start = Extract<RolloutChange, { kind: "start" }>;
+
+/** Holds the runs to store, with a new run last. If no run starts, `result` is not a `Start`. */
+interface Applied {
+  runs: Run[];
+  result: RolloutChange;
+}
+
+function withRuns(hub: HubFacts, runs: readonly Run[]): HubFacts {
+  return { ...hub, runs: new Map([...hub.runs, ...runs.map((run) => [run.id, run] as const)]) };
+}
+
+function applyChange(change: RolloutChange, before: HubFacts, fleet: Fleet, now: number): Applied {
+  const { seen } = change;
+  const hub = { ...before, files: new Map(before.files).set(seen.name, seen) };
+  const last = [...hub.runs.values()].findLast(({ rollout }) => rollout === seen.name);
+  if (seen.sha256 === null) {
+    const runs = last ? earlierSuccessors(factsOfBundle(last.target.bundle, hub, now), [...fleet.values()]) : [];
+    return { runs, result: change };
+  }
+  // The deletion may have been a mistake, so a rollout that has ended comes back with its file.
+  const revived = [withoutEndOfRollout(last) ?? []].flat();
+  if (change.kind !== "start") return { runs: revived, result: change };
+  const earlier = [...revived, ...renamedFirst(change, withRuns(hub, revived), fleet, now)];
+  const { runs, result } = start(change, withRuns(hub, earlier), fleet, now);
+  return { runs: [...earlier, ...runs], result };
+}
+
+/**
+ * A commit can rename a file and step back at once, as when it undoes a commit that has renamed the
+ * file and released a version. This returns the runs of the renaming alone, so that the step back
+ * reverts and is refused exactly as in the old file.
+ */
+function renamedFirst(change: Start, hub: HubFacts, fleet: Fleet, now: number): Run[] {
+  const { seen, target, order } = change;
+  const facts = factsOfBundle(target.bundle, hub, now);
+  const { history } = facts;
+  const { isNew, predecessors } = successionOf({ rollout: seen.name, spec: order.spec, target }, facts, [
+    ...fleet.values(),
+  ]);
+  if (!isNew || predecessors.some((run) => isSameVersion(run.target, target))) return [];
+  const isHeldBack = (run: Run) => !goesUp(run, target, history) && whyNoRun(run, target, history) !== null;
+  const old = predecessors.find((run) => isServing(run, facts) && (stepsBack(run, target, history) || isHeldBack(run)));
+  if (old === undefined) return [];
+  const spec = { ...order.spec, version: old.spec.version, values: old.spec.values };
+  return start({ ...change, target: old.target, order: { ...order, spec } }, hub, fleet, now).runs;
+}
+
+function start(change: Start, hub: HubFacts, fleet: Fleet, now: number): Applied {
   const { seen, target, order } = change;
   const { name: rollout, commit } = seen;
   const facts = factsOfBundle(target.bundle, hub, now);
   const { history } = facts;
   const own = [...hub.runs.values()].filter((run) => run.rollout === rollout);
-  const last = own.findLast(({ keepsVersions }) => !keepsVersions);
+  const members = [...fleet.values()];
+  const { isNew, predecessors } = successionOf({ rollout, spec: order.spec, target }, facts, members);
+  // If a file gets its old name back, its own runs are older than those that it inherits.
+  const last = isNew && predecessors.length > 0 ? undefined : own.findLast(({ keepsVersions }) => !keepsVersions);
   const replaced = (run: Run) => (stepsBack(run, target, history) ? revertedByFile(run, target, facts, fleet) : run);
   const refused = (result: RolloutChange) => ({ runs: last === undefined ? [] : [replaced(last)], result });
   // A file that started no run may have stepped back further than it goes up again now.
@@ -75,7 +120,9 @@ function start(
   const liftsStops =
     order.reason !== undefined ||
     goesUp(last, target, history) ||
-    (change.wentUp && (wasPassed || !(last && isEarlier(last, target, history))));
+    (change.wentUp &&
+      (last !== undefined || own.length === 0) &&
+      (wasPassed || !(last && isEarlier(last, target, history))));
   const reason = liftsStops || last === undefined ? null : whyNoRun(last, target, history);
   if (reason !== null)
     return refused({ kind: "stopped", seen: { ...seen, refused: reason }, message: reason, code: null });
@@ -83,7 +130,7 @@ function start(
   // The seed depends on the file alone, so `skerry rollout plan` shows the same plan.
   const seed = seen.sha256 ?? commit;
   try {
-    const run = startRun({ ...order, id, rollout, commit, target, seed, liftsStops }, facts, [...fleet.values()]);
+    const run = startRun({ ...order, id, rollout, commit, target, seed, liftsStops }, facts, members);
     const ended = own.map((each) => (each.superseded === undefined ? supersededBy(each, run) : each));
     return { runs: [...ended.map((each) => (each.id === last?.id ? replaced(each) : each)), run], result: change };
   } catch (error) {

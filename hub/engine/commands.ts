@@ -9,6 +9,7 @@ import { applyVerb, supersededBy } from "../rollout/apply-verb.ts";
 import { isStop } from "../rollout/blockers.ts";
 import { type BundleFacts, factsOfBundle } from "../rollout/bundle-facts.ts";
 import { resumeCatchUp } from "../rollout/catch-up.ts";
+import { withEndOfRollout } from "../rollout/deleted-files.ts";
 import { hasPause, isUnrevertedReturn, type Run } from "../rollout/run.ts";
 import { startRunOfRecords } from "../rollout/start-run.ts";
 import { hasSteppedBackText, refusalReason, whyNotNow } from "../rollout/verb-rules.ts";
@@ -73,6 +74,13 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
   const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
+  if (verb === "abort" && facts.deleted.has(run.rollout) && run.superseded === undefined) {
+    // A run that is under way is aborted, too. The version of a completed run is not stopped.
+    const last = refusal === null ? applyVerb(run, command, facts, state.members).run : run;
+    const runs = [{ ...withEndOfRollout(last, now), requests: withRequest(run.requests, request) }];
+    const notices = [notice(now, "run", `rollout ${run.rollout} ended by ${who}: ${reason}`, { who })];
+    return { input: { runs, notices, command: auditedCommand(command) }, result };
+  }
   if (refusal !== null) {
     // If the run itself has no pause to end, `resume` is for late sites and for crashes.
     const resumed = verb === "resume" ? resumeLateSites(run, command, request, facts, state) : null;

@@ -224,7 +224,10 @@ export class EngineState {
 
   /** A revert can make the version of an archived run the stable one again. */
   archivedStableRuns(): ArchivedRun[] {
-    return this.standings.flatMap(({ stable }) => this.archive.get(stable?.run ?? "") ?? []);
+    return this.standings
+      .flatMap(({ stable, otherStables = [] }) => [stable?.run ?? "", ...otherStables])
+      .filter((id, index, all) => all.indexOf(id) === index)
+      .flatMap((id) => this.archive.get(id) ?? []);
   }
 
   /** Puts the run before the later runs of its rollout. */

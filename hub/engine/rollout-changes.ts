@@ -9,6 +9,7 @@ import { checkHubValues } from "../common/waves/hub-values.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
 import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
+import { comesAfter } from "../rollout/lineage.ts";
 import type { Run } from "../rollout/run.ts";
 import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { Person } from "../store/store.ts";
@@ -61,7 +62,11 @@ export function rolloutChanges(
     const seen = past.seen.get(name);
     if (seen?.staysRefused && seen.refused !== null && seen.sha256 === file.sha256) continue;
     if (isProcessed(file, seen) && (file.move === null || file.move.number === seen?.move?.number)) continue;
-    changes.push(changeOf(name, file, { bundles, mainCommits, seen, last: latest.get(name), people: past.people }));
+    const last = latest.get(name);
+    const isRenamedBack = [...latest.values()].some(
+      (run) => !rollouts.has(run.rollout) && last && comesAfter(run, last.id),
+    );
+    changes.push(changeOf(name, file, { bundles, mainCommits, seen, last, isRenamedBack, people: past.people }));
   }
   return changes;
 }
@@ -109,6 +114,8 @@ interface FileContext {
   mainCommits: RepositoryState["mainCommits"];
   seen: SeenRollout | undefined;
   last: Run | undefined;
+  /** Is true if another file had taken this file's place, and is deleted now. */
+  isRenamedBack: boolean;
   people: readonly Person[];
 }
 
@@ -130,7 +137,7 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
   if (isProcessed(file, seen)) return { kind: "restored", seen: next };
   const wasInterrupted = seen !== undefined && (seen.sha256 === null || seen.refused !== null);
   const isSame = last !== undefined && stringifySorted(last.spec) === stringifySorted(spec);
-  if (wasInterrupted && isSame && last.revert?.because.kind !== "file") {
+  if (wasInterrupted && isSame && !context.isRenamedBack && last.revert?.because.kind !== "file") {
     return { kind: "restored", seen: next };
   }
   try {

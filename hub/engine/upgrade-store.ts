@@ -13,7 +13,8 @@ import type { Store, StoredState, Writer } from "../store/store.ts";
 import { convertState, withSummary } from "./earlier-releases.ts";
 import { EngineState } from "./engine-state.ts";
 import { pausesAt } from "./freezes.ts";
-import { upgradeWaits, withUpgradeWaits } from "./upgrade-waits.ts";
+import { runsAfterDeletions } from "./upgrade-deleted-files.ts";
+import { upgradeWaits, withUpgradeWaits, withWaitsForDeletions } from "./upgrade-waits.ts";
 
 interface UpgradeOptions {
   store: Store;
@@ -24,45 +25,67 @@ interface UpgradeOptions {
 }
 
 /**
- * Converts what a hub before 0.6.0 has stored, and returns the state with which the engine starts.
+ * Converts what an earlier release has stored, and returns the state with which the engine starts.
  * The converted facts and the sites that wait are stored in one transaction, so a hub that is
  * killed never finds the one without the other.
  */
 export async function upgradeStore(stored: StoredState, options: UpgradeOptions): Promise<StoredState> {
-  const { isUnconverted, ...meta } = stored.meta;
-  if (!isUnconverted) return stored;
+  const { storedBefore, ...meta } = stored.meta;
+  if (storedBefore === undefined) return stored;
   const { store, writer, records, clock, log } = options;
   const now = clock.now();
-  const old = convertState(stored);
-  const runs = old.runs.map(({ run, sites }) => ({ run: withReach(run), sites }));
-  const state = new EngineState({ ...old, runs, archive: old.archive.map(withReach) }, [], records);
+  const isOld = storedBefore === "0.6.0";
+  const old = isOld ? withFactsOf060(stored) : stored;
+  const state = new EngineState(old, [], records);
   // A freeze may have begun or ended while no hub ran.
   const hub = { ...state.hubFacts(), fleetPauses: pausesAt(now, meta) };
-  const bundles = [...new Set(runs.map(({ run }) => run.target.bundle))].map((name) => factsOfBundle(name, hub, now));
-  state.applyCommitted({ sites: old.sites.map((site) => bundles.reduce(withEndedPin, site)) });
-  const stable = await archivedStableRuns(bundles, store);
+  const names = [...new Set(old.runs.map(({ run }) => run.target.bundle))];
+  const bundles = () => names.map((name) => factsOfBundle(name, hub, now));
+  if (isOld) {
+    const all = bundles();
+    state.applyCommitted({ sites: old.sites.map((site) => all.reduce(withEndedPin, site)) });
+  }
+  const stable = await archivedStableRuns(bundles(), store);
   for (const run of stable) state.unarchive(runFromStore(run));
-  state.applyCommitted({ sites: withUpgradeWaits(hub, now) });
+  if (isOld) state.applyCommitted({ sites: withUpgradeWaits(hub, now) });
+  const before = { ...hub, runs: new Map(hub.runs) };
+  const changed = bundles().flatMap((facts) => runsAfterDeletions(facts, hub));
+  const changedRows = state.runRows(changed);
+  state.setRuns(changed);
+  state.applyCommitted({ sites: withWaitsForDeletions(before, hub, now) });
 
   const messages = upgradeWaitLines(upgradeWaits(hub, now));
   await writer.commit("decide", {
     meta,
-    runs: [...runs, ...stable],
+    runs: withLastOfEach([...(isOld ? old.runs : []), ...stable, ...changedRows]),
     archive: [...state.archive.values()],
     unarchived: stable.map(({ run }) => run.id),
     sites: state.timedState().sites,
-    assignments: old.assignments,
-    rollouts: old.rollouts.map(withKeptRefusal),
+    ...(isOld && { assignments: old.assignments, rollouts: old.rollouts.map(withKeptRefusal) }),
     notices: messages.map((message) => notice(now, "run", message)),
   });
   for (const message of messages) log.warn({}, message);
   return store.load();
 }
 
+function withFactsOf060(stored: StoredState): StoredState {
+  const old = convertState(stored);
+  const runs = old.runs.map(({ run, sites }) => ({ run: withReach(run), sites }));
+  return { ...old, runs, archive: old.archive.map(withReach) };
+}
+
+/** A transaction writes each run and each of its sites only once. */
+function withLastOfEach(rows: readonly StoredRun[]): StoredRun[] {
+  return [...Map.groupBy(rows, ({ run }) => run.id).values()].map((all) => ({
+    run: (all.at(-1) as StoredRun).run,
+    sites: [...new Map(all.flatMap(({ sites }) => sites))],
+  }));
+}
+
 /** Earlier releases archived a superseded run even if its version was still the stable one. */
 async function archivedStableRuns(bundles: readonly BundleFacts[], store: Store): Promise<StoredRun[]> {
   const summaries = bundles.flatMap(({ current, history, hub }) =>
-    current.flatMap(({ run }) => hub.archive.get(history.rollouts.get(run.rollout)?.stable?.id ?? "") ?? []),
+    current.flatMap(({ run }) => hub.archive.get(history.rollouts.get(run.rollout)?.stables[0]?.id ?? "") ?? []),
   );
   const runs: StoredRun[] = [];
   for (const summary of summaries) {
@@ -97,7 +120,7 @@ function withEndedPin(site: Site, facts: BundleFacts): Site {
  */
 function hadEnded(pin: Pin, { id }: Site, { history, runs }: BundleFacts): boolean {
   const rollout = rolloutOf(pin.run);
-  if (runNumber(pin.run) < (history.rollouts.get(rollout)?.sameVersionSince ?? 0)) return true;
+  if (runNumber(pin.run) <= runNumber(history.rollouts.get(rollout)?.replaced?.id ?? "-0")) return true;
   return [...runs.values()].some(
     ({ run }) =>
       run.rollout !== rollout &&

@@ -29,15 +29,32 @@ import { isSentBy, type SiteState, siteState, waitsAfterUpgrade } from "../rollo
 interface Move {
   run: string;
   target: Target;
-  /** Is true if the earlier release would have done the same. */
+  /** Is true if a release before 0.6.0 would have done the same. */
   wasDue: boolean;
 }
 
-/** Returns the sites that have to wait, with their marks. */
+/** Returns the sites that have to wait after an upgrade from before 0.6.0, with their marks. */
 export function withUpgradeWaits(hub: HubFacts, now: number): Site[] {
+  return withMarks(hub, now, (_, { wasDue }) => wasDue);
+}
+
+/**
+ * Is the same for an upgrade from before 0.7.0. `stored` has the runs as that hub left them. It
+ * knew nothing special about removals, and took a deleted file like one that is invalid.
+ */
+export function withWaitsForDeletions(stored: HubFacts, hub: HubFacts, now: number): Site[] {
+  const earlier = new Map<string, BundleFacts>();
+  for (const facts of factsOfBundles({ ...stored, files: new Map() }, now))
+    earlier.set(facts.bundle, { ...facts, history: { ...facts.history, removals: new Set() } });
+  return withMarks(hub, now, (site, { target }) =>
+    movesOf(site, earlier.get(site.bundle) as BundleFacts).some((move) => isSameVersion(move.target, target)),
+  );
+}
+
+function withMarks(hub: HubFacts, now: number, wasDue: (site: SiteState, move: Move) => boolean): Site[] {
   const marked = new Map<string, Site>();
   for (const [site, facts] of sitesOfBundles(hub, now)) {
-    const move = movesOf(site, facts).find(({ wasDue, target }) => !wasDue && !isOnItsWay(site, target));
+    const move = movesOf(site, facts).find((each) => !isOnItsWay(site, each.target) && !wasDue(site, each));
     if (move === undefined) continue;
     const before = marked.get(site.member.id) ?? site.member.site;
     const upgrade = { run: move.run, version: versionKey(move.target) };
@@ -72,12 +89,16 @@ export function withoutUpgradeWaits(waits: readonly SiteChange[], { members }: P
 }
 
 function* sitesOfBundles(hub: HubFacts, now: number): Generator<[SiteState, BundleFacts]> {
+  for (const facts of factsOfBundles(hub, now))
+    for (const member of hub.members.values()) yield [siteState(member, facts.bundle), facts];
+}
+
+function* factsOfBundles(hub: HubFacts, now: number): Generator<BundleFacts> {
   for (const [bundle, runs] of Map.groupBy(hub.runs.values(), ({ target }) => target.bundle)) {
     // Before the first step, a superseded stable run does not serve late sites yet.
     const stored = factsOfBundle(bundle, hub, now);
     const serving = runs.map((run) => followFile(run, stored) ?? run);
-    const facts = bundleFacts(bundle, serving, hub, now);
-    for (const member of hub.members.values()) yield [siteState(member, bundle), facts];
+    yield bundleFacts(bundle, serving, hub, now);
   }
 }
 
@@ -124,15 +145,14 @@ function catchUpOf({ owner, rollbackPlan }: Desired, site: SiteState, facts: Bun
     values: rollbackPlan.target.values,
   };
   const settled: SiteState = { ...site, item: site.item && { ...site.item, ...rolledBack, state: "committed" } };
-  const stable = missedRun(owner.run.rollout, settled, facts);
-  if (stable === undefined || whyNoCatchUp(stable, settled, facts) !== null) return null;
+  const stable = missedRun(owner, settled, facts);
+  if (stable === undefined || whyNoCatchUp(stable, owner, settled, facts) !== null) return null;
   return willServe(stable, settled, facts) ? { run: stable.run.id, target: stable.run.target, wasDue: false } : null;
 }
 
 /** Returns true if nothing but a wait keeps the run's version from the site. */
-function willServe({ run, blockers }: RunFacts, site: SiteState, facts: BundleFacts): boolean {
+function willServe({ run, blockers, isStable }: RunFacts, site: SiteState, facts: BundleFacts): boolean {
   if (exclusion(run, site, facts) !== null) return false;
   if (rulesOf(run).late === "ignore" && !run.sites.has(site.member.id)) return false;
-  const isStable = facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
   return !blockers.some(isStop) || (isStable && runsNothing(site, facts));
 }

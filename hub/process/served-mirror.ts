@@ -72,10 +72,10 @@ export function servedMirror(parts: MirrorParts): ServedMirror {
   };
 }
 
-/** Returns the candidate and the stable version of each rollout that still has a file. */
+/** Returns the candidate and the stable version of each rollout, even if it is inherited. */
 function versionsOfRuns({ runs, rollouts }: EngineState): WantedVersion[] {
   return [...runs.values()]
     .filter((run) => run.catchUp !== undefined || !(isFinal(run) || isStopped(run)))
-    .filter(({ rollout }) => rollouts.get(rollout)?.sha256 !== null)
+    .filter(({ rollout, catchUp }) => catchUp !== undefined || rollouts.get(rollout)?.sha256 !== null)
     .map(({ target }) => target);
 }

@@ -8,7 +8,7 @@ import type { Asked, Assigned } from "../fleet/site.ts";
 import { isStop } from "./blockers.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
-import { compareRunning, exclusion } from "./membership.ts";
+import { compareRunning, exclusion, isOriginOf, lacksBundle } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
@@ -92,7 +92,7 @@ function applicantOf(owner: RunFacts, progress: SiteProgress, site: SiteState, f
   );
   const isAskedAgain = (retry ?? 0) > (own?.retry ?? 0) || (request?.record ?? 0) > (own?.record ?? 0);
   const begun = own !== undefined && !isAskedAgain && hasBegun(site.item, own) ? own : undefined;
-  const isFirstInstall = runsNothing(site, facts) && history.rollouts.get(run.rollout)?.stable?.id === run.id;
+  const isFirstInstall = owner.isStable && runsNothing(site, facts);
   // A site that is still below the version of a return has to upgrade, and so waits for its wave.
   const skipsGates = run.isReturn && compareRunning(site, run.target, facts) >= 0 && hasProved(run, site, history);
   return { owner, site, facts, progress, own, request, retry, isAskedAgain, begun, isFirstInstall, skipsGates };
@@ -119,8 +119,8 @@ function checkNotGivenUp({ progress, isAskedAgain }: Applicant): Wait | null {
 }
 
 /** The pause concerns only the sites that would leave a version without a person's request. */
-function checkCatchUpNotPaused({ owner: { run }, site, begun, request }: Applicant): Wait | null {
-  const wouldMove = site.item !== undefined && begun === undefined && request === undefined;
+function checkCatchUpNotPaused({ owner: { run }, site, facts, begun, request }: Applicant): Wait | null {
+  const wouldMove = !lacksBundle(site, facts) && begun === undefined && request === undefined;
   return run.catchUpPause !== undefined && wouldMove ? { reason: "failures" } : null;
 }
 
@@ -187,10 +187,11 @@ function recordToStartWith({ owner, site, facts, progress, own, request, isAsked
 }
 
 /** A replaced machine gets back the higher version that its site had from another rollout. */
-function wasAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts): boolean {
-  const { sent } = site;
+function wasAhead(run: Run, site: SiteState, facts: BundleFacts): boolean {
+  const [{ target }, { sent }] = [run, site];
   const good = lastGoodCommit(site, facts);
-  if (good === undefined || sent === undefined || originOf(versionKey(good), sent) === rollout) return false;
+  if (good === undefined || sent === undefined || isOriginOf(run, originOf(versionKey(good), sent), site, facts))
+    return false;
   return compareVersions(targetOf(good, sent, facts) ?? target, target) > 0;
 }
 
@@ -199,7 +200,7 @@ function wasAhead({ rollout, target }: Run, site: SiteState, facts: BundleFacts)
  * with a good version to get back.
  */
 export function runsNothing(site: SiteState, facts: BundleFacts): boolean {
-  return site.item === undefined && site.member.site.report !== null && lastGoodCommit(site, facts) === undefined;
+  return lacksBundle(site, facts) && site.member.site.report !== null && lastGoodCommit(site, facts) === undefined;
 }
 
 /**
@@ -208,10 +209,12 @@ export function runsNothing(site: SiteState, facts: BundleFacts): boolean {
  * because an agent has only its newest record and those that it has used. A site that is new to the
  * rollout has no earlier values there.
  */
-export function completedRecord(run: Run, site: SiteState, { history }: BundleFacts): number {
+export function completedRecord(run: Run, site: SiteState, facts: BundleFacts): number {
+  const { history } = facts;
   const { member, item, bundle } = site;
   const changedAt = ownValue(member.site.valuesChangedAt, bundle) ?? 0;
-  if (item === undefined || changedAt <= (history.rollouts.get(run.rollout)?.completedAt ?? 0)) return member.record;
+  if (item === undefined || lacksBundle(site, facts)) return member.record;
+  if (changedAt <= (history.rollouts.get(run.rollout)?.completedAt ?? 0)) return member.record;
   const isNew = (run.sites.indexOf(member.id) ?? Number.POSITIVE_INFINITY) >= plannedSites(run);
   const isForbidden = item.record < (ownValue(member.recordFloors, bundle) ?? 0);
   return (isNew || isForbidden) && !isSameVersion(item, run.target) ? member.record : item.record;

@@ -130,7 +130,7 @@ function retried(
   return { ...pendingProgress(wave, now), retriedAt, ...marks };
 }
 
-export function supersededBy(run: Run, { id, startedAt }: Run): Run {
+export function supersededBy(run: Run, { id, startedAt }: Pick<Run, "id" | "startedAt">): Run {
   return { ...withoutUnaccepted(run, startedAt), superseded: { by: id, at: startedAt } };
 }
 

@@ -4,19 +4,26 @@ import { type Blocker, isOfFleet, isOfMirror, isStop } from "./blockers.ts";
 import { type BundleFacts, type RunFacts, runOfFile } from "./bundle-facts.ts";
 import type { Desired } from "./desired-version.ts";
 import { stopsOf } from "./history.ts";
-import { stableVersionFor } from "./membership.ts";
+import { lacksBundle, stableRunFor } from "./membership.ts";
 import { activePin } from "./pin.ts";
 import { isFinal, isStopped, type Run, rulesOf } from "./run.ts";
 import { holdOfBundle, isUpdating, type SiteState } from "./sites/evidence.ts";
 import type { Behind, BehindReason, Standing } from "./standing.ts";
 import type { Wait } from "./wait.ts";
 
-/** `behind` holds the sites that are behind, by rollout. */
-export function standingsOf(facts: BundleFacts, behind: ReadonlyMap<string, Standing["behind"]>): Standing[] {
+/** `behind` holds the sites that are behind, and `served` those of each rollout without a file. */
+export function standingsOf(
+  facts: BundleFacts,
+  behind: ReadonlyMap<string, Standing["behind"]>,
+  served: ReadonlyMap<string, ReadonlySet<string>>,
+): Standing[] {
   const { bundle, history, runs } = facts;
   return facts.current.map(({ run: { rollout }, blockers }): Standing => {
     const newest = runOfFile(facts, rollout) as Run;
-    const stable = history.rollouts.get(rollout)?.stable;
+    const stables = history.rollouts.get(rollout)?.stables ?? [];
+    const stable = stables.find(({ id }) => runs.get(id)?.run.catchUpPause !== undefined) ?? stables[0];
+    const otherStables = stables.flatMap((each) => (each === stable ? [] : each.id));
+    const serves = served.get(rollout);
     const hasStop = ({ target }: Pick<Run, "target">) => stopsOf(history, versionKey(target), rollout).length > 0;
     return {
       rollout,
@@ -30,6 +37,8 @@ export function standingsOf(facts: BundleFacts, behind: ReadonlyMap<string, Stan
               isStopped: hasStop(stable),
               pausedBy: runs.get(stable.id)?.run.catchUpPause ?? null,
             },
+      ...(otherStables.length > 0 && { otherStables }),
+      ...(serves && { serves }),
       candidate: newest.id === stable?.id ? null : { run: newest.id, target: newest.target },
       isStopped:
         hasStop(newest) ||
@@ -45,13 +54,14 @@ export function standingsOf(facts: BundleFacts, behind: ReadonlyMap<string, Stan
  */
 export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts): Behind | null {
   const { owner, rollbackPlan, catchUp } = desired;
-  const { member, item, bundle } = site;
+  const { member, bundle } = site;
+  const item = lacksBundle(site, facts) ? undefined : site.item;
   if (owner === undefined) return null;
   // Such a site is named even if it runs the stable version, because it needs a person.
   if (desired.waits?.reason === "upgrade" || catchUp?.waits?.reason === "upgrade") return { reason: "upgrade" };
   const { rollout } = owner.run;
   const newest = runOfFile(facts, rollout) as Run;
-  const stable = facts.history.rollouts.get(rollout)?.stable?.target;
+  const stable = (stableRunFor(rollout, site, facts) ?? facts.history.rollouts.get(rollout)?.stables[0])?.target;
   if (item === undefined) {
     const versions = [newest.target, stable ?? newest.target];
     if (newest.target.removes || versions.every((target) => isOutOfScope(member, target))) return null;
@@ -64,12 +74,12 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
     return { reason: WHILE_ROLLING_BACK[rollbackPlan.waits?.reason ?? "pace"] ?? "rolling-back" };
   if (activePin(site) !== undefined && (desired.reason !== "admitted" || owner.run.keepsVersions))
     return { reason: "pinned" };
-  if (item === undefined ? desired.reason === "staying" && desired.revision?.mayStart : isUpdating(item))
+  if (site.item === undefined ? desired.reason === "staying" && desired.revision?.mayStart : isUpdating(site.item))
     return UPDATING;
   if (catchUp !== null && catchUp.waits?.reason !== "candidate") return behindRun(catchUp.stable, catchUp.waits, site);
   if (newest.stage.kind === "completed" && !isStopped(newest)) return behindRun(owner, desired.waits, site);
   if (newest.id === owner.run.id && !owner.blockers.some(isStop)) return behindRun(owner, desired.waits, site);
-  if (stableVersionFor(rollout, site, facts) === undefined) return { reason: "no-stable" };
+  if (stableRunFor(rollout, site, facts) === undefined) return { reason: "no-stable" };
   // A site that has never reported gets the stable version as soon as it does.
   return { reason: catchUp !== null ? "aborted" : holdOfBundle(member.site, bundle) === null ? "offline" : "held" };
 }

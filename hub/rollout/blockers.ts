@@ -5,6 +5,7 @@ import { versionKey } from "../fleet/commits.ts";
 import type { PauseEntry } from "../fleet/pause-entry.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
+import { comesAfter } from "./lineage.ts";
 import { isFinal, isStopped, isUnderWay, type Pause, type Run, rulesOf } from "./run.ts";
 import { describeStop } from "./run-status.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
@@ -204,8 +205,12 @@ function otherRollout(run: Run, facts: BlockerFacts): Blocker[] {
   return [];
 }
 
-/** A run that has not begun, and is blocked itself, lets others go first. */
+/**
+ * A run that has not begun, and is blocked itself, lets others go first. So does the run of a
+ * deleted file, which leaves its sites to its successor.
+ */
 function goesFirst(other: Run, run: Run, facts: BlockerFacts): boolean {
+  if (other.rollout !== run.rollout && comesAfter(run, other.id)) return false;
   if (isUnderWay(other)) return true;
   if (other.stage.kind !== "planned" || isFinal(other) || ownBlockers(other, facts).length > 0) return false;
   const [its, own] = [other.place ?? other.startedAt, run.place ?? run.startedAt];

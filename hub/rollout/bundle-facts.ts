@@ -6,7 +6,8 @@ import type { Assigned, Fleet } from "../fleet/site.ts";
 import type { ArchivedRun } from "./archived-run.ts";
 import { type Blocker, blockers } from "./blockers.ts";
 import { type History, historyOf } from "./history.ts";
-import { hasPause, type Run, rulesOf } from "./run.ts";
+import { comesAfter, inheritsFrom } from "./lineage.ts";
+import { hasPause, isStopped, type Run, rulesOf } from "./run.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
 import { type WindowStates, windowsAt } from "./windows.ts";
 
@@ -34,8 +35,13 @@ export interface BundleFacts {
   history: History;
   /** Holds the bundle's runs that are not archived, by id. */
   runs: ReadonlyMap<string, RunFacts>;
-  /** Lists the last run of each rollout. The rollout that began last comes first. */
+  /**
+   * Lists the last run of each rollout that has not ended. Exclusive rollouts come first, and
+   * otherwise the rollout that began last.
+   */
   current: readonly RunFacts[];
+  /** Names the rollouts whose file was deleted, whether or not they have ended. */
+  deleted: ReadonlySet<string>;
   now: number;
   /**
    * While the fingerprint stays the same, these facts give the same result for an unchanged site.
@@ -49,6 +55,8 @@ export interface RunFacts {
   run: Run;
   /** This is the `versionKey` of the run's target. */
   version: string;
+  /** Is true if the run has the stable version of its rollout. */
+  isStable: boolean;
   blockers: readonly Blocker[];
   windows: WindowStates;
 }
@@ -64,9 +72,10 @@ export function bundleFacts(
   now: number,
   before?: BundleFacts,
 ): BundleFacts {
-  const historyKey = runs.map(historyKeyOf).join();
+  const deleted = new Set(runs.flatMap(({ rollout }) => (hub.files.get(rollout)?.sha256 === null ? rollout : [])));
+  const historyKey = [...runs.map(historyKeyOf), ...deleted].join();
   const archived = () => [...hub.archive.values()].filter(({ target }) => target.bundle === bundle);
-  const history = before?.historyKey === historyKey ? before.history : historyOf([...archived(), ...runs]);
+  const history = before?.historyKey === historyKey ? before.history : historyOf([...archived(), ...runs], deleted);
   const facts = { ...hub, runs, history, now };
   const all = runs.map((run): RunFacts => {
     const isServing = run.superseded === undefined || run.catchUp !== undefined;
@@ -74,6 +83,7 @@ export function bundleFacts(
     return {
       run,
       version: versionKey(run.target),
+      isStable: history.rollouts.get(run.rollout)?.stables.some(({ id }) => id === run.id) === true,
       blockers: isServing ? blockers(run, facts) : [],
       windows: windowsAt(
         isServing ? rulesOf(run).windows : undefined,
@@ -83,6 +93,7 @@ export function bundleFacts(
     };
   });
   const begunAt = ({ run }: RunFacts) => history.rollouts.get(run.rollout)?.begunAt ?? 0;
+  const rank = ({ run }: RunFacts) => Number(isExclusive(run, deleted));
   const current = all.filter(({ run }) => run.superseded === undefined).toReversed();
   const stages = all.map(({ run, blockers: held }) => [
     run.stage,
@@ -98,18 +109,30 @@ export function bundleFacts(
     hub,
     history,
     runs: new Map(all.map((each) => [each.run.id, each])),
-    current: current.toSorted((a, b) => begunAt(b) - begunAt(a)),
+    current: current.toSorted((a, b) => rank(b) - rank(a) || begunAt(b) - begunAt(a) || successorFirst(a.run, b.run)),
+    deleted,
     now,
     fingerprint: JSON.stringify([historyKey, stages, hub.term, hub.restored, hub.fleetPauses.length]),
     historyKey,
   };
 }
 
-function historyKeyOf({ id, begunAt, stage, revert, passed, abort, superseded }: Run): string {
+/**
+ * A rollout keeps its sites from later runs only while it has a file, and nobody has stopped it.
+ */
+export function isExclusive(run: Run, deleted: BundleFacts["deleted"]): boolean {
+  return run.spec.exclusive === true && !isStopped(run) && !deleted.has(run.rollout);
+}
+
+function successorFirst(a: Run, b: Run): number {
+  return Number(comesAfter(b, a.id)) - Number(comesAfter(a, b.id));
+}
+
+function historyKeyOf({ id, begunAt, stage, revert, passed, abort, superseded, inherits }: Run): string {
   const reverted =
     revert &&
     `${revert.because.kind} ${revert.covers} ${revert.term} ${revert.finishedAt} ${revert.isAborted} ${revert.isLocal}`;
-  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${passed?.length} ${abort?.at} ${superseded?.by}`;
+  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${passed?.length} ${abort?.at} ${superseded?.by} ${inherits && JSON.stringify(inherits)}`;
 }
 
 /** Builds the facts from scratch, for commands and previews that have no earlier pass to reuse. */
@@ -118,14 +141,16 @@ export function factsOfBundle(bundle: string, hub: HubFacts, now: number): Bundl
   return bundleFacts(bundle, runs, hub, now);
 }
 
+/** For a rollout that has ended, this returns the last run of its successor, if it has one. */
 export function lastRunOf({ current }: BundleFacts, rollout: string): Run | undefined {
-  return current.find(({ run }) => run.rollout === rollout)?.run;
+  return (current.find(({ run }) => run.rollout === rollout) ?? current.find(({ run }) => inheritsFrom(run, rollout)))
+    ?.run;
 }
 
 /** Is like `lastRunOf`, but looks past the runs that keep each site's version. */
 export function runOfFile(facts: BundleFacts, rollout: string): Run | undefined {
   const last = lastRunOf(facts, rollout);
-  return last?.keepsVersions ? facts.runs.get(facts.history.rollouts.get(rollout)?.newest ?? "")?.run : last;
+  return last?.keepsVersions ? facts.runs.get(facts.history.rollouts.get(last.rollout)?.newest ?? "")?.run : last;
 }
 
 /**

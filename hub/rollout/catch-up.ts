@@ -9,18 +9,24 @@ import { exceeds, tolerableUnhealthy } from "../common/waves/percent.ts";
 import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import { completedRecord, runsNothing } from "./admission.ts";
 import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
-import { compareRunning, selects } from "./membership.ts";
+import { comesAfter } from "./lineage.ts";
+import { compareRunning, isOriginOf, lacksBundle, selects, stableRunFor } from "./membership.ts";
 import { isFinal, isForCrashes, isUnderWay, type Run, rulesOf, type SiteRules } from "./run.ts";
-import { runNumber } from "./run-id.ts";
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "./sites/evidence.ts";
 import type { LateResults, SiteCounts } from "./sites/site-counts.ts";
 import type { Wait } from "./wait.ts";
 
-/** Returns the superseded run whose stable version the site lacks, if there is one. */
-export function missedRun(rollout: string, site: SiteState, facts: BundleFacts): RunFacts | undefined {
-  const stable = facts.runs.get(facts.history.rollouts.get(rollout)?.stable?.id ?? "");
-  if (stable?.run.catchUp === undefined) return undefined;
-  return lacksRevision(stable.run, site, facts) && selects(stable.run, site) ? stable : undefined;
+/** Returns the superseded or inherited run whose stable version the site lacks, if there is one. */
+export function missedRun(owner: RunFacts, site: SiteState, facts: BundleFacts): RunFacts | undefined {
+  const { rollout } = owner.run;
+  const stable = facts.runs.get(stableRunFor(rollout, site, facts)?.id ?? "");
+  if (stable === undefined) return undefined;
+  const isInherited = stable.run.rollout !== rollout;
+  if ((!isInherited && stable.run.catchUp === undefined) || !lacksRevision(stable.run, site, facts)) return undefined;
+  if (!isInherited) return stable;
+  // The parts of a split file share the run, but each has its own windows, and is resumed alone.
+  const restores = owner.blockers.filter(({ kind }) => kind === "restore");
+  return { ...stable, isStable: true, windows: owner.windows, blockers: [...stable.blockers, ...restores] };
 }
 
 function lacksRevision(run: Run, site: SiteState, facts: BundleFacts): boolean {
@@ -35,12 +41,19 @@ function lacksRevision(run: Run, site: SiteState, facts: BundleFacts): boolean {
 }
 
 /** Returns the reason why the site does not catch up to the stable version, or null if it does. */
-export function whyNoCatchUp({ run, version }: RunFacts, site: SiteState, facts: BundleFacts): Wait | null {
+export function whyNoCatchUp(
+  { run, version }: RunFacts,
+  owner: RunFacts,
+  site: SiteState,
+  facts: BundleFacts,
+): Wait | null {
   const { member, item, asked } = site;
   if (asked?.pin?.from === version) return { reason: "pinned" };
   if (item === undefined || (isSameVersion(item, run.target) && !isSettled(item))) return null;
-  if (hasCandidate(runOfFile(facts, run.rollout) as Run)) return { reason: "candidate" };
-  if (hasLaterVersion(run, site, facts)) return { reason: "ahead" };
+  if (!lacksBundle(site, facts)) {
+    if (hasCandidate(runOfFile(facts, owner.run.rollout) as Run)) return { reason: "candidate" };
+    if (hasLaterVersion(run, owner.run, site, facts)) return { reason: "ahead" };
+  }
   const { failed } = item;
   const hasGivenUp =
     run.sites.get(member.id)?.outcome === "reverted" ||
@@ -57,20 +70,28 @@ function hasCandidate({ stage, revert, abort }: Run): boolean {
  * A site never goes down to catch up. It also keeps what a later run has given it, as long as the
  * rollout of that run selects the site.
  */
-function hasLaterVersion(stable: Run, site: SiteState, facts: BundleFacts): boolean {
+function hasLaterVersion(stable: Run, owner: Run, site: SiteState, facts: BundleFacts): boolean {
   const { sent } = site;
   const order = compareRunning(site, stable.target, facts);
   if (order > 0 || sent === undefined) return order > 0;
   const rollout = originOf(versionKey(sent), sent);
-  const history = facts.history.rollouts.get(rollout);
-  if (rollout === stable.rollout) {
-    const givenBy = history?.versions.get(versionKey(sent)) ?? stable;
-    return (
-      order === 0 && givenBy.target.values !== stable.target.values && runNumber(givenBy.id) > runNumber(stable.id)
-    );
+  const { rollouts } = facts.history;
+  if (isOriginOf(owner, rollout, site, facts)) {
+    const givenBy = rollouts.get(owner.rollout)?.versions.get(versionKey(sent)) ?? stable;
+    return order === 0 && givenBy.target.values !== stable.target.values && comesAfter(givenBy, stable.id);
   }
   const other = lastRunOf(facts, rollout);
-  return other !== undefined && selects(other, site) && (history?.begunAt ?? 0) > (stable.begunAt ?? 0);
+  return (
+    other !== undefined && selects(other, site) && (rollouts.get(other.rollout)?.begunAt ?? 0) > (stable.begunAt ?? 0)
+  );
+}
+
+/**
+ * Returns a rollout in which the run's version is stable: its own, or one that has inherited it.
+ */
+export function rolloutWithStable({ id }: Run, { current, history }: BundleFacts): string | undefined {
+  return current.find(({ run }) => history.rollouts.get(run.rollout)?.stables.some((each) => each.id === id))?.run
+    .rollout;
 }
 
 /**
@@ -78,8 +99,8 @@ function hasLaterVersion(stable: Run, site: SiteState, facts: BundleFacts): bool
  * Returns null if nothing changes.
  */
 export function followFile(run: Run, facts: BundleFacts): Run | null {
-  const isStable = isFinal(run) && facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
-  const newest = isStable ? runOfFile(facts, run.rollout) : undefined;
+  const rollout = isFinal(run) ? rolloutWithStable(run, facts) : undefined;
+  const newest = rollout === undefined ? undefined : runOfFile(facts, rollout);
   const { catchUp: before, ...rest } = run;
   if (newest === undefined) return before === undefined ? null : rest;
   const { windows, pace, prepare, failure, site, late } = newest.spec;
@@ -117,8 +138,9 @@ function withoutExcused({ failed, ended }: LateResults, { sites }: Run): LateRes
  * paused. The failures until now no longer count.
  */
 export function resumeCatchUp(rollout: string, { runs, history, now }: BundleFacts): Run | null {
-  const stable = runs.get(history.rollouts.get(rollout)?.stable?.id ?? "")?.run;
-  if (stable?.catchUpPause === undefined) return null;
+  const stables = history.rollouts.get(rollout)?.stables.map(({ id }) => runs.get(id)?.run);
+  const stable = stables?.find((each) => each?.catchUpPause !== undefined);
+  if (stable === undefined) return null;
   const { catchUpPause: _, ...run } = stable;
   return { ...run, catchUpResumedAt: now };
 }

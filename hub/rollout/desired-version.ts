@@ -58,9 +58,9 @@ function unlessAdmitted(
   const rollback = waits?.reason === "pace" && site.sent?.kind !== "rollback" ? null : rollbackPlan(site, facts);
   if (rollback !== null) return rollingBack(desired, rollback, site, facts, takeSlot);
 
-  const stable = owner && missedRun(owner.run.rollout, site, facts);
-  if (stable === undefined) return staying(desired, site, facts);
-  const admitted = whyNoCatchUp(stable, site, facts) ?? admission(stable, site, facts, takeSlot);
+  const stable = owner && missedRun(owner, site, facts);
+  if (owner === undefined || stable === undefined) return staying(desired, site, facts);
+  const admitted = whyNoCatchUp(stable, owner, site, facts) ?? admission(stable, site, facts, takeSlot);
   if (!("target" in admitted)) return staying({ ...desired, catchUp: { stable, waits: admitted } }, site, facts);
   return { ...desired, reason: "catching-up", revision: admitted, catchUp: { stable, waits: null } };
 }

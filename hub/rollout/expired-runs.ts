@@ -7,8 +7,8 @@ import type { AnyRun } from "./archived-run.ts";
 import { precedingOf } from "./blockers.ts";
 import type { HubFacts } from "./bundle-facts.ts";
 import { historyOf } from "./history.ts";
+import { positionOf } from "./lineage.ts";
 import { isStopped } from "./run.ts";
-import { runNumber } from "./run-id.ts";
 
 export interface SiteNeeds {
   /** Holds the `versionKey` of each version that a site runs, is assigned, or may roll back to. */
@@ -55,7 +55,7 @@ export interface RunRetention {
 /** Returns the archived runs that are older than the retention, and that no decision depends on. */
 export function expiredRuns(hub: Runs, needs: SiteNeeds, { before, isPublished }: RunRetention): AnyRun[] {
   const [live, archived] = [[...hub.runs.values()], [...hub.archive.values()]];
-  const all = [...archived, ...live].toSorted((a, b) => runNumber(a.id) - runNumber(b.id));
+  const all = [...archived, ...live].toSorted((a, b) => positionOf(a) - positionOf(b));
   const awaited = new Set(live.flatMap(precedingOf));
   const liveVersions = new Set(live.map(({ target }) => versionKey(target)));
   const isInUse = ({ target }: AnyRun): boolean =>
@@ -92,9 +92,9 @@ function firstAndLast(runs: readonly AnyRun[], keyOf: (target: Target) => string
 
 /** Returns the runs with each rollout's stable, highest and last published version. */
 function landmarks(runsOfBundle: readonly AnyRun[]): AnyRun[] {
-  return [...historyOf(runsOfBundle).rollouts.values()].flatMap(({ stable, highest, lastPublished, versions }) => {
+  return [...historyOf(runsOfBundle).rollouts.values()].flatMap(({ stables, highest, lastPublished, versions }) => {
     const withPair = (pair: VersionOrder): AnyRun | undefined =>
       [...versions.values()].findLast(({ target }) => compareVersionOrder(target.pair, pair) === 0);
-    return [stable, withPair(highest.pair), withPair(lastPublished)].filter((run) => run !== undefined);
+    return [...stables, withPair(highest.pair), withPair(lastPublished)].filter((run) => run !== undefined);
   });
 }

@@ -5,10 +5,10 @@ import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { completedAt, completionsOf, type History, type RolloutHistory, stopsOf, stopsReaching } from "./history.ts";
+import { comesAfter } from "./lineage.ts";
 import { selects } from "./membership.ts";
 import { withRevert } from "./revert.ts";
 import { isAutomatic, isStopped, type Run } from "./run.ts";
-import { runNumber } from "./run-id.ts";
 import { describeStop } from "./run-status.ts";
 import { siteState } from "./sites/evidence.ts";
 import { pendingProgress } from "./sites/site-progress.ts";
@@ -90,14 +90,15 @@ function withPassed(run: Run, passed: NonNullable<Run["passed"]>, fleet: Fleet, 
 function passedVersions(last: Run, target: Target, history: History): NonNullable<Run["passed"]> {
   const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutHistory;
   const own = completed.has(versionKey(target)) ? versions.get(versionKey(target)) : undefined;
-  return [...versions].flatMap(([version, { id, target: other }]) => {
+  return [...versions].flatMap(([version, run]) => {
+    const { id, target: other } = run;
     // Values that were stopped only in this rollout are stopped everywhere once their content is.
-    const stops = history.stops.get(version)?.filter(({ run }) => run.rollout === last.rollout);
+    const stops = history.stops.get(version)?.filter(({ rollouts }) => rollouts.includes(last.rollout));
     const widens = other.digest !== target.digest && stops?.at(-1)?.isLocal === true;
     if (id === last.id || (reverted.has(version) && !widens)) return [];
     if (other.digest !== target.digest)
       return compareVersions(other, target) > 0 && compareVersions(other, last.target) <= 0 ? [{ target: other }] : [];
-    return own !== undefined && runNumber(id) > runNumber(own.id) ? [{ target: other, isLocal: true }] : [];
+    return own !== undefined && comesAfter(run, own.id) ? [{ target: other, isLocal: true }] : [];
   });
 }
 
@@ -120,5 +121,5 @@ export function whyNoRun(last: Run, target: Target, history: History): string | 
   // Everybody who may see this rollout reads the reason, and the other one may be another team's.
   const how = stop.run.revert ? "reverted" : "aborted";
   const elsewhere = `${target.bundle} ${target.version} was ${how} in another rollout`;
-  return `${stop.run.rollout === rollout ? describeStop({ ...stop.run, target }) : elsewhere}; a file that goes back to it starts no run; ${fix}`;
+  return `${stop.rollouts.includes(rollout) ? describeStop({ ...stop.run, target }) : elsewhere}; a file that goes back to it starts no run; ${fix}`;
 }

@@ -1,10 +1,15 @@
-import { compareVersionOrder, type LabelSelector, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import {
+  compareVersionOrder,
+  type LabelSelector,
+  shortenDigest,
+  type VersionOrder,
+} from "../../shared/documents/schema-types.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
 import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "./archived-run.ts";
+import { comesAfter, inheritsFrom, lineagesOf, positionOf } from "./lineage.ts";
 import { isWhollyReverted } from "./run.ts";
-import { runNumber } from "./run-id.ts";
 
 /**
  * Summarizes what all runs of one bundle say about its versions. Each version is identified by its
@@ -21,6 +26,8 @@ export interface History {
   /** Maps each version to the newest run that had it. */
   lastRuns: ReadonlyMap<string, AnyRun>;
   rollouts: ReadonlyMap<string, RolloutHistory>;
+  /** Holds the short digests of the versions that remove the bundle. */
+  removals: ReadonlySet<string>;
   /** If this is false, no site has to be checked for a rollback. */
   hasReverts: boolean;
 }
@@ -33,6 +40,8 @@ export interface Stop {
   target: Target;
   /** A local stop reaches only its own rollout, and the candidates that wait for it by `after`. */
   isLocal: boolean;
+  /** Names the run's rollout, and those that have inherited the run. */
+  rollouts: readonly string[];
   /** In these rollouts, a person has asked for the version again. */
   liftedIn: ReadonlySet<string>;
 }
@@ -45,6 +54,7 @@ export interface Completion {
   selector: LabelSelector | undefined;
 }
 
+/** The history of a rollout includes the runs that it has inherited from deleted files. */
 export interface RolloutHistory {
   /**
    * This is the rollout's highest version. The rollout may downgrade sites from versions up to it.
@@ -52,8 +62,11 @@ export interface RolloutHistory {
   highest: Target;
   /** Among the rollout's versions, this one was published last. Sites check this order. */
   lastPublished: VersionOrder;
-  /** This run has completed the newest version that the rollout has not reverted since. */
-  stable: AnyRun | undefined;
+  /**
+   * Holds the run that has completed the newest version that the rollout has not reverted since.
+   * After a merge of files, it holds such a run for each of them, the newest first.
+   */
+  stables: readonly AnyRun[];
   /** This is the id of the newest run that had a version of the file. */
   newest: string;
   /** The values that site records had at this time have passed all waves. */
@@ -67,15 +80,22 @@ export interface RolloutHistory {
   reverted: ReadonlyMap<string, Pick<Stop, "run" | "target">>;
   /** Says when a run of the rollout last began, or is 0 if none has begun. */
   begunAt: number;
-  /** The file has named the same version since the run with this number. */
-  sameVersionSince: number;
+  /** This is the last run before the file began to name its present version. */
+  replaced: AnyRun | undefined;
   /** Maps each version to its last run, in the order in which the file first named the versions. */
   versions: ReadonlyMap<string, AnyRun>;
 }
 
-export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
-  const all = [...runsOfBundle].toSorted((a, b) => runNumber(a.id) - runNumber(b.id));
+/** `deleted` names the rollouts whose file was deleted. */
+export function historyOf(runsOfBundle: Iterable<AnyRun>, deleted: ReadonlySet<string> = new Set()): History {
+  const all = [...runsOfBundle].toSorted((a, b) => positionOf(a) - positionOf(b));
   const runs = all.filter(({ keepsVersions }) => !keepsVersions);
+  const lineages = lineagesOf(all);
+  const heirs = [...lineages.values()].flatMap((each) => (each.at(-1)?.inherits ? (each.at(-1) as AnyRun) : []));
+  const rolloutsOf = ({ id, rollout }: AnyRun): string[] => [
+    rollout,
+    ...heirs.flatMap((heir) => (heir.rollout !== rollout && comesAfter(heir, id) ? heir.rollout : [])),
+  ];
   const lifting = Map.groupBy(
     runs.flatMap((run) => (run.lifts ?? []).map((id) => ({ id, run }))),
     ({ id }) => id,
@@ -84,36 +104,46 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>): History {
   const completions = new Map<string, Completion[]>();
   const lastRuns = new Map<string, AnyRun>();
   for (const run of runs) {
-    const { rollout, target, stage } = run;
-    const version = versionKey(target);
+    const { target, stage } = run;
+    const [version, rollouts] = [versionKey(target), rolloutsOf(run)];
     if (stage.kind === "completed") {
-      const completion = { rollout, version, at: stage.at, selector: selectorOf(run) };
-      completions.set(target.digest, [...(completions.get(target.digest) ?? []), completion]);
+      const added = rollouts.map((rollout) => ({ rollout, version, at: stage.at, selector: selectorOf(run) }));
+      completions.set(target.digest, [...(completions.get(target.digest) ?? []), ...added]);
     }
     for (const stop of stopsBy(run)) {
       const [stopped, { digest }] = [versionKey(stop.target), stop.target];
       const lifters = (lifting.get(stop.id) ?? []).map((each) => each.run);
-      const liftedIn = new Set(lifters.map((each) => each.rollout));
+      const liftedIn = new Set(lifters.flatMap(rolloutsOf));
       if (!lifters.some((each) => each.stage.kind === "completed"))
-        stops.set(stopped, [...(stops.get(stopped) ?? []), { ...stop, liftedIn }]);
-      const others = completions.get(digest)?.filter((each) => each.rollout !== rollout || each.version !== stopped);
+        stops.set(stopped, [...(stops.get(stopped) ?? []), { ...stop, rollouts, liftedIn }]);
+      const others = completions
+        .get(digest)
+        ?.filter((each) => !rollouts.includes(each.rollout) || each.version !== stopped);
       completions.set(digest, others ?? []);
     }
     if (run.startedAt >= (lastRuns.get(version)?.startedAt ?? 0)) lastRuns.set(version, run);
   }
-  const byRollout = [...Map.groupBy(all, ({ rollout }) => rollout)];
-  const rollouts = new Map(byRollout.map(([rollout, own]) => [rollout, historyOfRollout(own)]));
-  return { stops, completions, lastRuns, rollouts, hasReverts: all.some(({ revert }) => revert) };
+  const rollouts = new Map(
+    [...lineages].map(([rollout, own]) => {
+      const ofSuccessors = deleted.has(rollout) ? runs.filter((run) => inheritsFrom(run, rollout)) : [];
+      return [rollout, historyOfRollout(own, ofSuccessors)];
+    }),
+  );
+  const removals = new Set(runs.flatMap(({ target }) => (target.removes ? shortenDigest(target.digest) : [])));
+  return { stops, completions, lastRuns, rollouts, removals, hasReverts: all.some(({ revert }) => revert) };
 }
 
-/** `runs` are sorted oldest first, and the first of them has a version of the file. */
-function historyOfRollout(runs: readonly AnyRun[]): RolloutHistory {
+/**
+ * `runs` are sorted oldest first, and the first of them has a version of the file. What a run in
+ * `ofSuccessors` has reverted is not stable in a rollout without a file either.
+ */
+function historyOfRollout(runs: readonly AnyRun[], ofSuccessors: readonly AnyRun[]): RolloutHistory {
   const [versions, completed] = [new Map<string, AnyRun>(), new Set<string>()];
   const reverted = new Map<string, Pick<Stop, "run" | "target">>();
   let newest = runs[0] as AnyRun;
   let highest = newest.target;
   let lastPublished = newest.target.pair;
-  let sameVersionSince = runNumber(newest.id);
+  let replaced: AnyRun | undefined;
   let begunAt = 0;
   let good: AnyRun[] = [];
   for (const run of runs) {
@@ -124,28 +154,61 @@ function historyOfRollout(runs: readonly AnyRun[]): RolloutHistory {
     if (stage.kind === "completed") completed.add(version);
     if (compareVersions(target, highest) > 0) highest = target;
     if (compareVersionOrder(target.pair, lastPublished) > 0) lastPublished = target.pair;
-    if (versionKey(newest.target) !== version) sameVersionSince = runNumber(run.id);
-    [newest, begunAt] = [run, run.begunAt ?? begunAt];
+    if (versionKey(newest.target) !== version) replaced = newest;
+    // A new name must not take sites from the other rollouts that select them.
+    if (!run.isRenamed) begunAt = Math.max(begunAt, run.begunAt ?? 0);
+    newest = run;
     versions.set(version, run);
     reverted.delete(version);
-    for (const { target: bad } of isWhollyReverted(run) ? stopsBy(run) : []) {
-      reverted.set(versionKey(bad), { run, target: bad });
-      good = good.filter((each) => each.keepsVersions || !isSameVersion(each.target, bad));
-    }
+    for (const bad of revertedBy(run)) reverted.set(versionKey(bad), { run, target: bad });
+    good = withoutReverted(good, run);
   }
-  const stage = good.at(-1)?.stage;
+  good = ofSuccessors.reduce(withoutReverted, good);
   return {
     highest,
     lastPublished,
-    stable: good.findLast(({ keepsVersions }) => !keepsVersions),
+    stables: stablesAmong(good, newest),
     newest: newest.id,
-    completedAt: stage?.kind === "completed" ? stage.at : 0,
+    completedAt: completionTime(good.at(-1)),
     completed,
     reverted,
     begunAt,
-    sameVersionSince,
+    replaced,
     versions,
   };
+}
+
+function revertedBy(run: AnyRun): Target[] {
+  return isWhollyReverted(run) ? stopsBy(run).map(({ target }) => target) : [];
+}
+
+function withoutReverted(good: AnyRun[], run: AnyRun): AnyRun[] {
+  const bad = revertedBy(run);
+  const isReverted = ({ id, target, keepsVersions }: AnyRun): boolean =>
+    !keepsVersions && comesAfter(run, id) && bad.some((each) => isSameVersion(target, each));
+  return bad.length === 0 ? good : good.filter((each) => !isReverted(each));
+}
+
+/**
+ * A completed run replaces the stable versions before it in its history. An inherited version does
+ * not count if it is a removal, or higher than the version that the file names now.
+ */
+function stablesAmong(good: readonly AnyRun[], newest: AnyRun): AnyRun[] {
+  const stables: AnyRun[] = [];
+  const later: AnyRun[] = [];
+  for (const run of good.toReversed()) {
+    const { id, rollout, target, keepsVersions } = run;
+    const isInherited = rollout !== newest.rollout;
+    if (keepsVersions || later.some((each) => comesAfter(each, id))) continue;
+    if (isInherited && compareVersions(target, newest.target) > 0) continue;
+    later.push(run);
+    if (!isInherited || !target.removes) stables.push(run);
+  }
+  return stables.toSorted((a, b) => completionTime(b) - completionTime(a));
+}
+
+function completionTime(run: AnyRun | undefined): number {
+  return run?.stage.kind === "completed" ? run.stage.at : 0;
 }
 
 /** Returns undefined for a run that a hub before 0.5.0 has archived. */
@@ -153,7 +216,7 @@ export function selectorOf(run: AnyRun): LabelSelector | undefined {
   return "spec" in run ? run.spec.sites : run.selector;
 }
 
-function stopsBy(run: AnyRun): Omit<Stop, "liftedIn">[] {
+function stopsBy(run: AnyRun): Omit<Stop, "rollouts" | "liftedIn">[] {
   if (!stopsVersion(run)) return [];
   const passed = (run.passed ?? []).map(({ target, isLocal = false }) => {
     return { id: `${stopId(run)} ${versionKey(target)}`, run, target, isLocal };
@@ -162,8 +225,8 @@ function stopsBy(run: AnyRun): Omit<Stop, "liftedIn">[] {
 }
 
 /** A revert after an abort is a new stop. */
-export function stopId({ id, revert }: Pick<AnyRun, "id" | "revert">): string {
-  return `${id} ${revert === undefined ? "abort" : "revert"}`;
+export function stopId({ id, stoppedAs = id, revert }: Pick<AnyRun, "id" | "stoppedAs" | "revert">): string {
+  return `${stoppedAs} ${revert === undefined ? "abort" : "revert"}`;
 }
 
 /** Ending a run that only brought newer site records says nothing against the run's version. */
@@ -173,7 +236,9 @@ function stopsVersion({ revert, abort, repeats }: AnyRun): boolean {
 
 /** Returns the stops of this version that reach one of these rollouts, even if they were lifted. */
 export function stopsReaching({ stops }: History, version: string, ...rollouts: string[]): readonly Stop[] {
-  return stops.get(version)?.filter(({ run, isLocal }) => !isLocal || rollouts.includes(run.rollout)) ?? [];
+  return (
+    stops.get(version)?.filter((stop) => !stop.isLocal || stop.rollouts.some((name) => rollouts.includes(name))) ?? []
+  );
 }
 
 /**

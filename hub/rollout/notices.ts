@@ -1,7 +1,7 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { describePause, pauseDetails } from "./pause-text.ts";
-import { isForCrashes, openWave, type Phase, type Run } from "./run.ts";
+import { hasEnded, isForCrashes, openWave, type Phase, type Run } from "./run.ts";
 import { describeRollback } from "./run-status.ts";
 
 /** Describes an event of a run for people to read. */
@@ -55,6 +55,7 @@ function describeChange(before: Run, after: Run): string | null {
     const cause = isForCrashes(after.catchUpPause) ? "it crashes too often" : "too many have failed";
     return [`${id}: no further site catches up to ${target.version}, because ${cause}`, ...details].join(". ");
   }
+  if (hasEnded(after) && !hasEnded(before)) return `rollout ${after.rollout} has ended, because its file was deleted`;
   if (before.phase === phase) return null;
   const isNew = before.phase.kind !== phase.kind;
   switch (phase.kind) {

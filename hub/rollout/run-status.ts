@@ -3,7 +3,7 @@ import { listFirst } from "../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
-import type { Revert, Run } from "./run.ts";
+import { NO_SUCCESSOR, type Revert, type Run } from "./run.ts";
 
 type Sentence = string | null | false | undefined;
 type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
@@ -86,8 +86,12 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     partial && ONLY_OWN,
   ],
   aborted: ({ who, reason }) => [`Aborted by ${who}: ${reason}`],
-  superseded: ({ by }) => [`Superseded by ${by}`],
+  superseded: ({ by }) => [describeSuccessor(by)],
 };
+
+export function describeSuccessor(by: string = NO_SUCCESSOR): string {
+  return by === NO_SUCCESSOR ? "The rollout has ended, because its file was deleted" : `Superseded by ${by}`;
+}
 
 const ONLY_OWN = "Only your sites are counted";
 

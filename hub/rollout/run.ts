@@ -48,6 +48,15 @@ export interface Run {
   keepsVersions?: true;
   /** Lists the ids of the stops that a person has lifted by asking for the run's version again. */
   lifts?: readonly string[];
+  /**
+   * Names the rollouts of deleted files whose place this rollout has taken, each with the number of
+   * the last run that it has inherited. See `lineage.ts`.
+   */
+  inherits?: Readonly<Record<string, number>>;
+  /** Is set if the run only continues the work of a deleted file under another name. */
+  isRenamed?: true;
+  /** Such a run may have taken over the revert or abort of the run with this id. */
+  stoppedAs?: string;
 
   /** Says when the run's sites began to prepare, or when its first wave opened. */
   begunAt?: number;
@@ -70,6 +79,7 @@ export interface Run {
    * In a return, this is the term in which a person's `revert` let the sites continue the return.
    */
   confirmedIn?: number;
+  /** `by` is the id of the next run, or `NO_SUCCESSOR` if the rollout has ended without a file. */
   superseded?: { by: string; at: number };
   /**
    * While a superseded run has the stable version, sites catch up under these rules of the file.
@@ -173,6 +183,13 @@ export type Phase =
 /** Returns true if no command can continue the run. Sites may still catch up to its version. */
 export function isFinal({ abort, superseded }: Pick<Run, "abort" | "superseded">): boolean {
   return abort !== undefined || superseded !== undefined;
+}
+
+export const NO_SUCCESSOR = "";
+
+/** Returns true if the run's file was deleted, and its rollout has ended with this run. */
+export function hasEnded({ superseded }: Pick<Run, "superseded">): boolean {
+  return superseded?.by === NO_SUCCESSOR;
 }
 
 /** Returns true if the run was reverted or aborted. */

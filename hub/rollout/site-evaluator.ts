@@ -3,6 +3,7 @@ import type { Fleet } from "../fleet/site.ts";
 import { whyBehind } from "./behind.ts";
 import { isStop } from "./blockers.ts";
 import type { BundleFacts, RunFacts } from "./bundle-facts.ts";
+import { needsDeletedFile } from "./deleted-files.ts";
 import { type Desired, desiredVersion } from "./desired-version.ts";
 import { soakOf } from "./gates/wave-gate.ts";
 import { freeSlots, recordAssignments, type TakeSlot } from "./pace.ts";
@@ -33,6 +34,8 @@ export interface Tallies {
   counts: ReadonlyMap<string, SiteCounts>;
   /** Holds the sites that are behind, by rollout and site. */
   behind: ReadonlyMap<string, Map<string, Behind>>;
+  /** Holds, for each rollout without a file, the sites that keep it from ending. */
+  served: ReadonlyMap<string, Set<string>>;
   /**
    * Holds the sites that have to do with the bundle and are not settled (see `settled-sites.ts`).
    * It is null while a run is open, because no site counts as settled then.
@@ -49,6 +52,7 @@ export class SiteEvaluator {
   readonly desired = new Map<string, Desired>();
   readonly counts: Map<string, SiteCounts>;
   behind: Tallies["behind"];
+  served: Tallies["served"];
   unsettled: Tallies["unsettled"];
   readonly #fleet: Fleet;
   readonly #mayStart: boolean;
@@ -59,6 +63,7 @@ export class SiteEvaluator {
     this.#mayStart = reconnecting === null;
     this.counts = new Map(previous?.counts);
     this.behind = previous?.behind ?? new Map();
+    this.served = previous?.served ?? new Map();
     this.unsettled = previous?.unsettled ?? null;
   }
 
@@ -75,6 +80,7 @@ export class SiteEvaluator {
       this.counts.clear();
       this.unsettled = runs.every(({ run }) => run.stage.kind === "completed" || run.revert) ? new Set() : null;
       this.behind = new Map(facts.current.map(({ run }) => [run.rollout, new Map()]));
+      this.served = new Map([...facts.deleted].map((rollout) => [rollout, new Set()]));
       for (const { run } of runs) this.counts.set(run.id, new SiteCounts(run, (wave) => soakOf(run, wave)));
     }
     const sites = isCounted ? new Set(changed) : new Set(this.#fleet.keys());
@@ -154,6 +160,9 @@ export class SiteEvaluator {
     const behind = desired && whyBehind(site, desired, facts);
     for (const sites of this.behind.values()) sites.delete(id);
     if (behind) this.behind.get(desired.owner?.run.rollout as string)?.set(id, behind);
+    for (const sites of this.served.values()) sites.delete(id);
+    if (site && desired?.owner && needsDeletedFile(site, desired.owner, facts))
+      this.served.get(desired.owner.run.rollout)?.add(id);
     let hasNewFact = false;
     for (const { counts, context, changes } of tracked) {
       const { run, now } = context;

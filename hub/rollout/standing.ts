@@ -7,6 +7,12 @@ export interface Standing {
   bundle: string;
   /** This is the newest version that has completed in the rollout, and was not reverted there. */
   stable: StableVersion | null;
+  /** After a merge of files, these runs have the stable versions for the other selectors. */
+  otherStables?: readonly string[];
+  /**
+   * Is set if the rollout's file was deleted, and holds the sites that the rollout still serves.
+   */
+  serves?: ReadonlySet<string>;
   /** This is the version of the newest run, until that run completes. */
   candidate: { run: string; target: Target } | null;
   /** Is true if the version in the file is stopped, so that `start` would lift a stop. */

@@ -1,6 +1,6 @@
 import { createPlan } from "../common/waves/create-plan.ts";
 import { jobsOfDowngrades } from "../common/waves/finished-jobs.ts";
-import type { Plan, Target } from "../common/waves/plan.ts";
+import type { Plan } from "../common/waves/plan.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { hasProved } from "./admission.ts";
@@ -9,11 +9,14 @@ import { type BundleFacts, lastRunOf, runOfFile } from "./bundle-facts.ts";
 import { stepsBack } from "./file-change.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
 import { withBrokenSitesKept } from "./keep-broken-sites.ts";
-import { isFinal, type Pause, type Run, withoutPauses } from "./run.ts";
+import { withInherited } from "./lineage.ts";
+import { planOwnSites } from "./planned-sites.ts";
+import { isFinal, isUnrevertedReturn, type Run, withoutPauses } from "./run.ts";
 import { nextRunId } from "./run-id.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
 import { ProgressMap } from "./sites/progress-map.ts";
 import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
+import { keptPauses, successionOf, withKeptSkips, withSuccession } from "./succession.ts";
 
 type Ordered = "id" | "rollout" | "commit" | "committedAt" | "spec" | "target" | "startedBy" | "author" | "reason";
 
@@ -25,37 +28,44 @@ export interface RunOrder extends Pick<Run, Ordered> {
 
 /**
  * Creates a run before its first step, with its plan and with what it inherits from the rollout's
- * last run. Throws the errors of `createPlan`.
+ * last run and from the deleted files whose place it takes. Throws the errors of `createPlan`.
  */
 export function startRun(
   { seed, liftsStops, ...order }: RunOrder,
   facts: BundleFacts,
   fleet: readonly FleetMember[],
 ): Run {
-  const { rollout, spec, target } = order;
+  const { rollout, target } = order;
   const { history, now } = facts;
   const version = versionKey(target);
-  const last = runOfFile(facts, rollout);
+  const succession = successionOf(order, facts, fleet);
+  const own = succession.isNew ? undefined : runOfFile(facts, rollout);
+  // For a renamed file, the last run and the history are still those of the old name.
+  const last = own ?? succession.predecessors.find((run) => versionKey(run.target) === version);
+  const past = { ...order, rollout: last?.rollout ?? rollout };
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
   // A new run with the same version continues the change that an unfinished run began.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
-  const plan = withBrokenSitesKept(createPlan(spec, target, fleet, seed), continued);
+  const plan = withBrokenSitesKept(planOwnSites({ ...order, seed }, succession.continued, facts, fleet), continued);
   const members = new Map(fleet.map((member) => [member.id, member]));
   const isProven = (site: string) =>
-    hasProved(order, siteState(members.get(site) as FleetMember, target.bundle), history);
-  const isStepBack = continued?.isReturn ?? (last !== undefined && stepsBack(last, target, history));
+    hasProved(past, siteState(members.get(site) as FleetMember, target.bundle), history);
+  const isRenamedReturn = succession.continued.length > 0 && succession.continued.every(isUnrevertedReturn);
+  const isStepBack =
+    continued?.isReturn ?? (isRenamedReturn || (last !== undefined && stepsBack(last, target, history)));
   const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : 0;
-  const isReturn = isStepBack && (hasCompleted(order, history) || provenFrom === 0);
-  const had = continued === undefined ? sitesWith(order, facts, fleet) : continued.plan.had;
-  const repeats = continued === undefined ? repeatedFor(order, history, had, members) : continued.repeats;
+  const isReturn = isStepBack && (hasCompleted(past, history) || provenFrom === 0);
+  const had = continued === undefined ? sitesWith(past, facts, fleet) : continued.plan.had;
+  const repeats = continued === undefined ? repeatedFor(past, history, had, members) : continued.repeats;
   const ran = isReturn ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
   const lifts = liftsStops
     ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
     : (continued?.lifts ?? []);
   // The pauses are in the newest run, even if that run only brings site records.
-  const newest = last && { ...(lastRunOf(facts, rollout) as Run), target: last.target };
-  const pauses = newest === undefined || order.reason !== undefined ? [] : inheritedPauses(newest, target);
-  return {
+  const edited = order.reason === undefined ? own : undefined;
+  const pauses = edited ? keptPauses({ ...(lastRunOf(facts, rollout) as Run), target: edited.target }, order) : [];
+  const sites = initialProgress(plan, now);
+  const run: Run = {
     ...order,
     isReturn,
     ...(isReturn && { provenFrom }),
@@ -69,8 +79,10 @@ export function startRun(
     startedAt: now,
     stage: { kind: "planned" },
     phase: { kind: "planned" },
-    sites: withInheritedSkips(initialProgress(plan, now), last, order),
+    sites: edited ? withKeptSkips(sites, edited, order) : sites,
   };
+  const earlier = [...facts.runs.values()].flatMap((each) => (each.run.rollout === rollout ? each.run : []));
+  return withSuccession(withInherited(run, earlier), succession, facts);
 }
 
 /**
@@ -83,9 +95,9 @@ export function startRunOfRecords(
   { history, bundle, now }: BundleFacts,
   fleet: readonly FleetMember[],
 ): Run {
-  const { rollout, commit } = last;
+  const { rollout, commit, inherits } = last;
   const { after: _after, prepare: _prepare, lane: _lane, ...spec } = last.spec;
-  const target = history.rollouts.get(rollout)?.stable?.target ?? last.target;
+  const target = history.rollouts.get(rollout)?.stables[0]?.target ?? last.target;
   // No site gets the target, so neither its scope nor a site's floor keeps a site out of the plan.
   const { scope: _scope, ...anywhere } = target;
   const plan = createPlan(spec, { ...anywhere, pair: [Number.MAX_SAFE_INTEGER, 1] }, fleet, last.plan.seed);
@@ -101,6 +113,7 @@ export function startRunOfRecords(
     isReturn: false,
     repeats: "records",
     keepsVersions: true,
+    ...(inherits && { inherits }),
     plan: { ...plan, had: Object.fromEntries(had) },
     startedAt: now,
     stage: { kind: "planned" },
@@ -109,31 +122,10 @@ export function startRunOfRecords(
   };
 }
 
-/** An edit of another line of the file does not bring back the sites that a person has skipped. */
-function withInheritedSkips(
-  sites: ProgressMap,
-  last: Run | undefined,
-  { target, reason }: Pick<Run, "target" | "reason">,
-): ProgressMap {
-  if (last === undefined || reason !== undefined || versionKey(last.target) !== versionKey(target)) return sites;
-  const skipped = [...sites].filter(([site]) => last.sites.get(site)?.outcome === "skipped");
-  return sites.with(skipped.map(([site, progress]) => [site, { ...progress, outcome: "skipped" }]));
-}
-
 /** Returns true if the rollout has completed with this target, and no stop has reached it since. */
 function hasCompleted({ rollout, target }: Pick<Run, "rollout" | "target">, history: History): boolean {
   if (stopsReaching(history, versionKey(target), rollout).length > 0) return false;
   return completionsOf(history, target).some((each) => each.rollout === rollout);
-}
-
-/**
- * Another version ends all pauses. New values end only a gate's pause, because they may fix the
- * failures but do not address a person's reason to pause. Crashes pause each run anew, because the
- * file may no longer ask for that.
- */
-function inheritedPauses({ pauses = [], target, revert, abort }: Run, next: Target): Pause[] {
-  if (target.digest !== next.digest || revert !== undefined || abort !== undefined) return [];
-  return pauses.filter(({ kind }) => kind !== "crashes" && (kind !== "gate" || target.values === next.values));
 }
 
 /**

@@ -3,7 +3,8 @@ import type { Fleet } from "../fleet/site.ts";
 import { standingsOf } from "./behind.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./blockers.ts";
 import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./bundle-facts.ts";
-import { followFile, judgeLateSites } from "./catch-up.ts";
+import { followFile, judgeLateSites, rolloutWithStable } from "./catch-up.ts";
+import { withEndOfRollout } from "./deleted-files.ts";
 import type { Desired } from "./desired-version.ts";
 import { begin, type GateContext, passGate, type Transition } from "./pass-gates.ts";
 import { finalStatus, withPhase } from "./phase.ts";
@@ -44,7 +45,7 @@ export interface RunState {
 
 /** Lets a step evaluate only the sites that have changed since the previous step. */
 export interface PreviousStep {
-  step: Pick<Step, "facts" | "counts" | "behind" | "unsettled" | "wasReconnecting">;
+  step: Pick<Step, "facts" | "counts" | "behind" | "served" | "unsettled" | "wasReconnecting">;
   changed: ReadonlySet<string>;
 }
 
@@ -72,6 +73,8 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
     if (next === undefined) {
       evaluator.evaluate(facts, evaluated !== undefined && isSameForSites(facts, evaluated) ? changed : null);
       [evaluated, changed] = [facts, []];
+      const idle = facts.current.find(({ run }) => evaluator.served.get(run.rollout)?.size === 0);
+      next = idle && withEndOfRollout(idle.run, now);
       for (const seen of facts.runs.values()) {
         const found = transition(seen, evaluator.counts.get(seen.run.id), context);
         if ("run" in found) next ??= found.run;
@@ -79,14 +82,15 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
       }
     }
     if (next === undefined) {
-      const { desired, counts, behind, unsettled } = evaluator;
-      const standings = standingsOf(facts, behind);
+      const { desired, counts, behind, served, unsettled } = evaluator;
+      const standings = standingsOf(facts, behind, served);
       return {
         runs: states,
         desired,
         facts,
         counts,
         behind,
+        served,
         unsettled,
         standings,
         wasReconnecting: reconnecting !== null,
@@ -109,7 +113,7 @@ function sitesToEvaluate(
 /** Only the runs whose sites can still change have counts. */
 function transition(seen: RunFacts, counts: SiteCounts | undefined, context: GateContext): Transition {
   const { run } = seen;
-  const isStable = context.facts.history.rollouts.get(run.rollout)?.stable?.id === run.id;
+  const isStable = rolloutWithStable(run, context.facts) !== undefined;
   const judged = counts && isStable ? judgeLateSites(run, counts) : null;
   if (judged !== null) return { run: judged };
   return isFinal(run) ? { status: finalStatus(run) } : passGate(seen, counts as SiteCounts, context);

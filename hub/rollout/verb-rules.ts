@@ -43,6 +43,9 @@ export function availableVerbs(
   });
   // A site that was offline may need its approval after the run has completed.
   if (hasTakeovers && !isVerbAllowed("approve", run.phase.kind)) verbs.unshift({ verb: "approve", blocker: null });
+  // Without a file, `abort` ends the whole rollout, in every phase of its last run.
+  if (standing?.serves && run.superseded === undefined && !isVerbAllowed("abort", run.phase.kind))
+    verbs.push({ verb: "abort", blocker: null });
   const isAwaited = hasCrashes || (standing !== undefined && waitsForResume(standing));
   if (run.superseded !== undefined || !isAwaited) return { openWave: open, verbs };
   return {

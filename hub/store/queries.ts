@@ -16,6 +16,7 @@ import type { SeenRollout } from "../rollout/seen-rollout.ts";
 import type { SiteProgress } from "../rollout/sites/site-progress.ts";
 import type { StoredRun } from "../rollout/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
+import { STORED_BEFORE } from "./schema.ts";
 import {
   type CommitStatus,
   damagedDatabase,
@@ -109,6 +110,7 @@ async function loadMeta(all: Query): Promise<Meta> {
   const [row] = await all<Row>("SELECT term, restored, paused, requests, unconverted FROM meta");
   if (row === undefined) return { term: 1, restored: null };
   const { paused, requests, unconverted, ...meta } = row;
+  const storedBefore = STORED_BEFORE[unconverted];
   const [list] = await all<{ body: string }>("SELECT body FROM freezes");
   const freezes = list === undefined ? [] : (parseRow(list.body) as Freeze[]);
   return {
@@ -116,7 +118,7 @@ async function loadMeta(all: Query): Promise<Meta> {
     ...(paused !== null && { paused: parseRow(paused) as FleetPause }),
     ...(requests !== null && { requests: parseRow(requests) as PastRequest[] }),
     ...(freezes.length > 0 && { freezes }),
-    ...(unconverted === 1 && { isUnconverted: true }),
+    ...(storedBefore && { storedBefore }),
   };
 }
 

@@ -226,6 +226,15 @@ CREATE TABLE IF NOT EXISTS crashes (
 ) STRICT;
 `;
 
+/**
+ * From this schema on, a run can inherit from a deleted file, and a rollout can end. Earlier hubs
+ * would misread both. See `hub/engine/upgrade-deleted-files.ts`.
+ */
+const DELETED_FILES = "UPDATE meta SET unconverted = 2 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
+
+/** The index is the number in the column `unconverted`. */
+export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0"] as const;
+
 /** The migrations in order. A file's `user_version` says how many of them have been applied. */
 export const MIGRATIONS: readonly string[] = [
   SCHEMA,
@@ -242,4 +251,5 @@ export const MIGRATIONS: readonly string[] = [
   UNCONVERTED,
   SITE_ROWS,
   CRASHES,
+  DELETED_FILES,
 ];

@@ -217,8 +217,8 @@ export interface Meta {
   freezes?: readonly Freeze[];
   /** The last `fleet pause` or `fleet resume` of each person. */
   requests?: readonly PastRequest[];
-  /** Is set while the facts are still those that a hub before 0.6.0 has stored. */
-  isUnconverted?: true;
+  /** Is set while the facts are still those that a hub before this release has stored. */
+  storedBefore?: "0.6.0" | "0.7.0";
 }
 
 /** An event of a site, or of the hub itself. */

@@ -1,6 +1,7 @@
 import { signedDocumentColumns } from "../../shared/database/rows.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { chainRows } from "../common/audit/chain.ts";
+import { STORED_BEFORE } from "./schema.ts";
 import { assignedToRow, progressToRow, runToRow } from "./stored-names.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
@@ -27,7 +28,7 @@ export const TABLES = {
           restored: meta.restored,
           paused: meta.paused ? JSON.stringify(meta.paused) : null,
           requests: meta.requests ? JSON.stringify(meta.requests) : null,
-          unconverted: meta.isUnconverted ? 1 : 0,
+          unconverted: STORED_BEFORE.indexOf(meta.storedBefore),
         },
       ],
     }),

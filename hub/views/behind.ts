@@ -11,11 +11,14 @@ import { BEHIND_TEXT } from "./behind-reasons.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { knownVersions } from "./known-versions.ts";
 import type { Snapshot } from "./snapshot.ts";
+import { digestsWith } from "./version-traits.ts";
 import { type OpensAt, windowOpenings } from "./window-openings.ts";
 
 /** Describes a rollout in which at least one site is behind. */
 export interface LaggingRollout extends Standing {
   opensAt: OpensAt;
+  /** Holds the short digests of the versions that remove their bundle. */
+  removals: ReadonlySet<string>;
   /** Takes a short digest. */
   nameOf(digest: string): string;
 }
@@ -24,12 +27,14 @@ export interface LaggingRollout extends Standing {
 export function laggingRollouts(snapshot: Snapshot): LaggingRollout[] {
   const { standings = [], runs, now } = snapshot;
   let versions: ReadonlyMap<string, string> | undefined;
+  let removals: ReadonlySet<string> | undefined;
   const nameOf = (digest: string): string => (versions ??= knownVersions(snapshot)).get(digest) ?? digest.slice(0, 12);
   return standings
     .filter(({ behind }) => behind.size > 0)
     .map((standing) => {
       const run = runs.findLast((seen) => seen.run.rollout === standing.rollout && !seen.run.keepsVersions)?.run;
-      return { ...standing, nameOf, opensAt: windowOpenings(run?.spec.windows, now) };
+      removals ??= digestsWith("removes", snapshot);
+      return { ...standing, nameOf, removals, opensAt: windowOpenings(run?.spec.windows, now) };
     });
 }
 
@@ -75,9 +80,14 @@ function wantedVersion(
   return (isCandidate ? candidate : (stable ?? candidate))?.target;
 }
 
-function difference({ site }: FleetMember, wanted: Target | undefined, { bundle, nameOf }: LaggingRollout): string {
+function difference(
+  { site }: FleetMember,
+  wanted: Target | undefined,
+  { bundle, nameOf, removals }: LaggingRollout,
+): string {
   const item = itemOf(site, bundle);
-  if (item === undefined) return `lacks the bundle ${bundle}${wanted === undefined ? "" : ` ${wanted.version}`}`;
+  if (item === undefined || (removals.has(item.digest) && !wanted?.removes))
+    return `lacks the bundle ${bundle}${wanted === undefined ? "" : ` ${wanted.version}`}`;
   const runs = `runs ${bundle} ${nameOf(item.digest)}`;
   if (wanted === undefined || versionKey(wanted) === versionKey(item)) return runs;
   return wanted.digest.startsWith(item.digest)

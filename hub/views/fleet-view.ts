@@ -6,7 +6,7 @@ import { dependencyText } from "../common/texts/dependency-text.ts";
 import { healthOf } from "../common/texts/site-health.ts";
 import type { JoinPort } from "../joins/join-port.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
-import { isFinal } from "../rollout/run.ts";
+import { hasEnded, isFinal } from "../rollout/run.ts";
 import type { StoredEvent } from "../store/store.ts";
 import { crashViews } from "./crash-views.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
@@ -163,10 +163,12 @@ function currentRuns(runs: readonly RunSnapshot[]): RunSnapshot[] {
 
 export function rolloutViews(snapshot: Snapshot): RolloutView[] {
   const gone = removedBundles(snapshot);
-  const bundles = new Map(snapshot.runs.map(({ run }) => [run.rollout, run.target.bundle]));
+  const lastRuns = new Map(snapshot.runs.map(({ run }) => [run.rollout, run]));
   return snapshot.rollouts
     .map(({ name, commit, sha256, version, refused }) => {
-      const isRemoved = refused === null && gone.has(bundles.get(name) ?? "");
+      const last = lastRuns.get(name);
+      const isOver = sha256 === null && (last === undefined || hasEnded(last));
+      const isRemoved = isOver || (refused === null && gone.has(last?.target.bundle ?? ""));
       const standing = snapshot.standings?.find(({ rollout }) => rollout === name);
       return {
         name,

@@ -4,6 +4,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import { hasEnded } from "../rollout/run.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /**
@@ -18,13 +19,13 @@ export function leftBehindReasons(
   return (member, { bundle, digest, wanted }) => {
     if (digest === null || member.retired === true) return null;
     const runs = byBundle.get(bundle) ?? [];
-    const selecting = runs.filter(({ spec }) => matchesLabels(spec.sites, member.labels));
+    const selecting = runs.filter((run) => !hasEnded(run) && matchesLabels(run.spec.sites, member.labels));
     const isInOwnScope = isMeantFor(member, digest);
     if (selecting.some(({ target }) => isInOwnScope || isMeantFor(member, shortenDigest(target.digest)))) return null;
     // People at the site may run a bundle without a rollout.
     if (isInOwnScope && (wanted === null || runs.length === 0)) return null;
     const cause = isInOwnScope ? "no rollout selects the site" : "the site has left its scope";
-    return `keeps ${bundle} without updates: ${cause}; to remove it, release a version with \`remove: true\` for this site`;
+    return `keeps ${bundle} without updates: ${cause}; to remove it, run \`skerry bundle remove ${bundle} --selector LABELS\``;
   };
 }
 

@@ -10,7 +10,7 @@ import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { describePause, describeRevert, stepAfterPause } from "../rollout/pause-text.ts";
 import { hasPause, isFailure, isFinal, type Run } from "../rollout/run.ts";
-import { describeStatus, joinSentences, type StatusDetails } from "../rollout/run-status.ts";
+import { describeStatus, describeSuccessor, joinSentences, type StatusDetails } from "../rollout/run-status.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { unapprovedSites } from "../rollout/takeover.ts";
@@ -158,7 +158,7 @@ export function describeSuperseded({ revert, milestones, pauses, superseded }: A
     revert && `Reverted ${describeRevert(revert.because, { partial: true })}`,
     !revert && milestones?.completed !== undefined && "Completed",
     !revert && failure && `Paused ${describePause(failure, { partial: true })}`,
-    `Superseded by ${superseded?.by}`,
+    describeSuccessor(superseded?.by),
   ]);
 }
 
@@ -203,8 +203,8 @@ function stepForTakeovers({ rollout }: Run): string {
 }
 
 /**
- * The run of a renamed file waits for the run of the old file. Aborting the old run stops its
- * version, so a new run with the same version then needs `start`.
+ * A run that inherits nothing from a deleted file waits for that file's run. Aborting the old run
+ * stops its version, so a new run with the same version then needs `start`.
  */
 function stepAfterDeletion({ id, rollout, target }: Run, runs: Snapshot["runs"]): string {
   const abort = `\`skerry rollout abort ${rollout} --reason TEXT\``;

@@ -2,6 +2,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { RolloutView } from "../common/contract/fleet.ts";
 import type { RolloutWarning, RolloutWarningCode, StandingView } from "../common/contract/standing.ts";
+import { formatCount } from "../common/texts/labels.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { isForCrashes, isStopped } from "../rollout/run.ts";
@@ -18,12 +19,14 @@ type Warning = (RolloutWarning & { code: RolloutWarningCode }) | null;
 const OUTRUN_VERSIONS = 2;
 
 export function standingView(standing: Standing, snapshot: Snapshot): StandingView {
+  // The advice of the other warnings needs a file.
+  const checks = standing.serves ? [pausedCatchUp, deletedFile] : [pausedCatchUp, stoppedStable, stoppedBefore, outrun];
   return {
     stable: versionView(standing.stable),
     candidate: versionView(standing.candidate),
     isStopped: standing.isStopped,
     behind: standing.behind.size,
-    warnings: [pausedCatchUp, stoppedStable, stoppedBefore, outrun].flatMap((check) => check(standing, snapshot) ?? []),
+    warnings: checks.flatMap((check) => check(standing, snapshot) ?? []),
   };
 }
 
@@ -51,6 +54,23 @@ export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warnin
       waitingSites(standing, "failures"),
     ]),
     next: `Release a fix, or let the other sites catch up with ${command(`rollout resume ${rollout}`)}.`,
+  };
+}
+
+function deletedFile({ rollout, bundle, stable, serves = new Set() }: Standing): Warning {
+  const sites = [...serves].toSorted();
+  const effect = stable?.target.removes
+    ? `It keeps other rollouts from installing ${bundle} there`
+    : `${sites.length === 1 ? "It gets" : "They get"} no updates of ${bundle}`;
+  return {
+    code: "file-deleted",
+    title: `Rollout ${rollout} has no file, but still serves ${formatCount(sites.length, "site")}`,
+    message: joinSentences([
+      `rollouts/${rollout}.yaml was deleted, and no other rollout has taken over ${listFirst(sites, 5) || "its sites"}`,
+      effect,
+      stable && !stable.target.removes && `A new site that the file selected still gets ${stable.target.version}`,
+    ]),
+    next: `Restore the file, select these sites in another file, or end the rollout with ${command(`rollout abort ${rollout}`)}.`,
   };
 }
 

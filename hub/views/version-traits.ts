@@ -5,7 +5,7 @@ import { type LabelSelector, shortenDigest } from "../../shared/documents/schema
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { hasPause, type Run } from "../rollout/run.ts";
+import { hasEnded, hasPause, type Run } from "../rollout/run.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -37,9 +37,9 @@ export function removedBundles(snapshot: Pick<Snapshot, "bundles" | "runs" | "me
   const removed = [...Map.groupBy(lastRuns.values(), ({ target }) => target.bundle)].filter(([bundle, runs]) => {
     const isGoneAt = (member: FleetMember) =>
       member.retired === true || itemOf(member.site, bundle) === undefined || hasRemoved(member, bundle, removals);
-    const haveEnded = runs.every(
-      ({ phase, target }) => phase.kind === "completed" && removals.has(shortenDigest(target.digest)),
-    );
+    const isRemoval = ({ target }: Run) => removals.has(shortenDigest(target.digest));
+    const haveEnded =
+      runs.some(isRemoval) && runs.every((run) => hasEnded(run) || (run.phase.kind === "completed" && isRemoval(run)));
     return haveEnded && snapshot.members.every(isGoneAt);
   });
   return new Set(removed.map(([bundle]) => bundle));

@@ -143,6 +143,8 @@ export const rolloutFile = z.strictObject({
   windows: z.optional(z.array(z.strictObject({ cron: cronLine, for: positiveDuration, zone: timeZone }))),
   after: z.optional(z.array(z.strictObject({ rollout: dnsLabel, soak: z.optional(duration) }))),
   lane: z.optional(z.literal("emergency")),
+  /** The rollout keeps its sites even if a run of another rollout begins later. */
+  exclusive: z.optional(z.boolean()),
 });
 
 export type RolloutFile = z.infer<typeof rolloutFile>;

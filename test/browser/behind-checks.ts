@@ -12,6 +12,7 @@ import { calm, memberFor, runFor, SHOPS } from "./scenes.ts";
 function withLateShops(
   late: Readonly<Record<string, BehindReason>>,
   pausedBy: StableVersion["pausedBy"] = null,
+  serves?: ReadonlySet<string>,
 ): Snapshot {
   const now = Date.now();
   const outcomes = Object.fromEntries(SHOPS.map(({ id }) => [id, id in late ? "pending" : "succeeded"] as const));
@@ -19,7 +20,15 @@ function withLateShops(
   const run = { ...runFor(outcomes, { kind: "completed", at: now - 60_000 }, now), spec };
   const behind = new Map(Object.entries(late).map(([site, reason]) => [site, { reason }]));
   const stable = { run: run.id, target: run.target, isStopped: false, pausedBy };
-  const standing: Standing = { rollout: "pos", bundle: "pos", stable, candidate: null, isStopped: false, behind };
+  const standing: Standing = {
+    rollout: "pos",
+    bundle: "pos",
+    stable,
+    candidate: null,
+    isStopped: false,
+    behind,
+    ...(serves && { serves }),
+  };
   const status = {
     kind: "completed",
     healthy: SHOPS.length - behind.size,
@@ -52,6 +61,19 @@ export const BEHIND_CHECKS: readonly Check[] = [
       await lookAt(stage, page, "behind-rollout");
       stage.hub.show(withLateShops({}));
       await counts(page.getByText("behind"), 0);
+    },
+  },
+  {
+    what: "a rollout without a file names the sites that it still serves, and can be ended",
+    run: async (stage) => {
+      stage.hub.show(withLateShops({}, null, new Set(["s-0010", "s-0011"])));
+      const page = await stage.open();
+      await page.getByText("no other rollout has taken over s-0010, s-0011").waitFor();
+      await lookAt(stage, page, "deleted-fleet");
+      await page.getByRole("link", { name: "Rollout pos has no file, but still serves 2 sites" }).click();
+      await page.getByRole("button", { name: "Abort" }).click();
+      await page.getByRole("dialog").getByText("The rollout has no file, and ends").waitFor();
+      await lookAt(stage, page, "deleted-rollout");
     },
   },
   {

@@ -76,6 +76,9 @@ keys:
   after[].soak: How long ago the other rollout must have completed.
   lane: >-
     `emergency` ignores `windows`, `soak` and `prepare`. Two people must approve before the first wave starts.
+  exclusive: >-
+    With `true`, the rollout keeps its sites even if a run of another rollout begins later. `skerry bundle remove
+    --selector` writes it. It needs a hub and `skerry` of 0.7.0.
   waves[].name: The name of the wave, unique in the file.
   waves[].sites: Only sites with these labels.
   waves[].take: >-
@@ -95,6 +98,7 @@ defaults:
   offlineAtMost: no limit
   after[].soak: '`"0"`'
   lane: normal
+  exclusive: "`false`"
   waves[].sites: all that remain
   waves[].take: all that match
   waves[].upTo: no limit

@@ -4,7 +4,7 @@ import { ACTIONS, type ActionName, WEIGHTS_IN_REGIONS } from "./actions.ts";
 import { FEATURES } from "./pairs.ts";
 import { type Played, play, type Sequence } from "./play.ts";
 import { RELEASED_SCENES, SCENES, type Scene } from "./scenes.ts";
-import { withVariants } from "./variants.ts";
+import { judgeFileNames, withVariants } from "./variants.ts";
 
 export type Result = { sequence: Sequence; played: Played; isMerged: boolean };
 
@@ -115,6 +115,55 @@ export async function* sequencesInMotion(first: number, count: number, length: n
     const played = await play(start, { next, ignoresBreaches: true });
     const sequence = { ...start, actions: [...start.actions, ...actions] };
     yield { sequence, played: await withVariants(sequence, played), isMerged: false };
+  }
+}
+
+/** In a split rollout, a later release would rightly stop only in the part in which it fails. */
+const AFTER_A_SPLIT = new Set<ActionName>(["north reverts", "north goes back", "n3 moves", "n3 returns", "n4 opens"]);
+
+/**
+ * Random sequences of the scene `regions`, in which the file of the north is renamed or split. The
+ * new rollout repeats its waves, so each later action waits for them. In the end, a shop opens.
+ */
+export async function* sequencesWithNewFiles(first: number, count: number, length: number): AsyncGenerator<Result> {
+  for (let seed = first; seed < first + count; seed += 1) {
+    const random = new Random(seed);
+    const policy = random.pick(["pause", "revertAll"] as const);
+    const start: Sequence = { scene: "regions", policy, actions: random.pick(OPENINGS_IN_REGIONS) };
+    const isSplit = random.chance(0.4);
+    const actions: ActionName[] = [];
+    const choose = (possible: readonly ActionName[]): ActionName => {
+      const ofNorth = possible.filter((each) => each.startsWith("n"));
+      const lots = [...possible, ...ofNorth, ...ofNorth].filter((each) => each !== "north deletes its file");
+      return random.pick(lots.flatMap((each) => Array.from({ length: WEIGHTS_IN_REGIONS[each] ?? 0 }, () => each)));
+    };
+    let possible: readonly ActionName[] = [];
+    function* script(): Generator<ActionName> {
+      for (let step = 0; step < length; step += 1) {
+        yield choose(possible);
+        if (random.chance(0.5)) yield "wait";
+      }
+      yield* isSplit ? (["long wait", "north is split"] as const) : (["north is renamed"] as const);
+      for (let step = random.pick([0, 1, 2, 3]); step > 0; step -= 1) {
+        yield "long wait";
+        yield choose(isSplit ? possible.filter((each) => AFTER_A_SPLIT.has(each)) : possible);
+      }
+      yield "long wait";
+      if (possible.includes("n4 opens")) yield "n4 opens";
+    }
+    const names = script();
+    const next = (now: readonly ActionName[]): ActionName | null => {
+      possible = now;
+      const { done, value } = names.next();
+      if (!done) actions.push(value);
+      return done ? null : value;
+    };
+    const played = await play(start, { next, ignoresBreaches: true, skipsRecovery: true });
+    const sequence = { ...start, actions: [...start.actions, ...actions] };
+    // The first play changes no file. If it breaks a promise, it is no model for the second one.
+    if (played.atRest !== null && played.breaches.length > 0) continue;
+    const breaches = played.atRest === null ? played.breaches : await judgeFileNames(sequence, played.atRest);
+    yield { sequence, played: { ...played, breaches }, isMerged: false };
   }
 }
 

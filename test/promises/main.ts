@@ -6,7 +6,14 @@ import { parseOptions } from "../support/parse-options.ts";
 import { closeWith } from "../support/run-vitest.ts";
 import { CASES } from "./cases.ts";
 import { describe, describeClusters, describeHistory } from "./describe.ts";
-import { everySequence, playEach, type Result, seededSequences, sequencesInMotion } from "./explore.ts";
+import {
+  everySequence,
+  playEach,
+  type Result,
+  seededSequences,
+  sequencesInMotion,
+  sequencesWithNewFiles,
+} from "./explore.ts";
 import { exploreMoves, playOneMove } from "./moves/explore.ts";
 import { PROPERTIES } from "./oracle/properties.ts";
 import { pairsOfFeatures } from "./pairs.ts";
@@ -38,10 +45,12 @@ export async function main(args: string[]): Promise<void> {
       seeds: { type: "string" },
       seed: { type: "string", default: "1" },
       motion: { type: "string" },
+      files: { type: "string" },
       length: { type: "string" },
       play: { type: "string" },
       moves: { type: "string" },
       "play-move": { type: "string" },
+      reorganized: { type: "boolean", default: false },
     },
   });
   if (values.moves !== undefined)
@@ -49,7 +58,7 @@ export async function main(args: string[]): Promise<void> {
   if (values["play-move"] !== undefined) return playOneMove(values["play-move"]);
   rememberWindows();
   leaveOutSignatures();
-  if (values.play !== undefined) return playOne(values.play);
+  if (values.play !== undefined) return playOne(values.play, values.reorganized);
   if (values.planted) return playPlanted(values.name);
   if (values.cases) return playCases(values.name);
   if (values.compare !== undefined) return compareEnds(values.compare);
@@ -61,6 +70,11 @@ export async function main(args: string[]): Promise<void> {
   if (values.motion !== undefined)
     return report(
       [sequencesInMotion(Number(values.seed), Number(values.motion), Number(values.length ?? 10))],
+      values.ends,
+    );
+  if (values.files !== undefined)
+    return report(
+      [sequencesWithNewFiles(Number(values.seed), Number(values.files), Number(values.length ?? 5))],
       values.ends,
     );
   const [part = 1, parts = 1] = values.part.split("/").map(Number);
@@ -92,8 +106,14 @@ function rememberWindows(): void {
   );
 }
 
-async function playOne(text: string): Promise<void> {
-  const { trace, facts, breaches } = await playWithVariants(parseSequence(text), { isTraced: true });
+async function playOne(text: string, reorganizes: boolean): Promise<void> {
+  const sequence = parseSequence(text);
+  const { trace, facts, breaches } = reorganizes
+    ? {
+        ...(await play(sequence, { isTraced: true, reorganizes, ignoresBreaches: true, skipsRecovery: true })),
+        breaches: [],
+      }
+    : await playWithVariants(sequence, { isTraced: true });
   const lines =
     facts?.deeds.flatMap((deed) => (deed.did === "watch" ? { at: deed.at, text: `shown: ${deed.line}` } : [])) ?? [];
   for (const { at, text } of [...trace, ...lines].toSorted((a, b) => a.at - b.at))

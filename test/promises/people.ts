@@ -1,3 +1,4 @@
+import type { RunCommand } from "../../hub/people/commands.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -14,6 +15,20 @@ const MOMENT_MS = 4_000;
 /** Enough for the hub to answer a command. */
 const ANSWER_MS = 9;
 
+export interface Variant {
+  /** The sequence is played as if this rollout did not exist. */
+  without?: string;
+  /** People really rename and split their files. */
+  reorganizes?: boolean;
+}
+
+/** One of the files among which people have divided a rollout. */
+interface Part {
+  name: string;
+  /** The file selects only these of the rollout's sites. Left out: it selects all of them. */
+  only?: readonly string[] | undefined;
+}
+
 /** Commits and commands. Each takes a moment, and is noted for the oracle. */
 export class People {
   readonly world: World;
@@ -24,12 +39,18 @@ export class People {
   private readonly policy: Policy;
   /** The hub gets no commit and no command for this rollout, but they take their time. */
   private readonly absent: string | undefined;
+  /** If this is false, people only spend the time of a reorganization, and leave their files. */
+  private readonly reorganizes: boolean;
+  /** By rollout: the files that have taken the place of its first file. */
+  private readonly parts = new Map<string, readonly Part[]>();
+  private reorganizations = 0;
   private requests = 0;
   /** The last command, if the hub has accepted it, and people have done nothing since. */
   private last: { did: Deed["did"]; send(): Promise<unknown> } | null = null;
 
-  constructor(world: World, policy: Policy, absent?: string) {
-    this.absent = absent;
+  constructor(world: World, policy: Policy, { without, reorganizes = false }: Variant = {}) {
+    this.absent = without;
+    this.reorganizes = reorganizes;
     this.world = world;
     this.policy = policy;
   }
@@ -78,7 +99,7 @@ export class People {
     this.last = null;
     for (const [rollout, file] of Object.entries(files)) {
       this.files.set(rollout, [...this.history(rollout), file]);
-      if (rollout !== this.absent) world.repository.commit(rollout, file && rolloutText(file, this.policy), "ada");
+      if (rollout !== this.absent) this.write(rollout, file);
     }
     world.hub.pollRepository();
     // The hub waits a second for more pushes.
@@ -92,6 +113,23 @@ export class People {
     }
     await world.pass(MOMENT_MS - 999);
     for (const commit of commits) commit.refusal = refusalOf(world.hub.read(), commit.rollout);
+  }
+
+  /**
+   * Replaces the files of a rollout with a new file for each group of sites, or with one for all of
+   * them. Later commits and commands go to all new files. Before the last wait, both files exist.
+   */
+  async reorganize(rollout: string, groups: readonly Part["only"][], { copiesFirst = false } = {}): Promise<void> {
+    const { world, reorganizes } = this;
+    const old = this.partsOf(rollout);
+    const parts = groups.map((only) => ({ name: `${rollout}${(this.reorganizations += 1)}`, only }));
+    if (reorganizes) {
+      this.parts.set(rollout, parts);
+      this.write(rollout, this.file(rollout));
+    }
+    if (copiesFirst) await this.push();
+    for (const { name } of reorganizes ? old : []) world.repository.commit(name, null, "ada");
+    await this.push();
   }
 
   /**
@@ -132,28 +170,27 @@ export class People {
 
   rollout(verb: RunVerb, rollout = "pos", { isLimited = false } = {}): Promise<void> {
     const { world } = this;
-    const run = this.lastRun(rollout);
-    const leftOut = verb === "revert" ? world.hub.previewRollback(run)?.left.map(({ site }) => site) : undefined;
+    const preview = verb === "revert" ? world.hub.previewRollback(this.lastRun(rollout)) : null;
+    const leftOut = preview?.left.map(({ site }) => site);
     // Whoever has started a run cannot approve it.
     const request = {
-      run,
       verb,
       isLimited,
       ...this.signature(),
       ...(verb === "approve" && { wave: "first", who: "bob" }),
     };
-    return this.command({ did: verb, rollout, isLimited, ...(leftOut && { leftOut }) }, () => world.hub.act(request));
+    return this.command({ did: verb, rollout, isLimited, ...(leftOut && { leftOut }) }, this.sender(rollout, request));
   }
 
   /** As `skerry rollout start --records-only`. */
   startRecords(rollout = "pos"): Promise<void> {
-    const request = { run: this.lastRun(rollout), verb: "start", recordsOnly: true, ...this.signature() } as const;
-    return this.command({ did: "start records", rollout }, () => this.world.hub.act(request));
+    const request = { verb: "start", recordsOnly: true, ...this.signature() } as const;
+    return this.command({ did: "start records", rollout }, this.sender(rollout, request));
   }
 
   skip(site: string, rollout: string): Promise<void> {
-    const request = { run: this.lastRun(rollout), verb: "skip", site, ...this.signature() } as const;
-    return this.command({ did: "skip", rollout, site }, () => this.world.hub.act(request));
+    const request = { verb: "skip", site, ...this.signature() } as const;
+    return this.command({ did: "skip", rollout, site }, this.sender(rollout, request));
   }
 
   fleet(verb: FleetVerb): Promise<void> {
@@ -224,6 +261,20 @@ export class People {
       deed.did === "site hold" && !isReleasedAfter(deed.site, index) ? deed.site : [],
     );
     return [...new Set(sites)];
+  }
+
+  private partsOf(rollout: string): readonly Part[] {
+    return this.parts.get(rollout) ?? [{ name: rollout }];
+  }
+
+  private write(rollout: string, file: RolloutFile | null): void {
+    for (const { name, only } of this.partsOf(rollout))
+      this.world.repository.commit(name, file && rolloutText(file, this.policy, only), "ada");
+  }
+
+  private sender(rollout: string, request: Omit<RunCommand, "run">): () => Promise<unknown> {
+    const runs = this.partsOf(rollout).map(({ name }) => this.lastRun(name));
+    return () => Promise.all(runs.map((run) => this.world.hub.act({ ...request, run })));
   }
 
   private lastRun(rollout: string): string {

@@ -12,6 +12,7 @@ import type * as historyOf from "../../hub/rollout/history.ts";
 import type * as membershipOf from "../../hub/rollout/membership.ts";
 import type * as wayOf from "../../hub/rollout/rollback-plan.ts";
 import type * as startOf from "../../hub/rollout/start-run.ts";
+import type * as successionOf from "../../hub/rollout/succession.ts";
 import type * as verbOf from "../../hub/rollout/verb-rules.ts";
 import type * as conditionOf from "../../hub/views/site-condition.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
@@ -266,5 +267,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       ...real(...given),
       passed: [],
     })),
+  },
+  {
+    name: "a renamed file inherits nothing",
+    promise: "file names do not matter",
+    sequence: "regions, pause: north releases, wait, north is renamed, wait, north reverts, n4 opens",
+    functions: replacing<typeof successionOf.withSuccession>(
+      "hub/rollout/succession.ts withSuccession",
+      () => (run) => run,
+    ),
   },
 ];

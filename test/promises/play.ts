@@ -1,7 +1,7 @@
 import { ACTIONS, type ActionName, actionsOf } from "./actions.ts";
 import type { Breach, Facts } from "./oracle/facts.ts";
 import { judge, withoutTimes } from "./oracle/oracle.ts";
-import { People } from "./people.ts";
+import { People, type Variant } from "./people.ts";
 import { REGIONS, shopsReturn } from "./regions.ts";
 import type { Policy } from "./rollout-text.ts";
 import { begin, SCENES, type Scene, sitesReturn } from "./scenes.ts";
@@ -28,9 +28,7 @@ export interface Played {
   trace: World["trace"]["lines"];
 }
 
-export interface PlayOptions {
-  /** The sequence is played as if this rollout did not exist. */
-  without?: string;
+export interface PlayOptions extends Variant {
   isTraced?: boolean;
   skipsRecovery?: boolean;
   /** The fleet comes to rest, also after a broken promise. */
@@ -52,7 +50,7 @@ const LONG_REST_MS = 28 * 60_000;
  */
 export async function play({ scene, policy, actions }: Sequence, options: PlayOptions = {}): Promise<Played> {
   const world = new World(options.isTraced === true);
-  const people = new People(world, policy, options.without);
+  const people = new People(world, policy, options);
   const played: Played = {
     breaches: [],
     facts: null,

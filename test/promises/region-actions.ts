@@ -1,4 +1,4 @@
-import { isEarlier, isOlder, type RolloutFile, type RunVerb, type Shown, type Signed } from "./oracle/facts.ts";
+import { isEarlier, isOlder, type RolloutFile, type RunVerb, type Shown, type Signed, WINDOW } from "./oracle/facts.ts";
 import { isAllowed } from "./oracle/texts.ts";
 import type { People } from "./people.ts";
 import { fileFor, OTHER, REGIONS, type Region, SHOPS, shopsReturn } from "./regions.ts";
@@ -38,6 +38,7 @@ function publishHotfix({ world }: People, of: string): string {
 /** Commits to the file of a region. */
 function commitsOf(region: Region) {
   const [, frail, traveller] = SHOPS[region];
+  const halves = [SHOPS[region].slice(0, 1), [...SHOPS[region].slice(1), ...SHOPS[OTHER[region]]]];
   const hasFile = (people: People) => people.history(region).at(-1) !== null;
   const edit = (weight: number, change: (people: People) => Partial<RolloutFile>, isPossible = hasFile) =>
     action(weight, (people) => people.edit(change(people), region), isPossible);
@@ -91,6 +92,14 @@ function commitsOf(region: Region) {
     "has a pace": setting(0, { pace: { perMinute: 1 } }),
     "ignores late shops": setting(0, { ignoresLate: true }),
     "comes second": setting(0, { after: OTHER[region] }),
+    /** These three change the files only in a variant of the sequence. */
+    "is renamed": action(0, (people) => people.reorganize(region, [undefined]), hasFile),
+    "is copied and deleted": action(
+      0,
+      (people) => people.reorganize(region, [undefined], { copiesFirst: true }),
+      hasFile,
+    ),
+    "is split": action(0, (people) => people.reorganize(region, halves), hasFile),
     /** A broader rollout brings the version of this region to both regions. */
     "shares its version": action(0, (people) => people.push({ all: fileFor(REGIONS, people.file(region).version) })),
   };
@@ -179,6 +188,8 @@ export const REGION_ACTIONS = {
   ...by("n2", eventsAt("n2", 0)),
   ...by("n3", eventsAt("n3", 1)),
   ...by("s3", eventsAt("s3", 1)),
+  /** A run has time for all its waves, even if it has a window. */
+  "long wait": action(0, ({ world }) => world.pass(2 * WINDOW.everyMs)),
   "n4 opens": opening("north"),
   "s4 opens": opening("south"),
   "both raise a value": action(4, async (people) => {

@@ -233,6 +233,28 @@ export const REGION_CASES: readonly Case[] = [
     ends: { others: "v1.2.0" },
   },
   {
+    name: "a file that is renamed half way through a run goes on to the end",
+    sequence: "regions, pause: north releases, north is renamed, wait, n4 opens",
+    ends: { n1: "v1.2.0", n2: "v1.2.0", n3: "v1.2.0", n4: "v1.2.0", others: "v1.1.0" },
+  },
+  {
+    name: "a file that is split during a pause stays paused",
+    sequence: "regions, pause: north releases, north pauses, north is split, n4 opens",
+    ends: { n1: "v1.2.0", others: "v1.1.0" },
+  },
+  {
+    name: "a late shop catches up after a reverted file was copied, and then deleted",
+    sequence:
+      "regions, pause: n3 leaves, north releases, wait, north releases, north reverts, north is copied and deleted, n4 opens",
+    ends: { n1: "v1.2.0", n2: "v1.2.0", n3: "v1.2.0", n4: "v1.2.0", others: "v1.1.0" },
+  },
+  {
+    name: "a renamed file ignores the same late shops, and skips the same shops",
+    sequence:
+      "regions, pause: north ignores late shops, north releases, north skips shop 3, wait, n4 opens, north is renamed",
+    ends: { n1: "v1.2.0", n2: "v1.2.0", n4: "nothing", others: "v1.1.0" },
+  },
+  {
     name: "a revert blocks the same candidate in the other region",
     sequence: "regions, pause: north releases, south follows, north reverts",
     ends: { s1: "v1.2.0", others: "v1.1.0" },

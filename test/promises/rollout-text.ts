@@ -6,8 +6,8 @@ export type Policy = "pause" | "revertAll";
 /** The label of a site that no file selects. */
 export const CLOSED = { state: "closed" };
 
-/** The content of `rollouts/<name>.yaml`. */
-export function rolloutText(file: RolloutFile, policy: Policy): string {
+/** The content of `rollouts/<name>.yaml`. With `only`, it has one wave of no other sites. */
+export function rolloutText(file: RolloutFile, policy: Policy, only?: readonly string[]): string {
   const { bundle, version, replicas, sites, soakMs, after, hasWindow, pace, minSample = 1, comment = "" } = file;
   const approval = file.needsApproval && { approve: 1 };
   const waves = [
@@ -18,6 +18,7 @@ export function rolloutText(file: RolloutFile, policy: Policy): string {
   const matchExpressions = [
     { key: file.regions === undefined ? "name" : "region", operator: "In", values: file.regions ?? sites },
     { key: "state", operator: "NotIn", values: [CLOSED.state] },
+    ...(only === undefined ? [] : [{ key: "name", operator: "In", values: only }]),
   ];
   const content = {
     kind: "Rollout/v1",
@@ -25,7 +26,7 @@ export function rolloutText(file: RolloutFile, policy: Policy): string {
     version,
     sites: { matchExpressions },
     ...(replicas > 0 && { values: { REPLICAS: replicas } }),
-    waves: [...(soakMs === undefined ? [] : waves), { name: "rest" }],
+    waves: [...(soakMs === undefined || only !== undefined ? [] : waves), { name: "rest" }],
     quorum: "10%",
     // oxlint-disable-next-line unicorn/no-thenable -- the file's own key, and never a function
     failure: { over: "0%", minSample, then: policy },

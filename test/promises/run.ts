@@ -6,11 +6,14 @@
  *  npm run promises -- --pairs [--moments N] [--part I/N]        every pair of features
  *  npm run promises -- --seeds N [--length N]                    longer sequences, each from one seed
  *  npm run promises -- --motion N [--length N]                   the same for two regions in motion
+ *  npm run promises -- --files N [--length N]                    the same with a file that is renamed or split
  *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
  *  npm run promises -- --moves N [--length N]                    an object moves to another bundle, at one site
  *  npm run promises -- --play-move "ACTION, ACTION"              one such sequence
  *  npm run promises -- --cases                                   sequences with a written result
  *  npm run promises -- --planted                                 the oracle must notice each planted bug
+ *
+ * With `--play`, `--reorganized` shows the variant in which the files are really renamed or split.
  *
  * `--ends FILE` writes what the clusters held in each sequence. `--compare FILE` plays these
  * sequences again, in another checkout, and lists each difference.

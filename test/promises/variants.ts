@@ -1,4 +1,4 @@
-/** Two properties compare a sequence with a variant of it that must end in the same way. */
+/** Three properties compare a sequence with a variant of it that must end in the same way. */
 import type { ActionName } from "./actions.ts";
 import type { Breach, Facts } from "./oracle/facts.ts";
 import { endsWithTwoStepsBack, hasNoWayBack, isMereNeighbour, judgeSameEnds } from "./oracle/properties.ts";
@@ -15,7 +15,11 @@ export async function playWithVariants(sequence: Sequence, options: PlayOptions 
 export async function withVariants(sequence: Sequence, played: Played): Promise<Played> {
   const { atRest, breaches } = played;
   if (atRest === null) return played;
-  const more = [...(await judgeNeighbours(sequence, atRest)), ...(await judgeStepsBack(sequence, atRest))];
+  const more = [
+    ...(await judgeNeighbours(sequence, atRest)),
+    ...(await judgeStepsBack(sequence, atRest)),
+    ...(await judgeFileNames(sequence, atRest)),
+  ];
   return { ...played, breaches: [...breaches, ...more] };
 }
 
@@ -50,6 +54,12 @@ async function judgeStepsBack(sequence: Sequence, atRest: Facts): Promise<Breach
     breaches.push(...judgeSameEnds(kind, shops, inOne, inTwo));
   }
   return breaches;
+}
+
+export async function judgeFileNames(sequence: Sequence, atRest: Facts): Promise<Breach[]> {
+  if (!sequence.actions.some((name) => / is (renamed|copied and deleted|split)$/.test(name))) return [];
+  const kind = "file names do not matter: a site ends differently if a file is renamed or split";
+  return [...judgeSameEnds(kind, Object.values(SHOPS).flat(), atRest, await endOf(sequence, { reorganizes: true }))];
 }
 
 async function endOf(sequence: Sequence, options: PlayOptions = {}): Promise<Facts> {

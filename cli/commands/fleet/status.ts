@@ -18,7 +18,6 @@ import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts"
 import { type KeptGroup, keptGroups, keptGroupText } from "../../../hub/common/texts/kept-objects.ts";
 import { CONDITION, failedFirst, formatCount, phaseLabel, runVersion } from "../../../hub/common/texts/labels.ts";
 import { describeHealth, isOrAre } from "../../../hub/common/texts/site-health.ts";
-import { delaysOf } from "../../../hub/common/texts/site-problems.ts";
 import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
@@ -67,7 +66,7 @@ export function fleetStatusCommand(context: CliContext): Command {
         [...reason.split("\n"), ...(next ? [next] : [])].map((line) => `    ${line}`),
       );
     const named = new Set(items.flatMap(({ sites = [] }) => sites));
-    const delayed = fleet.sites.filter((site) => !named.has(site.id) && delaysOf(site).length > 0);
+    const delayed = fleet.sites.filter((site) => !named.has(site.id) && site.behind?.length);
     context.print(behindLines(delayed, fleet), "");
     context.printDetails(headRows(status, fleet));
     if (status.rollouts.length > 0) {
@@ -86,12 +85,12 @@ export function fleetStatusCommand(context: CliContext): Command {
 /** Each failed site can have a message of its own, so the list has a limit. */
 const MAX_BEHIND_LINES = 20;
 
-/** Lists the sites that are behind and need no person. Sites with the same reasons share a line. */
+/** Lists the sites that are behind, and are in no item. Sites with the same reasons share a line. */
 function behindLines(delayed: readonly SiteView[], { sites, runs }: FleetView): string[] {
   if (delayed.length === 0) return [];
   const describe = ({ rollout, bundle, message }: BehindView): string =>
     hasSeveralRollouts(bundle, runs) ? `${message} (rollout ${rollout})` : message;
-  const groups = [...Map.groupBy(delayed, (site) => delaysOf(site).map(describe).join("; also: "))];
+  const groups = [...Map.groupBy(delayed, ({ behind = [] }) => behind.map(describe).join("; also: "))];
   const lines = groups
     .toSorted(([, a], [, b]) => b.length - a.length)
     .map(

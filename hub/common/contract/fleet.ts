@@ -410,7 +410,10 @@ export const rolloutView = z.object({
   version: z.nullable(version),
   /** Is true if the file was deleted from the fleet repository. */
   deleted: z.boolean(),
-  /** Is true if the rollout has removed its bundle from all sites. Lists then hide the rollout. */
+  /**
+   * Is true if the rollout has removed its bundle from all sites, or has ended after its file was
+   * deleted. Lists then hide the rollout.
+   */
   removed: z.optional(z.boolean()),
   /** Says why the current file starts no run. */
   refused: z.nullable(z.string()),

@@ -28,6 +28,7 @@ export const ROLLOUT_WARNINGS = [
   "stable-stopped", // the stable version was reverted or aborted
   "after-stopped", // the candidate waits for a rollout in `after` that has stopped the version
   "outrun", // several runs in a row were superseded before their last wave
+  "file-deleted", // the rollout has no file any more, but still serves sites
 ] as const;
 
 const rolloutWarning = z.object({ code: z.string(), title: z.string(), message: z.string(), next: z.string() });

@@ -19,6 +19,7 @@ const BEHIND_IN_WARNING: ReadonlyMap<string, readonly string[]> = new Map<Rollou
   [CATCH_UP_PAUSED, ["failed", "failures"]],
   ["stable-stopped", ["stopped"]],
 ]);
+const FILE_DELETED: RolloutWarningCode = "file-deleted";
 const FAILED_OUTCOMES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 const MAX_ALARMS = 5;
 const BAD = { tone: "bad", icon: "cross" } as const satisfies { tone: string; icon: IconName };
@@ -41,6 +42,7 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
     ...crashItems(fleet),
     ...failedFirst(fleet.runs, (run) => run)
       .filter((run) => verdictOf(run).needsPerson && !waitsOnlyForFleet(run, fleet) && !isToldByCrashes(run))
+      .filter((run) => !waitsOnlyForFile(run, fleet))
       .map((run) => runItem(run, fleet)),
     ...rolloutWarnings(fleet),
     ...pausedFleet(fleet),
@@ -77,6 +79,17 @@ function waitsOnlyForFleet(run: RunView, { paused, restored }: FleetView): boole
     ({ kind }) => kind !== "fleet" && (kind !== "restore" || restored === undefined),
   );
   return !judgeRun({ status: run.because, blockers: others }).needsPerson;
+}
+
+/** The rollout of a deleted file has a warning of its own, which names its sites. */
+function waitsOnlyForFile(run: RunView, { rollouts, runs }: FleetView): boolean {
+  const warnings = rollouts.find(({ name }) => name === run.rollout)?.warnings ?? [];
+  const blockers = blockersOf(run);
+  // The item of the run says how the run that waits behind it can continue.
+  const isAwaited = runs.some(({ because }) => because.kind === "queued" && because.run === run.id);
+  return (
+    warnings.some(({ code }) => code === FILE_DELETED) && blockers.every(({ kind }) => kind === "file") && !isAwaited
+  );
 }
 
 export function pausedFleet({ paused, freezes = [] }: FleetView): AttentionItem[] {

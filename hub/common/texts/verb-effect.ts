@@ -98,6 +98,8 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "revert":
       return `The sites of this run go back to the ${run.recordsOnly ? "site record" : "version"} that they had before.`;
     case "abort":
+      if (!isVerbAllowed(verb, run.phase))
+        return "The rollout has no file, and ends. Its sites keep what they run, and new sites get nothing from it.";
       return `The run ends. ${without} will not get this version, and the others keep it until a new commit changes it.`;
     case "start":
       return `A new run assigns the version in the rollout file to ${formatCount(all, "site")}, with their current site records.`;

@@ -31,7 +31,9 @@ export function nextProgress(
   if (rollbackPlan?.run.id === run.id) return progressOfRollback(before, rollbackPlan, site, desired, context);
   if (before.rollbackTo !== undefined) return progressAfterRollback(before, site, desired, context);
   if (before.outcome === "skipped") return before;
-  if (run.catchUp !== undefined) return progressOfCatchUp(before, site, desired, context);
+  // The stable run of a deleted file can serve the sites of its successor before it is superseded.
+  if (run.catchUp !== undefined || desired.catchUp?.stable.run.id === run.id)
+    return progressOfCatchUp(before, site, desired, context);
   return isFinal(run) ? before : withHealthMarks(before, evaluate(before, site, desired, context), site, context);
 }
 

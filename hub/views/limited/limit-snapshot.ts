@@ -64,13 +64,14 @@ function limitDependency(dependency: Dependency): Dependency {
 }
 
 function limitStanding(standing: Standing, { grants, members }: RunLimits): Standing {
-  const { bundle, stable } = standing;
+  const { bundle, stable, serves } = standing;
   const isVisible = (site: string): boolean =>
     grants.some((grant) => covers(grant, { bundle, labels: members.get(site)?.labels ?? null }));
   const behind = new Map([...standing.behind].filter(([site]) => isVisible(site)));
-  if (stable?.pausedBy == null || !("failed" in stable.pausedBy)) return { ...standing, behind };
+  const limited = { ...standing, behind, ...(serves && { serves: new Set([...serves].filter(isVisible)) }) };
+  if (stable?.pausedBy == null || !("failed" in stable.pausedBy)) return limited;
   const failed = stable.pausedBy.failed.filter(({ site }) => isVisible(site));
-  return { ...standing, behind, stable: { ...stable, pausedBy: { ...stable.pausedBy, failed } } };
+  return { ...limited, stable: { ...stable, pausedBy: { ...stable.pausedBy, failed } } };
 }
 
 /**

@@ -70,7 +70,7 @@ describe("PostgreSQL", NEEDS_POSTGRES, () => {
       url,
     );
     const store = await open();
-    expect(await store.load()).toMatchObject({ meta: { isUnconverted: true }, runs: [run("r1")], archive: [] });
+    expect(await store.load()).toMatchObject({ meta: { storedBefore: "0.6.0" }, runs: [run("r1")], archive: [] });
     await (await writerOf(store)).commit("second", { archive: [archived("r1")] });
     expect(await store.load()).toMatchObject({ runs: [], archive: [archived("r1")] });
     await store.close();

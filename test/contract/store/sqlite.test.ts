@@ -80,7 +80,7 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 14,
+      version: 15,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
@@ -94,10 +94,10 @@ describe("on the disk", () => {
         freezes: [],
         archive: [],
         crashes: [],
-        programs: [{ schema: 14, version: VERSION }],
+        programs: [{ schema: 15, version: VERSION }],
       },
     });
-    expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, isUnconverted: true }, 6]);
+    expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, storedBefore: "0.6.0" }, 6]);
   });
 
   it("writes less than twice the size of the sites that a commit stores", async () => {

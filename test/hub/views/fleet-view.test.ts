@@ -221,14 +221,13 @@ describe("a run", () => {
   });
 });
 
-it("a rollout shows that its file was deleted or refused", () => {
+it("a rollout shows that its file was refused, and a deleted file without a run is not listed", () => {
   const rollouts = [
     { name: "pos", commit: "c1", sha256: null, version: "1.2.0", refused: null },
     { name: "kiosk", commit: "c2", sha256: "00".repeat(32), version: null, refused: "schema: unknown key" },
   ];
   expect(fleetView(snapshotOf({ rollouts })).rollouts).toEqual([
     { name: "kiosk", commit: "c2", version: null, deleted: false, refused: "schema: unknown key" },
-    { name: "pos", commit: "c1", version: "1.2.0", deleted: true, refused: null },
   ]);
 });
 

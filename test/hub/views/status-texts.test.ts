@@ -79,12 +79,10 @@ test("a run that waits for windows says when the first one opens, and each site 
   expect(lab.row("s-1")?.bundles[0]?.why).toContain("the window opens at 2027-01-01T02:00:00Z");
 });
 
-test("the advice after a rollout file was renamed lets the new rollout continue", async () => {
+test("a rollout file that is renamed during a run needs no person", async () => {
   const lab = await ShopLab.running();
   await lab.release("1.1.0", SOAKING);
   await lab.push({ tills: { version: "1.1.0" } });
-  expect(lab.view("pos-2")?.next).toMatch(/rollout abort pos .* and then `skerry rollout start tills /);
-  await lab.follow(lab.view("pos-2")?.next);
   expect([lab.site("s-4").version("pos"), lab.attention()]).toEqual(["1.1.0", []]);
 });
 

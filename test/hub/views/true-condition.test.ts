@@ -118,7 +118,9 @@ describe("a site outside the scope of a version", () => {
   test("says that the bundle stays behind, and how to remove it", () => {
     const fleet = { bundles, runs: [seen(runOf({ "s-1": [0, "succeeded"] }, completed))] };
     expect(shown(inRegion("north"), fleet)).toEqual(WELL);
-    const why = [expect.stringMatching(/^keeps pos without updates: the site has left its scope.*`remove: true`/)];
+    const why = [
+      expect.stringMatching(/^keeps pos without updates: the site has left its scope.*bundle remove pos --selector/),
+    ];
     expect(shown(inRegion("south"), fleet)).toEqual({ ...WELL, why });
   });
 

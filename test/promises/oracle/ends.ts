@@ -18,9 +18,16 @@ export function* judgeRest(past: Past): Generator<Breach> {
         yield { kind: "1: a site loses the bundle that its version requires", detail: `${site} runs ${name(last)}` };
     }
   for (const wish of past.intent.wishes.values()) {
+    if (mayHaveEnded(past, wish)) continue;
     yield* judgeRun(past, wish);
     for (const site of past.selected(wish.file)) if (isOwner(past, wish, site)) yield* judgeBehind(past, wish, site);
   }
+}
+
+/** A rollout without a file ends by `abort`, or when no site belongs to it any more. */
+function mayHaveEnded(past: Past, wish: Wish): boolean {
+  if (wish.badFile?.refused !== null) return false;
+  return wish.badFile.isEnded === true || !past.selected(wish.file).some((site) => isOwner(past, wish, site));
 }
 
 function* judgeRollback(past: Past, site: string, history: readonly Held[]): Generator<Breach> {

@@ -403,9 +403,13 @@ function rollbacksOfRun({ intent }: Past, wish: Wish): Rollback[] {
   return ofRollout.filter(({ release }) => releases.some((each) => isSame(each, release)));
 }
 
-/** It ends the run, and the rollbacks that the run stands for. */
+/** It ends the run, and the rollbacks that the run stands for. Without a file, the rollout ends. */
 function abort(past: Past, wish: Wish): void {
   const { now } = past;
+  if (wish.badFile?.refused === null) {
+    wish.badFile.isEnded = true;
+    if (["completed", "reverted", "aborted"].includes(wish.phase)) return;
+  }
   Object.assign(wish, { end: "abort", pauses: new Set() });
   const ended = rollbacksOfRun(past, wish).filter(({ isOfRecords }) => wish.beneath === null || isOfRecords);
   for (const rollback of ended) if (rollback.force === "owed") rollback.force = "aborted";

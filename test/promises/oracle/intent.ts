@@ -26,8 +26,8 @@ export interface Wish {
   brings: "version" | "records" | "nothing" | "either";
   end: "revert" | "abort" | null;
   pauses: Set<"person" | "failure" | "restore">;
-  /** The file is deleted, or it is `refused`. */
-  badFile: { refused: RolloutFile | null; isPassed?: true } | null;
+  /** The file is deleted, or it is `refused`. `isEnded`: a person has ended the whole rollout. */
+  badFile: { refused: RolloutFile | null; isPassed?: true; isEnded?: true } | null;
   /** The pauses of the fleet that a person has let the rollout pass, and when. */
   passes: Map<FleetPause, number>;
   /** The run had begun when staging took its version back, and a person has resumed it. */

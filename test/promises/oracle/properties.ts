@@ -1,4 +1,4 @@
-/** These four properties hold whatever the rules for waves, pauses and catching up are. */
+/** These properties hold whatever the rules for waves, pauses and catching up are. */
 import type { Step } from "./admission.ts";
 import { type Breach, type Facts, isCommitted, name } from "./facts.ts";
 import { replay, stepsBack } from "./follow.ts";
@@ -7,7 +7,13 @@ import { rollbacksOf, wayBack } from "./returns.ts";
 import { isInFleetStatus, readLine, statusLine } from "./texts.ts";
 
 /** The kind of a breach begins with the name of its property. */
-export const PROPERTIES = ["twins agree", "neighbours do not matter", "no detours", "steps back add up"] as const;
+export const PROPERTIES = [
+  "twins agree",
+  "neighbours do not matter",
+  "no detours",
+  "steps back add up",
+  "file names do not matter",
+] as const;
 
 /**
  * Sites that the same files select run the same release at rest, or `fleet status` names them. A
@@ -16,7 +22,9 @@ export const PROPERTIES = ["twins agree", "neighbours do not matter", "no detour
 export function* judgeTwins(past: Past): Generator<Breach> {
   const { clusters, shown } = past.facts;
   for (const [bundle, histories] of clusters) {
-    const wishes = [...past.intent.wishes.values()].filter(({ file }) => file.bundle === bundle);
+    const wishes = [...past.intent.wishes.values()].filter(
+      ({ file, badFile }) => file.bundle === bundle && !badFile?.isEnded,
+    );
     const wishesOf = (site: string) => wishes.filter(({ file }) => past.selects(file, site));
     const isSettled = (site: string) =>
       wishesOf(site).every(({ rollout, beneath }) =>
