@@ -10,6 +10,7 @@ import { splitImage } from "../build/images/image-name.ts";
 import type { CliContext } from "../context.ts";
 import type { HubOptions } from "../hub-client.ts";
 import { mainSizeWarnings } from "../release/main-size.ts";
+import { requireExclusiveRollouts } from "../release/partial-removal.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
 import { rolloutsOf } from "../release/rollout-files.ts";
 import { release } from "../release/run-release.ts";
@@ -99,12 +100,15 @@ export function releaseCommand(context: CliContext): Command {
 
 export function bundleRemoveCommand(context: CliContext): Command {
   const command = new Command("remove")
-    .description("release a version that deletes the bundle everywhere, in the waves of its rollouts")
-    .argument("<name>", "folder in bundles/");
+    .description("release a version that deletes the bundle everywhere, or at some sites, in waves")
+    .argument("<name>", "folder in bundles/")
+    .option("-l, --selector <labels>", "only from the sites with these labels, as for kubectl");
   return withWatchOptions(withCommitOptions(command)).action(
-    async (folder: string, options: CommitOptions & WatchOptions) => {
+    async (folder: string, options: CommitOptions & WatchOptions & { selector?: string }) => {
       const signing = await openSigningContext(context, options);
-      await finish(signing, [await release(signing, { folder, images: [], remove: true }, options)], options);
+      if (options.selector !== undefined) await requireExclusiveRollouts(context);
+      const request = { folder, images: [], remove: true, selector: options.selector };
+      await finish(signing, [await release(signing, request, options)], options);
     },
   );
 }

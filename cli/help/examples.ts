@@ -18,7 +18,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry bundle prune-images --to /srv/mirror --keep 2",
   ],
   "bundle publish": ["skerry bundle publish pos@1.4.2", "skerry bundle publish pos@1.4.2 --to /media/stick"],
-  "bundle remove": ["skerry bundle remove signage --watch"],
+  "bundle remove": ["skerry bundle remove signage --watch", "skerry bundle remove pos --selector region=west --watch"],
   "bundle render": ["skerry bundle render pos@1.4.2 --site s-0017"],
   "bundle show": ["skerry bundle show pos@1.4.2"],
   "bundle sign": ["skerry bundle sign pos@1.4.2 --key ~/.ssh/id_ed25519"],

@@ -32,9 +32,14 @@ export function chooseVersion(built: BundleManifest, known: KnownVersions, wante
       fix: "name another version, or leave --version out: a published version is never replaced",
     });
   }
-  let next = taken[0] ?? named;
+  return nextVersion(taken, [named, ...deployed]);
+}
+
+/** Returns a free version above the newest of `taken`, and above those in `deployed`. */
+export function nextVersion(taken: readonly string[], deployed: readonly string[]): string {
+  let next = taken[0] as string;
   // The newest version may be a hotfix, and a lower number would revert what is deployed.
-  for (const other of [named, ...deployed]) if (taken.includes(other) && isHigherVersion(other, next)) next = other;
+  for (const other of deployed) if (taken.includes(other) && isHigherVersion(other, next)) next = other;
   while (taken.includes(next)) next = raiseLastNumber(next);
   return next;
 }

@@ -4,7 +4,7 @@ import { readHistory } from "../git/bundle-history.ts";
 import { findVersion } from "../inspect/versions.ts";
 import type { Checkout } from "./checkout.ts";
 import type { ReleasePlan } from "./plan-release.ts";
-import { type RolloutOfBundle, rolloutsOf } from "./rollout-files.ts";
+import { type RolloutOfBundle, rolloutsOf, withoutPartialRemovals } from "./rollout-files.ts";
 import { hasJobs } from "./unseen-changes.ts";
 
 /**
@@ -14,7 +14,10 @@ import { hasJobs } from "./unseen-changes.ts";
 export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Promise<string[]> {
   const { name, version, outdated, isPublished } = plan;
   const { repository } = checkout;
-  const rollouts = await rolloutsOf(checkout, name);
+  const rollouts = await withoutPartialRemovals(checkout, await rolloutsOf(checkout, name));
+  // The order of versions does not matter to the sites that lose the bundle.
+  if (plan.built.manifest.remove === true && !outdated.some(({ file }) => rollouts.some((each) => each.file === file)))
+    return [];
   const higher = rollouts.filter(({ deployed }) => isHigherVersion(deployed ?? "", version));
   const back = higher.filter(({ file }) => outdated.some((each) => each.file === file));
   const warnings = back.map(({ file, deployed }) => `${file} steps back to ${version}, which reverts ${deployed}`);

@@ -23,6 +23,7 @@ import { editYaml, withVersion } from "./edit-yaml.ts";
 import { AGENT_BUNDLE, agentDelegation, firstDelegation, namespacesOf, withDelegation } from "./extend-root.ts";
 import { firstBundleYaml, secretVariablesLine } from "./first-files.ts";
 import { isHalfSigned } from "./half-signed.ts";
+import { openPartialRemoval } from "./partial-removal.ts";
 import { repairLines } from "./repair-keys.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
 import { readSecondKey, withSecondKey } from "./second-key.ts";
@@ -42,6 +43,8 @@ export interface ReleaseRequest {
   version?: string | undefined;
   /** If this is true, the released version removes the bundle from its sites. */
   remove?: boolean;
+  /** With `remove`, only the sites with these labels lose the bundle. */
+  selector?: string | undefined;
   /** If this is true, the delegation is widened to what the objects need. */
   delegate?: boolean | undefined;
   /** Names the file of a second key, for a delegation that needs two signatures. */
@@ -74,6 +77,8 @@ export interface ReleasePlan {
   outdated: RolloutOfBundle[];
   /** People have changed these rollouts from this version to another one. */
   wentBack: RolloutOfBundle[];
+  /** If only some sites lose the bundle, this line names them. */
+  summary: string | undefined;
 }
 
 /** Builds and checks everything that a release needs, without changing any file. */
@@ -86,16 +91,18 @@ export async function planRelease(
   const { printNotes } = context;
   const { repository } = checkout;
   const opened = await openBundle(context, repository, request.folder);
-  const file = `${opened.path}/bundle.yaml`;
+  const { selector } = request;
+  const partial = selector === undefined ? null : await openPartialRemoval(checkout, roots, opened, selector);
+  const file = `${(partial?.draft ?? opened).path}/bundle.yaml`;
   const errors = new ErrorList();
   const current = roots.newest.document;
   const draft = request.remove
-    ? await asRemoval(opened)
+    ? (partial?.draft ?? (await asRemoval(opened)))
     : await updateSources(context, checkout, current, opened, request, errors);
   const text = (await readCommittedText(draft, file)) ?? "";
   const source = readBundleSource(text, file);
   const { name } = source;
-  const rollouts = await rolloutsToRelease(checkout, source);
+  const rollouts = partial ? [partial.rollout] : await rolloutsToRelease(checkout, source);
   const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
   const buildUnder = async (base: RootDocument, newDelegation: Delegation | null) => {
     const root = newDelegation === null ? base : withDelegation(base, newDelegation, context.now);
@@ -130,7 +137,7 @@ export async function planRelease(
   }
   const taken = [...new Set([...published, ...[...allVersions(all), ...signed.reserved].map((each) => each.version)])];
   // Content that is already deployed needs no release, even if a newer version exists.
-  const preferred = [request.version, ...rollouts.map(({ deployed }) => deployed), published[0]];
+  const preferred = [request.version, ...rollouts.map(({ deployed }) => deployed), partial?.replaces, published[0]];
   const known = [...new Set(preferred)].filter((each): each is string => published.includes(each ?? ""));
   const contents = await Promise.all(known.map((each) => findVersion(repository, name, each)));
   const reusable = contents.flatMap((content): BundleManifest[] => {
@@ -160,6 +167,7 @@ export async function planRelease(
     rollouts,
     outdated: behind.filter((rollout) => !wentBack.includes(rollout)),
     wentBack,
+    summary: partial?.summary,
   };
 }
 

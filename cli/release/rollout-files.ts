@@ -7,7 +7,7 @@ import { listFolder } from "../../shared/files/list-folder.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
 import { findBlobs } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
-import { readText } from "../sign/signed-files.ts";
+import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import type { Checkout } from "./checkout.ts";
 
 export interface RolloutOfBundle {
@@ -16,6 +16,8 @@ export interface RolloutOfBundle {
   file: string;
   /** This is the text in the work tree, or null for a file that the release creates. */
   text: string | null;
+  /** A file that the release creates gets this text instead of the usual one. */
+  firstText?: string;
   /**
    * This is the version that the hub reads on origin's `main`, or null if the file is not there.
    */
@@ -52,16 +54,17 @@ function valueIn(text: string, key: string): string {
  * meant to stay behind, so bundle.yaml must name the ones to update.
  */
 export async function rolloutsToRelease(checkout: Checkout, source: BundleSource): Promise<RolloutOfBundle[]> {
-  const all = await rolloutsOf(checkout, source.name);
-  const names = all.map(({ name }) => name);
+  const files = await rolloutsOf(checkout, source.name);
   if (source.rollouts !== undefined) {
-    const unknown = source.rollouts.find((name) => !names.includes(name));
-    if (unknown === undefined) return all.filter(({ name }) => source.rollouts?.includes(name));
+    const unknown = source.rollouts.find((name) => !files.some((each) => each.name === name));
+    if (unknown === undefined) return files.filter(({ name }) => source.rollouts?.includes(name));
     throw new AppError("not-found", `there is no rollouts/${unknown}.yaml for the bundle ${source.name}`, {
       where: source.where("/rollouts"),
       fix: "correct the name, or write the file",
     });
   }
+  const all = await withoutPartialRemovals(checkout, files);
+  const names = all.map(({ name }) => name);
   if (all.length === 1 || (all.length > 1 && source.policy.remove === true)) return all;
   if (all.length > 1) {
     throw new AppError("config", `${all.length} rollout files name the bundle ${source.name}`, {
@@ -77,6 +80,23 @@ export async function rolloutsToRelease(checkout: Checkout, source: BundleSource
     });
   }
   return [{ name: source.name, file, text: null, deployed: null, sites: {} }];
+}
+
+/**
+ * The rollout of a removal from some sites gets its versions only from a folder of its own name.
+ */
+export async function withoutPartialRemovals(
+  { repository }: Checkout,
+  rollouts: readonly RolloutOfBundle[],
+): Promise<RolloutOfBundle[]> {
+  const kept: RolloutOfBundle[] = [];
+  for (const rollout of rollouts) {
+    const { name } = rollout;
+    const text = await readTextOrEmpty(join(repository.folder, "bundles", name, "bundle.yaml"));
+    const isRemoval = valueIn(text, "remove") === "true" && valueIn(text, "rollouts").includes(name);
+    if (!isRemoval || valueIn(text, "name") === name) kept.push(rollout);
+  }
+  return kept;
 }
 
 /** Returns true if the file on `main` has ever named this version. */

@@ -83,6 +83,7 @@ export async function release(
     );
     return plan;
   }
+  if (plan.summary !== undefined) context.print(plan.summary);
   const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, CRASHES_SINCE));
   const fleet = { sites: await countSites(signing, plan), hasOldHub };
   if (newDelegation !== null) await printNextRoot(signing, roots, root, newDelegation);
@@ -101,7 +102,7 @@ export async function release(
   if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
   else if (!plan.isPublished) await keys.require(bundleRule(root, name), `${name}@${version}`);
   await requireRolloutsForOthers(signing, plan);
-  const command = `skerry release ${shellLine(request.folder)}`;
+  const command = commandOf(request);
   const author = await authorOfChange(checkout, plan);
   await saveDraft(draft, context.journal);
   await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
@@ -118,6 +119,12 @@ export async function release(
   if (unsigned !== null) throw waitsForSigner(unsigned.file, unsigned.missing, checkout.continuation(command));
   if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${version}`);
   return plan;
+}
+
+/** Returns the command with which the next signer, or the same person, continues the release. */
+function commandOf({ folder, selector }: ReleaseRequest): string {
+  if (selector === undefined) return `skerry release ${shellLine(folder)}`;
+  return shellLine("skerry", "bundle", "remove", folder, "--selector", selector);
 }
 
 /** Only a release that can sign a root commits the root's files. */
@@ -199,7 +206,7 @@ async function countSites(
   { checkout, context }: SigningContext,
   { name, draft, outdated, built }: ReleasePlan,
 ): Promise<number> {
-  if (outdated.every(({ deployed }) => deployed !== null)) return 0;
+  if (outdated.every(({ deployed, firstText }) => deployed !== null || firstText !== undefined)) return 0;
   const folder = join(checkout.repository.folder, "sites");
   const files = (await listFolder(folder)).filter((file) => file.endsWith(".json"));
   const records = await Promise.all(files.map((file) => readSiteRecord(join(folder, file))));
@@ -283,10 +290,10 @@ async function copyToFolder(
 
 function nextRollout(
   { name, version, built }: ReleasePlan,
-  { text }: RolloutOfBundle,
+  { text, firstText }: RolloutOfBundle,
   fleet: FleetOfNewRollout,
 ): string {
-  const next = text === null ? firstRolloutYaml(name, version, fleet) : withVersion(text, version);
+  const next = withVersion(text ?? firstText ?? firstRolloutYaml(name, version, fleet), version);
   // A removal has no variables, and the hub refuses values for variables that do not exist.
   const dropsValues = built.manifest.remove === true && /^values:/m.test(next);
   return dropsValues ? editYaml(next, (yaml) => yaml.delete("values")) : next;

@@ -6,7 +6,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import { documentAt } from "../git/document-history.ts";
 import { nameSites, publishRecords, type RecordChange, requireNoDraftEdits } from "../release/change-records.ts";
 import { missingSigners, waitsForSigner } from "../release/own-keys.ts";
-import { rolloutsOf } from "../release/rollout-files.ts";
+import { rolloutsOf, withoutPartialRemovals } from "../release/rollout-files.ts";
 import type { SigningContext } from "../release/signing-context.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
@@ -75,7 +75,7 @@ export async function printNextRuns(
   changes: readonly RecordChange[],
 ): Promise<void> {
   for (const [bundle, changed] of changesByBundle(changes)) {
-    for (const { name, deployed } of await rolloutsOf(checkout, bundle)) {
+    for (const { name, deployed } of await withoutPartialRemovals(checkout, await rolloutsOf(checkout, bundle))) {
       if (deployed === null) continue;
       const next = `\`skerry rollout start ${name} --records-only --reason "new secret values"\``;
       context.print(

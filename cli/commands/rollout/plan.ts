@@ -18,6 +18,7 @@ import { hashValues } from "../../../shared/render/values-hash.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
+import { withExclusiveSites } from "../../inspect/exclusive-sites.ts";
 import { plannedChanges } from "../../inspect/planned-changes.ts";
 import { readBytes, readText } from "../../sign/signed-files.ts";
 
@@ -47,7 +48,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       let plan: Plan;
       try {
         if (published?.variables !== undefined) checkHubValues(spec, published.variables);
-        plan = createPlan(spec, target, members, sha256Hex(bytes));
+        plan = createPlan(spec, target, await withExclusiveSites(members, context.path(file), spec), sha256Hex(bytes));
       } catch (error) {
         throw withLocation(error, where);
       }

@@ -42,7 +42,9 @@ test("sites are relabelled by selector and from a list, and those that are out o
     "left out: s-9: not accepted yet, or retired",
     "sign s-1: floor: (none) -> 2",
     "sign s-3: ring: lab -> (none)",
-    expect.stringMatching(/^the rollout pos no longer reaches s-3; pos 1.4.2 stays there.*`remove: true`/),
+    expect.stringMatching(
+      /^the rollout pos no longer reaches s-3; pos 1.4.2 stays there.*bundle remove pos --selector/,
+    ),
   ]);
   expect([recordOf(fleet, "s-2").number, recordOf(fleet, "s-3").labels]).toEqual([2, { region: "north" }]);
   expect(await fleet.ok("site", "label", "s-3", "ring-")).toEqual(["the sites have these labels already"]);
@@ -60,7 +62,7 @@ test("a bundle that stays behind at a site outside its scope is named, and can b
   await fleet.write("bundles/pos/bundle.yaml", north);
   await fleet.ok("release", "pos", ...ADA);
   const out = await fleet.ok("site", "label", "s-3", "region=west", ...ADA);
-  expect(out[1]).toMatch(/no longer reaches s-3; pos 1.4.2 stays there without updates.*`remove: true`/);
+  expect(out[1]).toMatch(/no longer reaches s-3; pos 1.4.2 stays there without updates.*bundle remove pos --selector/);
 
   const scope = "scope: [{ sites: { region: west } }]";
   const removal = `kind: BundleSource/v1\nname: pos\nversion: 1.4.2\nremove: true\n${scope}\nrollouts: [pos-remove]\n`;
