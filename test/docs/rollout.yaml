@@ -34,6 +34,13 @@ examples:
       version: 1.4.3
       sites: {}
       lane: emergency
+  - title: Sites that stay on one version, whatever other rollouts bring
+    text: |
+      kind: Rollout/v1
+      bundle: pos
+      version: 1.4.2
+      sites: { region: west }
+      exclusive: true
 keys:
   kind: The format of the file.
   bundle: The bundle that is rolled out.

@@ -118,7 +118,10 @@ export async function* sequencesInMotion(first: number, count: number, length: n
   }
 }
 
-/** In a split rollout, a later release would rightly stop only in the part in which it fails. */
+/**
+ * One of these may follow a split. After more than that, the parts may rightly differ from the
+ * whole: a bad release stops only in its part, and a version can be proven for one part alone.
+ */
 const AFTER_A_SPLIT = new Set<ActionName>(["north reverts", "north goes back", "n3 moves", "n3 returns", "n4 opens"]);
 
 /**
@@ -144,7 +147,7 @@ export async function* sequencesWithNewFiles(first: number, count: number, lengt
         if (random.chance(0.5)) yield "wait";
       }
       yield* isSplit ? (["long wait", "north is split"] as const) : (["north is renamed"] as const);
-      for (let step = random.pick([0, 1, 2, 3]); step > 0; step -= 1) {
+      for (let step = random.pick(isSplit ? [0, 1, 1] : [0, 1, 2, 3]); step > 0; step -= 1) {
         yield "long wait";
         yield choose(isSplit ? possible.filter((each) => AFTER_A_SPLIT.has(each)) : possible);
       }

@@ -85,7 +85,7 @@ export function fleetStatusCommand(context: CliContext): Command {
 /** Each failed site can have a message of its own, so the list has a limit. */
 const MAX_BEHIND_LINES = 20;
 
-/** Lists the sites that are behind, and are in no item. Sites with the same reasons share a line. */
+/** Lists the sites that are behind and in no item. Sites with the same reasons share a line. */
 function behindLines(delayed: readonly SiteView[], { sites, runs }: FleetView): string[] {
   if (delayed.length === 0) return [];
   const describe = ({ rollout, bundle, message }: BehindView): string =>
@@ -236,7 +236,7 @@ function stuckNote(name: string, { sites }: FleetView): string {
   return stuck.length === 0 ? "" : `; stuck at ${formatCount(stuck.length, "site")}`;
 }
 
-/** Holds the keys of the items, and the ids of the sites, that stand above the table of rollouts. */
+/** Holds the keys of the items and the ids of the sites that stand above the table of rollouts. */
 interface Above {
   keys: ReadonlySet<string>;
   sites: ReadonlySet<string>;
