@@ -14,7 +14,7 @@ import {
   toolFailure,
 } from "./policy-tool.ts";
 import { gapIn, gapsOfRule, RULE_FIX, unusedRego } from "./rego-gaps.ts";
-import { PROBE_PACKAGE, withProbes } from "./rego-probes.ts";
+import { doubtAbout, PROBE_PACKAGE, withProbes } from "./rego-probes.ts";
 import { type RegoRule, RUN_BY_CONFTEST, readRules, rulesUsedBy, titleOf } from "./rego-source.ts";
 import type { SiteObject } from "./site-objects.ts";
 import type { Policies } from "./sort-policies.ts";
@@ -25,7 +25,13 @@ const messages = z.optional(
   z.array(z.object({ msg: z.string(), metadata: z.optional(z.object({ query: z.optional(z.string()) })) })),
 );
 const report = z.array(
-  z.object({ filename: z.string(), namespace: z.string(), failures: messages, warnings: messages }),
+  z.object({
+    filename: z.string(),
+    namespace: z.string(),
+    failures: messages,
+    warnings: messages,
+    exceptions: messages,
+  }),
 );
 
 const RULE = /^\s*(?:deny|violation|warn)(?:_[a-zA-Z0-9]+)*\b/m;
@@ -71,7 +77,7 @@ export async function runConftest(
   const gaps = active.flatMap((rule) => gapsOfRule(rule, rules, policies, objects));
   if (careful.results === undefined) gaps.push(builtInError(careful.said, folder));
   const probed = await test(withProbes(folder, rego, active, rules), `--namespace=${PROBE_PACKAGE}`);
-  return mergeFindings({ violations, gaps }, unused, readProbes(probed, folder, active, rules));
+  return mergeFindings({ violations, gaps }, unused, readProbes(probed, results, folder, active, rules));
 }
 
 async function testObjects(
@@ -92,6 +98,7 @@ async function testObjects(
 
 function readProbes(
   { results, said }: Outcome,
+  verdicts: z.infer<typeof report>,
   folder: string,
   active: readonly RegoRule[],
   rules: readonly RegoRule[],
@@ -101,16 +108,29 @@ function readProbes(
     return { gaps: [{ where: `${folder}/`, message, fix: "try them on an object that must fail", isWarning: true }] };
   }
   const found = Map.groupBy(
-    results.flatMap(({ warnings = [] }) => warnings),
+    results.flatMap(({ filename, warnings = [] }) => warnings.map(({ msg }) => ({ filename, msg }))),
     ({ msg }) => msg,
   );
   const helpers = new Set(active.flatMap((rule) => rulesUsedBy(rule, rules)));
   return {
-    rules: active.map((rule, index) => ({ title: titleOf(rule), judged: found.get(`judged ${index}`)?.length ?? 0 })),
+    rules: active.map((rule, index) => {
+      const exempted = exemptedFiles(rule, verdicts);
+      const matched = found.get(`judged ${index}`) ?? [];
+      const exempt = matched.filter(({ filename }) => exempted.has(filename)).length;
+      return { title: titleOf(rule), judged: matched.length - exempt, exempt, doubt: doubtAbout(rule, rules) };
+    }),
     gaps: active
       .filter((rule, index) => found.has(`ignored ${index}`) && !helpers.has(rule))
       .map((rule) => gapIn(rule, "has a result that conftest ignores, because it is not a set of messages", RULE_FIX)),
   };
+}
+
+/** Conftest reports an exception as its query, which ends with the suffix of the rule's name. */
+function exemptedFiles({ name, path }: RegoRule, verdicts: z.infer<typeof report>): Set<string> {
+  const query = `${path.slice(0, -1).join(".")}.exception[_][_] == "${name.replace(/^[a-z]+_?/, "")}"`;
+  return new Set(
+    verdicts.flatMap(({ filename, exceptions = [] }) => (exceptions.some(({ msg }) => msg === query) ? filename : [])),
+  );
 }
 
 /** A file that reads no field of a Kubernetes object is probably meant for another tool. */

@@ -17,6 +17,7 @@ import { type PolicySource, readPolicySettings } from "./policy-settings.ts";
 import { type Findings, MissingTool, mergeFindings, policyTool, type Violation } from "./policy-tool.ts";
 import { type RolloutValues, type SiteObject, siteObjects } from "./site-objects.ts";
 import { type Policies, sortPolicies } from "./sort-policies.ts";
+import { hiddenByDigests, withoutDigests } from "./without-digests.ts";
 
 /**
  * Does nothing in a fleet without policies. Throws all errors at once: `policy` for a violation,
@@ -53,6 +54,7 @@ export async function enforcePolicies(
       ...found.violations.filter(isNew).map((each) => ({ ...each, needsStrict: true })),
     ];
   }
+  const ofTags = await judgeTags(context, policies, objects, found);
   const errors = [...readErrors.sorted(), ...runErrors.sorted()];
   // Where no rule can stop a release, only strict checks refuse a rule that the tool cannot run.
   const brokenRules = runErrors.sorted().filter((error) => settings.isStrict && !(error instanceof MissingTool));
@@ -66,7 +68,7 @@ export async function enforcePolicies(
       isWarning: true,
     }));
   const checked = `${found.tools.join(" and ")} checked ${objects.length} distinct object${objects.length === 1 ? "" : "s"}`;
-  const report = policyReport(version, mergeFindings(notes, { warnings, gaps }, found), settings, checked);
+  const report = policyReport(version, mergeFindings(notes, { warnings, gaps }, found, ofTags), settings, checked);
   context.printNotes("unused", report.unused);
   context.print(report.counts);
   context.printNotes("warning", report.warnings);
@@ -74,6 +76,28 @@ export async function enforcePolicies(
   faults.add([...fatal, ...report.faults]);
   if (faults.sorted().length > 0) throw combineErrors(faults.sorted());
   context.print(report.verdict);
+}
+
+/** Runs the policies once more, on images without digests. All findings of this run only warn. */
+async function judgeTags(
+  context: CliContext,
+  policies: Policies,
+  objects: readonly SiteObject[],
+  first: Findings,
+): Promise<Partial<Findings>> {
+  const input = first.rules.length === 0 ? null : withoutDigests(policies, objects);
+  if (input === null) return {};
+  const errors = new ErrorList();
+  const { violations } = await runTools(context, input.policies, input.objects, errors);
+  return {
+    violations: hiddenByDigests(first.violations, violations),
+    gaps: errors.sorted().map(({ where = `${policies.folder}/`, message }) => ({
+      where,
+      message: `the images were not judged without their digests, because ${message}`,
+      fix: "check their tags yourself",
+      isWarning: true,
+    })),
+  };
 }
 
 async function runTools(

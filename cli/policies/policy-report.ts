@@ -1,4 +1,5 @@
 /** This file decides which findings stop a release, and puts all of them into words. */
+import { formatCount } from "../../hub/common/texts/labels.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
@@ -6,7 +7,7 @@ import type { BuiltBundle } from "../build/build-bundle.ts";
 import { locationIn } from "../build/content/manifests.ts";
 import { inOneLine } from "../run-process.ts";
 import { type PolicySettings, SETTINGS_FILE } from "./policy-settings.ts";
-import type { Findings, Gap, Violation } from "./policy-tool.ts";
+import type { Findings, Gap, RuleCount, Violation } from "./policy-tool.ts";
 import { NAMED_SITES } from "./site-objects.ts";
 
 /** A version that was built earlier has no `sources`. */
@@ -50,15 +51,17 @@ export function policyReport(
     if (gaps.length > 0 || violations.some(({ isError }) => isError))
       return `the policies have not checked ${name} completely; see the warnings`;
     if (idle.length === rules.length) return `no rule in ${folder}/ has judged an object of ${name}`;
-    return `${name} passes the policies: ${checked}`;
+    if (violations.some(({ isHiddenByDigest }) => isHiddenByDigest))
+      return `${name} violates no rule only because its images have digests; see the warnings`;
+    const doubtful = rules.filter(({ judged, doubt }) => judged > 0 && doubt !== undefined).length;
+    const limit = doubtful === 0 ? "" : `, but Skerry cannot check ${formatCount(doubtful, "rule")}`;
+    return `${name} passes the policies: ${checked}${limit}`;
   };
   return {
     unused: [...Map.groupBy(findings.unused, ({ reason }) => reason)].map(
       ([reason, files]) => `${[...new Set(files.map(({ where }) => where))].join(", ")} (${reason})`,
     ),
-    counts: rules
-      .filter(({ judged }) => judged > 0)
-      .map(({ title, judged }) => `${title} judged ${judged} object${judged === 1 ? "" : "s"}`),
+    counts: rules.flatMap(countLines),
     warnings: [...warnings],
     faults: [
       ...asErrors(violations.filter(stops), version),
@@ -66,6 +69,18 @@ export function policyReport(
     ],
     verdict: verdict(),
   };
+}
+
+function countLines({ title, judged, exempt = 0, doubt }: RuleCount): string[] {
+  const objects = formatCount(judged, "object");
+  const count =
+    doubt === undefined
+      ? `${title} judged ${objects}`
+      : `${title} ran on ${objects}, but Skerry cannot check that it is able to fail, because ${doubt}`;
+  return [
+    ...(judged > 0 ? [count] : []),
+    ...(exempt > 0 ? [`an exception exempts ${formatCount(exempt, "object")} from ${title}`] : []),
+  ];
 }
 
 /** A violation that several forms of an object share is one error, which names their sites. */
@@ -77,6 +92,7 @@ function asErrors(violations: readonly Violation[], { sources = [] }: Version): 
       rule,
       message,
       pointer = "",
+      isHiddenByDigest,
       fix = "change the object, or add an exception to the policy",
     } = group[0] as Violation;
     const sites = [...new Set(group.flatMap((each) => [...each.of.sites]))].toSorted();
@@ -89,6 +105,9 @@ function asErrors(violations: readonly Violation[], { sources = [] }: Version): 
       .filter((place) => place !== source?.where(""));
     const who =
       listFirst(sites, NAMED_SITES) + (overlays.length > 0 ? `, with the overlay ${overlays.join(" and ")}` : "");
-    return new AppError("policy", `the rule ${rule} fails for ${who}: ${inOneLine(message)}`, { where, fix });
+    const result = isHiddenByDigest
+      ? `would fail for ${who}, but the digest of an image hides its tag from the rule`
+      : `fails for ${who}`;
+    return new AppError("policy", `the rule ${rule} ${result}: ${inOneLine(message)}`, { where, fix });
   });
 }

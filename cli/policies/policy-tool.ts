@@ -40,6 +40,18 @@ export interface Violation {
   isError?: boolean;
   /** Skerry 0.5.0 did not find this violation, so it only stops a fleet with strict checks. */
   needsStrict?: boolean;
+  /** This is true if the rule fails only for the object's images without their digests. */
+  isHiddenByDigest?: boolean;
+}
+
+export interface RuleCount {
+  title: string;
+  /** The rule has judged this many distinct objects. */
+  judged: number;
+  /** A Rego rule named `exception` exempts this many further objects. */
+  exempt?: number;
+  /** Says why the rule may be unable to fail for the objects that count as judged. */
+  doubt?: string | undefined;
 }
 
 /** Says why a rule cannot work. A gap stops the release in a fleet with strict checks. */
@@ -59,8 +71,7 @@ export interface Unused {
 
 export interface Findings {
   violations: Violation[];
-  /** Says for each rule how many distinct objects it has judged. */
-  rules: { title: string; judged: number }[];
+  rules: RuleCount[];
   gaps: Gap[];
   unused: Unused[];
   /** Each warning names something that was not checked. */

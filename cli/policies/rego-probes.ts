@@ -3,7 +3,7 @@
  * file writes a probe for each rule, which has only the conditions that select the rule's objects.
  */
 import type { PolicyFile } from "./policy-tool.ts";
-import { ALIAS, type Expression, isGlobal, type RegoRule, readsOf, requiredBy } from "./rego-source.ts";
+import { ALIAS, type Expression, isGlobal, type RegoRule, readsOf, requiredBy, rulesUsedBy } from "./rego-source.ts";
 
 export const PROBE_PACKAGE = "skerry_probe";
 
@@ -49,6 +49,17 @@ export function withProbes(
       text: `package ${PROBE_PACKAGE}\nlists := [${lists}]\nwarn := {message | message := lists[_][_]}\n`,
     },
   ];
+}
+
+/** Says what the probe of a rule does not follow, although an undefined value there is a pass. */
+export function doubtAbout(rule: RegoRule, rules: readonly RegoRule[]): string | undefined {
+  if (rule.body.length === 0) return "it has not exactly one body";
+  const helpers = requiredBy(rule)
+    .filter((each) => !onlySelects(each, rules))
+    .flatMap(({ text, references }) => references.map((reference) => ({ text, references: [reference] })))
+    .filter((use) => use.references[0]?.next === "(" || readsOf("input", use, rules).length > 0)
+    .flatMap((use) => rulesUsedBy(use, rules)[0]?.name ?? []);
+  return helpers.length === 0 ? undefined : `it depends on ${[...new Set(helpers)].join(" and ")}`;
 }
 
 /** An object must have the kind that the rule asks for, and the fields that the rule reads. */

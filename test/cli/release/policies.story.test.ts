@@ -455,3 +455,64 @@ test("a folder without an enforcing rule needs no tool, and one such rule makes 
   fleet.commit("no policies");
   expect(await ada.ok(release)).not.toContain("policies/");
 });
+
+const LATEST = {
+  ...STRICT,
+  "bundles/pos/manifests/till.yaml": TILL_YAML.replace(
+    /(?<=image: "?)[^\s",]+/,
+    `till:latest@sha256:${"a1".repeat(32)}`,
+  ),
+};
+
+test("a rule that only a digest satisfies warns, unless it asks for the digest", async () => {
+  const forImages = (name: string, image: string) =>
+    rule(name, { pattern: { spec: { containers: [{ image }] } } }, { match: matching("Pod") });
+  const deny = (message: string, condition: string): string =>
+    `deny contains "${message}" if {\n  some container in input.spec.template.spec.containers\n  ${condition}\n}\n`;
+  const policies = (pattern: string, condition: string) => ({
+    "policies/tags.yaml": {
+      apiVersion: "kyverno.io/v1",
+      kind: "ClusterPolicy",
+      metadata: { name: "tags" },
+      spec: { rules: [forImages("version", pattern), forImages("pinned", "*@sha256:*")] },
+    },
+    "policies/tags.rego": `package shops
+is_pinned(image) if contains(image, "@")
+${deny("Pin it.", "not is_pinned(container.image)")}${deny("Ask ops@example.com for a version.", condition)}`,
+  });
+  const fleet = await releaseFleet();
+  const ada = await withFiles(fleet, { ...LATEST, ...policies("!*:latest", 'endswith(container.image, ":latest")') });
+  const output = await ada.ok(CHECK);
+  expect(failed(output, "warning"), output).toEqual(["shops.deny", "tags/autogen-version"]);
+  expect(output).toContain("hides its tag from the rule: Ask ops@example.com for a version.");
+  expect(output).not.toContain(PASSES);
+
+  await withFiles(fleet, policies("!*:latest@*", 'contains(container.image, ":latest@")'));
+  expect(failed(await ada.refused(CHECK), "policy")).toEqual(["shops.deny", "tags/autogen-version"]);
+});
+
+test("Rego: a rule with an exception, a helper or a function does not count as having judged", async () => {
+  const ada = await withFiles(await releaseFleet(), {
+    ...STRICT,
+    "policies/limits.rego": `package shops
+containers contains each if some each in input.spec.containers
+deny contains "Set a limit." if {
+  input.kind == "Deployment"
+  some container in containers
+  not container.resources.limits
+}
+owner(object) := object.metadata.labels.owner
+deny_owner contains sprintf("Ask %s.", [name]) if {
+  input.kind == "Deployment"
+  name := owner(input)
+}
+deny_exempt contains "No Deployments." if input.kind == "Deployment"
+exception contains ["exempt"] if input.metadata.namespace == "shop"
+`,
+  });
+  const output = await ada.ok(CHECK);
+  expect(output).toContain(example("shops.deny of"));
+  expect(output).toMatch(/shops\.deny_owner .* cannot check .* depends on owner\n/);
+  expect(output).toContain("an exception exempts 1 object from shops.deny_exempt");
+  expect(output).not.toMatch(/judged \d/);
+});
