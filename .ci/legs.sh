@@ -1,7 +1,6 @@
 # For `run` and `release`. A leg is a named list of commands. A failure in one leg stops no other.
 export SKERRY_MOSQUITTO=1 SKERRY_NGINX=1 SKERRY_HAPROXY=1 SKERRY_PROMETHEUS=1 SKERRY_POSTGRES=1
 export SKERRY_RABBITMQ=${SKERRY_CACHE:-$HOME/.cache/skerry}/rabbitmq-4.2.5
-PATH=$PWD/node_modules/.bin:$PATH
 
 declare -A commands
 names=() chosen=() lanes=()
@@ -37,6 +36,7 @@ prepare() {
   if [[ ${#chosen[@]} = "${#names[@]}" || package-lock.json -nt node_modules/.package-lock.json ]]; then
     npm ci --no-audit --no-fund
   fi
+  PATH=$PWD/node_modules/.bin:$PATH
   for name in "${chosen[@]}"; do
     [[ " $* " != *" $name "* ]] || continue
     .ci/install.sh

@@ -31,7 +31,8 @@ export default defineConfig({
     sequence: {
       sequencer: longestFirst(/promises\/|e2e\/(?:versions|released-interface)|publish-to-|hub\/main\./),
     },
-    testTimeout: 300_000,
+    // In CI, other legs run next to the stories.
+    testTimeout: 600_000,
     hookTimeout: 300_000,
     projects: [
       project("quick", ["test/**/*.test.ts"], [NOT_QUICK, ...STARTING], false),
