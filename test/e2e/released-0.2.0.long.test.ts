@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { readMachine } from "../../agent/join/machine.ts";
 import type { EventList, EventView, FleetView } from "../../hub/common/contract/fleet.ts";
-import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
@@ -127,7 +127,7 @@ test("from the backup, with the keys and the certificate in it", async () => {
   await finishTheRun();
 });
 
-test.runIf(hasPostgres)("from the dump of PostgreSQL", async () => {
+test("from the dump of PostgreSQL", NEEDS_POSTGRES, async () => {
   const server = await PostgresServer.start();
   undo.add(() => server.remove());
   fleet = await openStoredFleet("0.2.0", undo);

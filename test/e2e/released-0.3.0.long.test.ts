@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
-import { hasPostgres } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES } from "../contract/store/postgres-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { eventually, FleetStory } from "../lab/released/fleet-story.ts";
 import { openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
@@ -102,7 +102,7 @@ test("from the backup, with the keys and the certificate in it", LONG, async () 
   await expectBothRunsToEnd();
 });
 
-test.runIf(hasPostgres)("from the dump of PostgreSQL", LONG, async () => {
+test("from the dump of PostgreSQL", { ...LONG, ...NEEDS_POSTGRES }, async () => {
   await open();
   await story.loadDump(undo);
   await fleet.startHub();

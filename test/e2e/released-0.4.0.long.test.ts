@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
-import { hasPostgres } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES } from "../contract/store/postgres-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { eventually, FleetStory } from "../lab/released/fleet-story.ts";
 import { OPENED_AT, openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
@@ -178,7 +178,7 @@ test("from the backup: the revert goes on after a resume, and the freeze still h
   await expectPausesAndPinToHold();
 });
 
-test.runIf(hasPostgres)("from the dump of PostgreSQL", LONG, async () => {
+test("from the dump of PostgreSQL", { ...LONG, ...NEEDS_POSTGRES }, async () => {
   await open();
   await story.loadDump(undo);
   await fleet.startHub();

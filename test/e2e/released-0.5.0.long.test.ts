@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
-import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";
+import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { eventually, FleetStory } from "../lab/released/fleet-story.ts";
 import { openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
@@ -81,7 +81,7 @@ test("from the backup: the same sites wait, also after the restore is resumed", 
   await expectToWait(WAITING);
 });
 
-test.runIf(hasPostgres)("from the dump of PostgreSQL: the same sites wait", LONG, async () => {
+test("from the dump of PostgreSQL: the same sites wait", { ...LONG, ...NEEDS_POSTGRES }, async () => {
   await open();
   await story.loadDump(undo);
   await fleet.startHub();
@@ -89,7 +89,10 @@ test.runIf(hasPostgres)("from the dump of PostgreSQL: the same sites wait", LONG
   await expectToWait(WAITING);
 });
 
-test.runIf(hasPostgres)("after a move to PostgreSQL before the first start, the same sites wait", LONG, async () => {
+test("after a move to PostgreSQL before the first start, the same sites wait", {
+  ...LONG,
+  ...NEEDS_POSTGRES,
+}, async () => {
   await open();
   const server = await PostgresServer.start();
   undo.add(() => server.remove());
