@@ -35,9 +35,9 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const crash = recentCrash(crashes);
   const isUnwell = crash !== undefined || hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
   const failure = details?.lastFailure;
-  // After a rollback, the failure is still the latest thing that has happened to the bundle.
-  const isFailurePresent =
-    failure != null && (isPresentFailure(bundle, failure.digest) || (state === "reverted" && crash === undefined));
+  // A failure still matters while its version is tried again, and after its rollback.
+  const isLatest = state === "reverted" ? crash === undefined : state !== "committed" && failure?.digest === digest;
+  const isFailurePresent = failure != null && (isPresentFailure(bundle, failure.digest) || isLatest);
   return (
     <article class="site-bundle" aria-labelledby={`bundle-${name}`}>
       <h3 id={`bundle-${name}`} tabIndex={-1}>
