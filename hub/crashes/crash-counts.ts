@@ -17,7 +17,9 @@ export function sitesOfEntry(
   now: number,
 ): SitesOfVersion {
   const { running = 0, counting = [] } = sitesByVersion(members, bundle, now).get(entry.version) ?? {};
-  return { running, counting: comparedSites(counting, entry, now) };
+  // People see the past before the version, also if an accepted day has replaced it in the rules.
+  const accepted = entry.accepted && { accepted: { ...entry.accepted, isLasting: false } };
+  return { running, counting: comparedSites(counting, { ...entry, ...accepted }, now) };
 }
 
 /** Adds up the counts that people see in place of the rules. */

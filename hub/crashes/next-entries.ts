@@ -9,7 +9,7 @@ import {
   sitesByVersion,
 } from "./counting-sites.ts";
 import { type CrashEntry, ended, isListed, type PassedFrom } from "./crash-entry.ts";
-import { crashesMoreThanBefore, DAY, isQuiet } from "./rules.ts";
+import { crashesMoreThanBefore, DAY, isQuiet, MIN_SITES } from "./rules.ts";
 
 /** This file decides when an entry opens, when it ends, and how it passes to the next version. */
 
@@ -45,7 +45,7 @@ function judge(entry: CrashEntry, versions: ReadonlyMap<string, SitesOfVersion>,
   const { now } = facts;
   const { counting, running } = versions.get(entry.version) as SitesOfVersion;
   const sites = comparedSites(counting, entry, now);
-  const isWorse = crashesMoreThanBefore(sites, running);
+  const isWorse = crashesMoreThanBefore(sites, running < MIN_SITES ? running + movedOn(entry, versions) : running);
   if (!isWorse && entry.state === "ended") return entry;
   if (!isWorse && (entry.state === "left" || now - entry.since >= DAY_MS) && isQuiet(sites, running))
     return ended(entry, now);
@@ -60,6 +60,18 @@ function judge(entry: CrashEntry, versions: ReadonlyMap<string, SitesOfVersion>,
     rollouts: rolloutsOf(entry.version, sites, facts),
     ...(blame && { blame }),
   };
+}
+
+/**
+ * Counts the sites that have just left the version. The last site on an old version is no canary,
+ * so it cannot open an entry alone.
+ */
+function movedOn({ version }: CrashEntry, versions: ReadonlyMap<string, SitesOfVersion>): number {
+  const others = [...versions].flatMap(([other, { counting }]) => (other === version ? [] : counting));
+  return others.filter(
+    ({ item: { previous = "", previousValues = "" } }) =>
+      versionKey({ digest: previous, values: previousValues }) === version,
+  ).length;
 }
 
 /** While all sites are updating, no site has committed the next version, so the entry must wait. */

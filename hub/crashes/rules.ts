@@ -11,7 +11,7 @@ export const DAY = 24 * HOUR;
 
 /** A version must crash this many times as often as the past predicts. */
 const FACTOR = 4;
-const MIN_SITES = 3;
+export const MIN_SITES = 3;
 /** A site counts with at most this many hours, so that a few sick machines cannot decide. */
 const MAX_HOURS = 3;
 /** A shorter past would mistake the difference between day and night for a change. */

@@ -25,6 +25,17 @@ describe("the blame", () => {
     expect(lab.listed()[0]?.words).toMatch(/Only one site runs it, so the machine may be the cause\.$/);
   });
 
+  test("spares an old version at its last site", async () => {
+    const lab = await CrashLab.counting();
+    await lab.disconnect("s-6");
+    lab.site("s-6").waits = true;
+    await lab.release("1.1.0");
+    await lab.reconnect("s-6");
+    await lab.crash(["s-6"], 3);
+    expect(lab.row("s-6")?.bundles).toMatchObject([{ version: "1.0.0", crashes: { lastDay: 3 } }]);
+    expect(lab.verdicts()).toEqual([]);
+  });
+
   test("spares a version at a machine that had fallen sick the day before", async () => {
     const lab = await withOneCanary();
     await lab.hours(100);
