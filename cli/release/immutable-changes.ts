@@ -19,22 +19,38 @@ const WITH_SELECTOR: ReadonlySet<string> = new Set([
   "StatefulSet.apps",
 ]);
 
-/** Warns about changes of workloads that Kubernetes refuses, and says what works instead. */
-export function immutableChanges(before: BundleVersion, after: BundleVersion): string[] {
-  const warnings = contentPairs(before, after).flatMap(([old, next]) =>
+interface ImmutableChange {
+  field: string;
+  workload: KubeObject;
+  isRecreated: boolean;
+}
+
+/**
+ * Warns about changes of workloads that Kubernetes refuses, and says what works instead. `earlier`
+ * is the version that `before` replaced. If Kubernetes refused that update, sites still run
+ * `earlier`.
+ */
+export function immutableChanges(
+  before: BundleVersion,
+  after: BundleVersion,
+  earlier: BundleVersion | null = null,
+): string[] {
+  const wasRefused = earlier !== null && findChanges(earlier, before).some(({ isRecreated }) => !isRecreated);
+  return [...new Set(findChanges(wasRefused ? earlier : before, after).flatMap((change) => warningOf(change) ?? []))];
+}
+
+function findChanges(before: BundleVersion, after: BundleVersion): ImmutableChange[] {
+  return contentPairs(before, after).flatMap(([old, next]) =>
     [...next.objects].flatMap(([name, workload]) => {
       const former = old.objects.get(name);
       if (former === undefined || !WITH_SELECTOR.has(groupKindOf(workload))) return [];
-      const changed = Object.entries(IMMUTABLE_FIELDS)
-        .filter(
-          ([, read]) => old.textOf(read(objectAt(former, "spec"))) !== next.textOf(read(objectAt(workload, "spec"))),
-        )
-        .map(([field]) => field);
+      const [oldSpec, nextSpec] = [objectAt(former, "spec"), objectAt(workload, "spec")];
       const isRecreated = mayRecreate(after.manifest.recreate, refOf(workload));
-      return changed.flatMap((field) => warningOf(field, workload, isRecreated) ?? []);
+      return Object.entries(IMMUTABLE_FIELDS)
+        .filter(([, read]) => old.textOf(read(oldSpec)) !== next.textOf(read(nextSpec)))
+        .map(([field]) => ({ field, workload, isRecreated }));
     }),
   );
-  return [...new Set(warnings)];
 }
 
 /** Each function reads one field of a spec, with the default of the API server. */
@@ -49,7 +65,7 @@ const IMMUTABLE_FIELDS: Readonly<Record<string, (spec: JsonObject) => Json>> = {
     }),
 };
 
-function warningOf(field: string, workload: KubeObject, isRecreated: boolean): string | null {
+function warningOf({ field, workload, isRecreated }: ImmutableChange): string | null {
   const ref = refOf(workload);
   const change = `${formatRef(ref)} changes spec.${field}`;
   const refused = `${change}, which Kubernetes refuses, so the update will fail at the sites that have this object.`;

@@ -7,6 +7,9 @@ import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import { agentVersionOf, isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { refOf } from "../../shared/kubernetes/kube-object.ts";
 import { isAtLeast } from "../../shared/semver.ts";
+import { readHistory } from "../git/bundle-history.ts";
+import type { Repository } from "../git/repository.ts";
+import { findVersion, type VersionContent } from "../inspect/versions.ts";
 import { readSiteRecord, readSiteRecords } from "../sign/write-site-records.ts";
 import { nameSites } from "./change-records.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
@@ -27,8 +30,10 @@ const RERUNNING_AGENT = "0.5.0";
 export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
   const { name, built, before } = plan;
   const { minAgent, scope } = built.manifest;
-  if (before !== null)
-    context.printNotes("warning", [...unseenChanges(before, built), ...immutableChanges(before, built)]);
+  if (before !== null) {
+    const earlier = await versionBefore(checkout.repository, before.manifest);
+    context.printNotes("warning", [...unseenChanges(before, built), ...immutableChanges(before, built, earlier)]);
+  }
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   context.printNotes("warning", await hotfixWarnings(checkout, plan));
   const isConcerned = async ({ id }: SiteView): Promise<boolean> => {
@@ -50,6 +55,12 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
     const effect = "they run no Job again for a new value of a secret variable";
     await warnOfOldAgents(context, { needed: RERUNNING_AGENT, isConcerned, effect });
   }
+}
+
+async function versionBefore(repository: Repository, { name, prev }: BundleManifest): Promise<VersionContent | null> {
+  const found =
+    prev === null ? undefined : (await readHistory(repository, name)).versions.find(({ digest }) => digest === prev);
+  return found === undefined ? null : await findVersion(repository, name, found.manifest.version);
 }
 
 /** A missing value is only a warning, because an overlay may remove the Secret at these sites. */

@@ -1,5 +1,6 @@
 import { strict as assert } from "node:assert";
 import { type Check, counts } from "./check.ts";
+import { KEPT_CHECK } from "./kept-check.ts";
 import { MACHINES_CHECK } from "./machines-check.ts";
 import { NETWORK_CHECK } from "./network-check.ts";
 import { calm, crowd, paused, rolling, SHOPS } from "./scenes.ts";
@@ -12,6 +13,7 @@ const AWAY =
 export const FLEET_CHECKS: readonly Check[] = [
   MACHINES_CHECK,
   NETWORK_CHECK,
+  KEPT_CHECK,
   {
     what: "the fleet shows what needs attention, the runs, a cell for each site, and why it waits",
     run: async (stage) => {

@@ -35,3 +35,11 @@ it("does not warn of changes that Kubernetes accepts", () => {
   const next = set("1Gi", { replicas: 3, podManagementPolicy: "OrderedReady" });
   expect(immutableChanges(version(set("1Gi")), version(next))).toEqual([]);
 });
+
+it("compares with the version that sites still run after a refused update", () => {
+  const [running, refused] = [version(set("1Gi")), version(set("2Gi"))];
+  expect(immutableChanges(refused, running, running)).toEqual([]);
+  expect(immutableChanges(refused, version(set("2Gi"), { recreate: [{ kind: "StatefulSet" }] }), running)).toEqual([
+    expect.stringContaining("its existing claims keep their current size"),
+  ]);
+});

@@ -1,0 +1,33 @@
+import { strict as assert } from "node:assert";
+import type { Snapshot } from "../../hub/views/snapshot.ts";
+import type { Check } from "./check.ts";
+import { calm, memberFor, SHOPS } from "./scenes.ts";
+
+const CLAIM = "v1 PersistentVolumeClaim signage/films";
+
+/** The first two shops keep a volume claim and a namespace of a bundle that was removed. */
+function afterRemoval(now: number): Snapshot {
+  const members = SHOPS.map((shop) => memberFor(shop, "runs2", now));
+  const message = "is kept: the bundle does not allow its deletion (prune.allow)";
+  for (const { site } of members.slice(0, 2)) {
+    assert.ok(site.report);
+    site.report.body.kept = [CLAIM, "v1 Namespace signage"].map((object) => ({ bundle: "signage", object, message }));
+  }
+  return { ...calm(now), members };
+}
+
+export const KEPT_CHECK: Check = {
+  what: "the page lists what sites keep after a removal",
+  run: async (stage) => {
+    stage.hub.show(afterRemoval(Date.now()));
+    for (const [path, name, ending] of [
+      ["", "kept-fleet", "(prune.allow) (2 sites)"],
+      ["sites/s-0001", "kept-site", "(prune.allow)"],
+    ] as const) {
+      const page = await stage.open({}, path);
+      const text = await page.getByRole("region", { name: "Kept after a removal" }).innerText();
+      assert.ok(text.includes(`${CLAIM} of signage is kept`) && text.endsWith(ending), text);
+      await stage.shot(page, name);
+    }
+  },
+};
