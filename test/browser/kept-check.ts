@@ -20,13 +20,13 @@ export const KEPT_CHECK: Check = {
   what: "the page lists what sites keep after a removal",
   run: async (stage) => {
     stage.hub.show(afterRemoval(Date.now()));
-    for (const [path, name, ending] of [
-      ["", "kept-fleet", "(prune.allow) (2 sites)"],
-      ["sites/s-0001", "kept-site", "(prune.allow)"],
+    for (const [path, name, start] of [
+      ["", "kept-fleet", "signage at 2 sites"],
+      ["sites/s-0001", "kept-site", "signage"],
     ] as const) {
       const page = await stage.open({}, path);
       const text = await page.getByRole("region", { name: "Kept after a removal" }).innerText();
-      assert.ok(text.includes(`${CLAIM} of signage is kept`) && text.endsWith(ending), text);
+      assert.ok(text.includes(`${start}: ${CLAIM} is kept`), text);
       await stage.shot(page, name);
     }
   },

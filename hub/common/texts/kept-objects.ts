@@ -23,10 +23,10 @@ export function keptGroups(sites: readonly SiteView[]): KeptGroup[] {
 }
 
 export function keptText({ bundle, object, message }: Omit<KeptGroup, "sites">): string {
-  return `${object} of ${bundle} ${message}`;
+  return `${bundle}: ${object} ${message}`;
 }
 
 /** Counts the sites instead of naming them, because most removals concern the whole fleet. */
-export function keptGroupText(group: KeptGroup): string {
-  return `${keptText(group)} (${formatCount(group.sites.length, "site")})`;
+export function keptGroupText({ bundle, object, message, sites }: KeptGroup): string {
+  return `${bundle} at ${formatCount(sites.length, "site")}: ${object} ${message}`;
 }

@@ -15,7 +15,7 @@ it("lists each kept object once for the fleet, without retired sites", () => {
   ]);
   expect(groups.map(({ sites }) => sites)).toEqual([["a"], ["a", "b"]]);
   expect(groups.map(keptGroupText)).toEqual([
-    `${namespace} of sign is kept (1 site)`,
-    `${claim} of sign is kept (2 sites)`,
+    `sign at 1 site: ${namespace} is kept`,
+    `sign at 2 sites: ${claim} is kept`,
   ]);
 });

@@ -136,7 +136,7 @@ test("a bundle with a volume, a Job and a health check gets another name", async
   await skerry("bundle", "remove", "app-weigher");
   await eventually(async () =>
     expect(await fleet.skerry("fleet", "status")).toContain(
-      "v1 PersistentVolumeClaim shop/scale of app-weigher is kept",
+      "app-weigher at 1 site: v1 PersistentVolumeClaim shop/scale is kept",
     ),
   );
   expect(before).toContain(await node.kubectl("-n", "shop", "get", "pvc/scale", "-o=jsonpath={.metadata.uid}"));
