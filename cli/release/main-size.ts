@@ -1,4 +1,3 @@
-import { listFirst } from "../../shared/list-first.ts";
 import { MAIN_LIMITS, MAIN_MAX_BYTES } from "../../shared/source/source.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
 
@@ -16,8 +15,8 @@ export async function mainSizeWarnings(folder: string): Promise<string[]> {
   const hasLargeFile = (files[0]?.size ?? 0) > MAIN_MAX_BYTES / 2;
   const isTooLarge = hasLargeFile || (total > MAIN_MAX_BYTES && (await compressedSize(folder, total)) > MAIN_MAX_BYTES);
   if (!isTooLarge) return [];
-  const largest = files.map(({ path, size }) => `${path} (${Math.ceil(size / MiB)} MiB)`);
-  return [`the hub cannot read main, so no rollout starts: ${MAIN_LIMITS}. The largest are ${listFirst(largest, 3)}`];
+  const largest = files.slice(0, 3).map(({ path, size }) => `${path} (${Math.ceil(size / MiB)} MiB)`);
+  return [`the hub cannot read main, so no rollout starts: ${MAIN_LIMITS}. The largest are ${largest.join(", ")}`];
 }
 
 /** Git before 2.31 cannot tell this size. */

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { bundleHistory } from "../../../hub/views/bundle-history.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
@@ -52,4 +53,15 @@ test.each([
   const run = runOf({ "s-1": [0, "pending"] }, { phase: { kind: "paused", because: why, since: NOW } });
   const snapshot = snapshotOf({ members: [siteOf("s-1")], runs: [seen(run, { kind: "paused", why })] });
   expect(fleetView(snapshot).runs[0]?.words).toContain(words);
+});
+
+test.each([
+  [{}, "1 of 1 sites is on the previous version."],
+  [{ failed: { digest: shortenDigest(runOf({}).target.digest), code: "unhealthy" } }, "1 of 1 sites has rolled back."],
+] as const)("after a revert, a site has rolled back only if it had applied the version: %o", (item, words) => {
+  const why = { kind: "person", who: "ada", reason: "wrong prices" } as const;
+  const revert = { because: why, covers: "rollout", jobs: [], at: NOW, term: 1 } as const;
+  const status = { kind: "reverted", why, back: 1, of: 1, behind: sampleOf("pending"), left: [], jobs: [] } as const;
+  const runs = [seen(runOf({ "s-1": [0, "reverted"] }, { revert }), status)];
+  expect(fleetView(snapshotOf({ members: [siteOf("s-1", item)], runs })).runs[0]?.words).toContain(words);
 });
