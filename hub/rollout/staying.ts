@@ -22,7 +22,8 @@ export function presentRevision(site: SiteState, serving: RunFacts | undefined, 
   const { item, sent } = site;
   if (item === undefined) return forEmptyMachine(site, facts);
   if (isUpdating(item)) {
-    const mayStart = sent?.kind === "rollback" && sent.ended === undefined && isReportOf(item, sent);
+    const isRollingBack = sent?.kind === "rollback" && sent.ended === undefined && isReportOf(item, sent);
+    const mayStart = isRollingBack && !isReportFromBackup(site, facts);
     return knownRevision(item, { record: item.record, mayStart }, site, facts);
   }
   // The assignment keeps naming a version that has failed, so that people see which one is wanted.
@@ -80,11 +81,17 @@ function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
  * the site may have started that version without a report, and assigning the old version would then
  * roll it back.
  */
-function isConfirmed(item: ReportItem, { member, sent }: SiteState, { hub }: BundleFacts): boolean {
+function isConfirmed(item: ReportItem, site: SiteState, facts: BundleFacts): boolean {
+  const { member, sent } = site;
   const acknowledged: VersionOrder = member.site.report?.body.assignment ?? [1, 0];
-  if (sent === undefined || !isReportOf(item, sent) || acknowledged[0] < hub.term) return false;
+  if (sent === undefined || !isReportOf(item, sent) || isReportFromBackup(site, facts)) return false;
   const isOver = item.state === "failed" || item.state === "stuck";
   return !isOver && (sent.ended === undefined || compareVersionOrder(acknowledged, sent.ended) >= 0);
+}
+
+/** A restored hub has the report of its backup, and the site may run another version by now. */
+function isReportFromBackup({ member }: SiteState, { hub }: BundleFacts): boolean {
+  return (member.site.report?.body.assignment?.[0] ?? 1) < hub.term;
 }
 
 /**

@@ -70,6 +70,8 @@ function mayWait(past: Past, wish: Wish, { file }: Stable, site: string): boolea
   const last = history.at(-1);
   // A permission to pass a pause of the fleet is for one run.
   if (intent.fleetPausesAt(now).length > 0 || past.cannotRun(site, file) || past.isBlocked(file)) return true;
+  // Aborting a run does not end the pause of a restored hub.
+  if (intent.isRestored) return true;
   if (last === undefined) return false;
   const isOfRival = past
     .rivals(wish, site)
