@@ -3,6 +3,16 @@ import { REGION_CASES } from "./region-cases.ts";
 
 export const CASES: readonly Case[] = [
   {
+    name: "a retry outside the window does not open the next wave",
+    sequence: "ready, pause: with windows, release bad for slow, wait, wait, window closes, repair, retry",
+    ends: { others: "v3" },
+  },
+  {
+    name: "a restored hub does not repeat a rollback at a site that has gone on since",
+    sequence: "failed, revertAll: release bad, release north, comment, stage, pause, restore",
+    ends: { slow: "v5", canary: "v4", mute: "v3", spare: "v6", late: "nothing", others: "v2" },
+  },
+  {
     name: "the last wave does not get a version with which the canary has broken",
     sequence: "half way, pause: canary breaks",
     ends: { last: "v2", late: "v2", others: "v3" },

@@ -20,7 +20,7 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
       const { wave, healthy, of, needed } = because;
       if ("broken" in because) {
         return [
-          `Wave ${wave} had passed, but now only ${healthy} of its ${formatCount(of, "site")} that count are healthy.`,
+          `Wave ${wave} had passed, but now has only ${formatCount(healthy, "healthy site")} of the ${of} that count.`,
           `${needed - healthy} more must be healthy again before the run goes on.`,
         ];
       }

@@ -66,8 +66,10 @@ export function waveGate(
 
 /** The quorum is a share of the `reachable` sites, which count now or may count later. */
 export function quorumOf(sites: WaveSites, rules: GateRules): { counted: number; reachable: number; quorum: number } {
-  const counted = sites.count(["succeeded", ...FAILURES, ...UNDECIDED]);
-  const reachable = counted + sites.count(UNAVAILABLE) + sites.excused.length;
+  const available = sites.count(["succeeded", ...FAILURES, ...UNDECIDED]);
+  const reachable = available + sites.count(UNAVAILABLE) + sites.excused.length;
+  // A retry outside the window must not let a wave pass without the sites that have failed.
+  const counted = available + sites.awaitingRetry;
   return { counted, reachable, quorum: Math.max(1, minCount(rules.quorum, reachable)) };
 }
 

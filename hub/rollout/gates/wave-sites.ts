@@ -2,7 +2,7 @@ import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollo
 import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
 import { tolerableUnhealthy } from "../../common/waves/percent.ts";
 import { type MarkedSite, SAMPLE_SIZE, type SiteCounts } from "../sites/site-counts.ts";
-import { NEVER_COUNTED } from "../sites/site-progress.ts";
+import { awaitsRetry, NEVER_COUNTED } from "../sites/site-progress.ts";
 
 /** Answers questions about the sites of one wave, without the excused and the waived sites. */
 export interface WaveSites {
@@ -12,6 +12,8 @@ export interface WaveSites {
   broken: readonly MarkedSite[];
   /** These sites are not counted, because what fails there was unhealthy before the update. */
   excused: readonly MarkedSite[];
+  /** Counts the deferred sites that have failed, and will try again in their window. */
+  awaitingRetry: number;
 }
 
 const MAY_COUNT = SITE_OUTCOMES.filter((outcome) => !NEVER_COUNTED.has(outcome));
@@ -36,5 +38,6 @@ export function waveSites(wave: number, counts: SiteCounts): WaveSites {
     sample: (outcomes) => ({ count: count(outcomes), first: firstOf(outcomes) }),
     broken: marked.filter((each) => each.progress.isBroken && isCounted(each)),
     excused,
+    awaitingRetry: marked.filter(({ progress }) => awaitsRetry(progress)).length,
   };
 }

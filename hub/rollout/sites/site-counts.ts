@@ -6,7 +6,7 @@ import type { Run } from "../run.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
 import { itemOf } from "./evidence.ts";
 import type { ProgressMap } from "./progress-map.ts";
-import type { SiteProgress } from "./site-progress.ts";
+import { awaitsRetry, type SiteProgress } from "./site-progress.ts";
 
 /**
  * `out` means that the run brings the site the new version, `rollback` that the site rolls back, and
@@ -128,7 +128,8 @@ export class SiteCounts {
     const offline = isOffline(progress, member) ? 1 : 0;
     this.offline += offline - (this.#isOffline[index] ?? 0);
     this.#isOffline[index] = offline;
-    if (progress.isBroken || progress.isWaived || progress.isExcusable) counts.marked.set(index, progress);
+    if (progress.isBroken || progress.isWaived || progress.isExcusable || awaitsRetry(progress))
+      counts.marked.set(index, progress);
     else counts.marked.delete(index);
     if (progress.since > this.#lateAfter) this.#updateLate(index, outcome);
     const kind = kindOf(outcome, roleOf(progress));
@@ -144,7 +145,7 @@ export class SiteCounts {
     this.#soakStepOf[index] = soakStep;
   }
 
-  /** Lists the sites of a wave that are broken, waived or excusable, in the order of the plan. */
+  /** Lists the sites of a wave that are broken, waived or excusable, or await a retry. */
   marked(wave: number): MarkedSite[] {
     const entries = [...(this.#waves[wave]?.marked ?? [])].toSorted(([a], [b]) => a - b);
     return entries.map(([index, progress]) => ({ site: this.sites.idAt(index), progress }));

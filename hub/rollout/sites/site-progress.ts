@@ -52,6 +52,11 @@ export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying
 /** Sites with these outcomes will never count in this run, so the quorum leaves them out. */
 export const NEVER_COUNTED: ReadonlySet<SiteOutcome> = new Set(["ineligible", "ahead", "skipped"]);
 
+/** Returns true if the site has failed, and its retry waits for the site's window. */
+export function awaitsRetry({ retriedAt, outcome, code }: SiteProgress): boolean {
+  return retriedAt !== undefined && outcome === "deferred" && code === null;
+}
+
 export function pendingProgress(wave: number, now: number): SiteProgress {
   return { wave, outcome: "pending", since: now, assignedAt: null, dueAt: null, code: null };
 }
