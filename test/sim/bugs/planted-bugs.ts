@@ -12,7 +12,7 @@ export interface PlantedBug {
   /** One of these must fail. */
   breaks: readonly Invariant[];
   /** Faults, requests and kinds of versions that the bug needs. Its stories have more of them. */
-  often?: readonly (Fault | Verb | "sites-stranded" | "bad-version" | "floor")[];
+  often?: readonly (Fault | Verb | "sites-stranded" | "bad-version" | "mayfly" | "floor")[];
   /** Settings that all rollout files have in its stories, because the bug needs them. */
   rollout?: Readonly<Record<string, unknown>>;
   /** Only stories that last for weeks show the bug. */

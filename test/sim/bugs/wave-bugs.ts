@@ -51,13 +51,14 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
   {
     name: "a wave that has passed is not looked at again",
     breaks: ["gate"],
-    often: ["bad-version"],
+    often: ["mayfly"],
     rollout: {
       ...AT_ONCE,
       waves: [
         { name: "early", take: "50%" },
-        { name: "later", soak: "5m" },
+        { name: "later", soak: "3m", success: "34%" },
       ],
+      site: { deadline: "10m", reportEvery: "30s" },
     },
     functions: {
       "hub/rollout/gates/passed-gate.ts passedGate": (): typeof passedOf.passedGate => () => ({ kind: "pass" }),

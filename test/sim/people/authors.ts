@@ -65,6 +65,7 @@ export class Authors {
     const { context, versions, repository } = this.story;
     const version = randomVersion(context.random, bundle, this.versionsOf(bundle).length + 1, context.queue.now);
     if (this.story.often.includes("bad-version")) Object.assign(version, { badAt: 30, bad: ["broken"] });
+    if (this.story.often.includes("mayfly")) Object.assign(version, { badAt: 30, bad: ["mayfly"] });
     if (this.story.often.includes("floor")) version.floor = version.pair;
     versions.set(version.digest, version);
     repository.publish(version);
