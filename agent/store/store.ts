@@ -198,8 +198,8 @@ export interface Revision {
   given: VariableValues;
   record: number;
   /**
-   * Once it runs this revision, the site does not roll back to a site record with a lower number than
-   * this.
+   * Once it runs this revision, the site does not roll back to a site record with a lower number
+   * than this.
    */
   recordFloor?: number;
 }

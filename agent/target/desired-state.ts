@@ -9,8 +9,8 @@ export interface VersionOnDisk {
   pair: VersionOrder;
   floor: VersionOrder;
   /**
-   * Once it runs this version, the site does not roll back to a site record with a lower number than
-   * this.
+   * Once it runs this version, the site does not roll back to a site record with a lower number
+   * than this.
    */
   recordFloor?: number;
   /** The oldest version that can be upgraded to this version. Null means any version. */

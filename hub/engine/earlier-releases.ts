@@ -204,8 +204,8 @@ function convertAssignment(
   const entries = Object.entries<OldAssigned>(assignment.assigned).map(([bundle, old]): [string, Assigned] => {
     const { alone: _alone, back: _back, keptFrom: _keptFrom, isReturn: isRollback, repeatsReport, ...assigned } = old;
     const item = assignment.set.items.find((each) => each.bundle === bundle && each.mode === "run");
-    // Hubs before 0.4.0 did not mark rollbacks, but only a rollback assigns another version than its
-    // run has.
+    // Hubs before 0.4.0 did not mark rollbacks, but only a rollback assigns another version than
+    // its run has.
     const isOther = versionKey(runs.get(old.run)?.target ?? old) !== versionKey(old);
     const target = isOther ? targets.get(versionKey(old)) : undefined;
     const kind = isRollback || isOther ? "rollback" : repeatsReport ? "repeat" : undefined;

@@ -66,7 +66,8 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
     checkNotBlocked(applicant) ??
     checkNotGivenUp(applicant) ??
     checkCatchUpNotPaused(applicant) ??
-    // This comes before the wave, so that people can approve all takeovers ahead of the first window.
+    // This comes before the wave, so that people can approve all takeovers ahead of the first
+    // window.
     takeoverWait(run, progress, site, facts) ??
     checkWaveOpen(applicant) ??
     checkPrepared(applicant) ??

@@ -130,8 +130,8 @@ function judgeOpenWave(run: Run, index: number, counts: SiteCounts): GateVerdict
 }
 
 /**
- * If an open wave cannot pass, there is no need to wait for its other sites once the failures exceed
- * the limit for the whole wave. Their share cannot get lower.
+ * If an open wave cannot pass, there is no need to wait for its other sites once the failures
+ * exceed the limit for the whole wave. Their share cannot get lower.
  */
 function exceedsFailureRule(because: PauseReason, { spec }: Run): boolean {
   if (because.kind !== "cannotPass") return because.kind === "failures";

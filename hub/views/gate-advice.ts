@@ -24,7 +24,9 @@ export function excusedSentences(status: RunStatus, run: Run, versions: Readonly
     .map(([trouble, sites]) => `${listFirst(sites, 3)} ${isOrAre(sites.length)} not counted, because ${trouble}`);
 }
 
-/** Explains why a site has given up a version, and adds if the same workload was unhealthy before. */
+/**
+ * Explains why a site has given up a version, and adds if the same workload was unhealthy before.
+ */
 export function withEarlierTrouble(
   member: FleetMember,
   bundle: string,
@@ -42,7 +44,10 @@ function versionOf(trouble: EarlierTrouble | undefined, versions: ReadonlyMap<st
   return versions.get(trouble?.digest ?? "") ?? "the previous version";
 }
 
-/** The failure rule counts a broken site like one that never became healthy, so this tells them apart. */
+/**
+ * The failure rule counts a broken site like one that never became healthy, so this tells them
+ * apart.
+ */
 export function brokenLater(status: RunStatus, { sites, target }: Run): string | null {
   const failed = status.kind === "paused" && status.why.kind === "failures" ? status.why.failed : [];
   const broken = failed.flatMap(({ site }) => (sites.get(site)?.isBroken ? site : []));

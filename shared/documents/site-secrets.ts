@@ -73,8 +73,8 @@ export function sealedValuesOf(record: WithValues, bundle: string): Readonly<Rec
 }
 
 /**
- * Returns the lowest record number that a site may roll back to after it has run the bundle with this
- * record.
+ * Returns the lowest record number that a site may roll back to after it has run the bundle with
+ * this record.
  */
 export function recordFloor(record: WithValues, bundle: string): number {
   return ownValue(secretsOf(record).bundles, bundle)?.floor ?? 0;

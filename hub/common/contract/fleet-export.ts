@@ -47,7 +47,10 @@ export const fleetExport = z.strictObject({
           previous: z.optional(shortDigest),
           /** Names the Jobs of the site's last upgrade, because a rollback does not undo them. */
           jobs: z.optional(z.array(z.string())),
-          /** The hub sends these two only for `?health=true`, because `skerry` before 0.7.0 refuses them. */
+          /**
+           * The hub sends these two only for `?health=true`, because `skerry` before 0.7.0 refuses
+           * them.
+           */
           state: z.optional(z.enum(REPORTED_STATES)),
           objects: z.optional(z.strictObject({ total: count, healthy: count, drifted: count })),
         }),

@@ -27,8 +27,8 @@ const failure = z.object({ site: siteId, outcome, code, note, node: z.optional(z
 const some = z.object({ count, first: ordered(failure) });
 
 /**
- * Is set if the wave has passed earlier, and the sites in question were healthy with the version and
- * have become unhealthy since.
+ * Is set if the wave has passed earlier, and the sites in question were healthy with the version
+ * and have become unhealthy since.
  */
 const broken = z.exactOptional(z.literal(true));
 /**
@@ -53,8 +53,8 @@ const pauseReason = z.discriminatedUnion("kind", [
   // Before the first wave: fewer than `needed` of the `counted` sites can become ready.
   z.object({ kind: z.literal("notReady"), failed: ordered(failure), counted: count, needed: count }),
   // All sites of the wave are ahead, skipped or ineligible. Before the first wave, this refers to
-  // all sites of the run. With `unhealthyBefore`, the wave instead lacks its quorum, because it does
-  // not count these sites.
+  // all sites of the run. With `unhealthyBefore`, the wave instead lacks its quorum, because it
+  // does not count these sites.
   z.object({ kind: z.literal("nobody"), wave: z.nullable(dnsLabel), sites: count, unhealthyBefore: excused }),
   // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),

@@ -17,8 +17,8 @@ export function exceeds(count: number, percentage: string, of: number): boolean 
 }
 
 /**
- * So many of these sites may be unhealthy for reasons of their own: a tenth of them, or one. If more
- * are unhealthy, they probably have a common cause.
+ * So many of these sites may be unhealthy for reasons of their own: a tenth of them, or one. If
+ * more are unhealthy, they probably have a common cause.
  */
 export function tolerableUnhealthy(sites: number): number {
   return Math.max(1, Math.floor(sites / 10));

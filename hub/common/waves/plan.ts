@@ -69,7 +69,9 @@ export interface Plan {
   left: readonly ExcludedSite[];
   /** Sites that match the labels of several waves. Each is placed in the first of those waves. */
   doubly: readonly { site: string; waves: readonly string[] }[];
-  /** Sites that `take` or `upTo` has left to a later wave, because the bundle is unhealthy there. */
+  /**
+   * Sites that `take` or `upTo` has left to a later wave, because the bundle is unhealthy there.
+   */
   passedOver?: readonly string[];
   /**
    * Sites whose own record sets some of the same variables as the rollout file. At these sites, the

@@ -17,7 +17,8 @@ export function passedGate(run: Run, index: number, counts: SiteCounts): GateVer
   const { name: wave, success } = run.plan.waves[index] as PlannedWave;
   const sites = waveSites(index, counts);
   const { counted: witnesses, quorum } = quorumOf(sites, run.spec);
-  // If the wave has passed only because of sites that were unhealthy before, they must stay healthy.
+  // If the wave has passed only because of sites that were unhealthy before, they must stay
+  // healthy.
   const indispensable = witnesses < quorum ? sites.excused.filter(({ progress }) => progress.isBroken) : [];
   const broken = [...sites.broken, ...indispensable].map(({ site, progress: { outcome, code } }) => {
     return { site, outcome, code };

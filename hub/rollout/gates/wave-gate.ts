@@ -30,8 +30,8 @@ const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing", "ready", ...U
 /**
  * Decides whether the next wave may open. The gate counts the wave's sites except those in
  * `NEVER_COUNTED` and `UNAVAILABLE`, and those that are excused. It passes if the counted sites are
- * at least `quorum` of the wave, and at least `success` of them have been healthy for the soak time.
- * It pauses the run at once if that has become impossible, or if too many sites have failed.
+ * at least `quorum` of the wave, and at least `success` of them have been healthy for the soak
+ * time. It pauses the run at once if that has become impossible, or if too many sites have failed.
  */
 export function waveGate(
   { index, name, success, soakSeconds }: GateWave,

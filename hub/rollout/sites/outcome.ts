@@ -161,7 +161,9 @@ function ifUpdateHasBegun({ before, site, desired: { revision }, context }: Unad
   return isReinstalling || hasStarted ? followAssignment(before, sent, site, context) : null;
 }
 
-/** An update whose values have been replaced by newer ones keeps its slot in the pace until it ends. */
+/**
+ * An update whose values have been replaced by newer ones keeps its slot in the pace until it ends.
+ */
 function ifFinishingWithOlderValues({ site, context: { run } }: Unadmitted): SiteVerdict | null {
   const { item, sent } = site;
   const isOutdated = sent?.run === run.id && sent.kind === undefined && assignmentOfRun(run, site) === undefined;

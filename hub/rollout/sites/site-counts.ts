@@ -9,8 +9,8 @@ import type { ProgressMap } from "./progress-map.ts";
 import { awaitsRetry, type SiteProgress } from "./site-progress.ts";
 
 /**
- * `out` means that the run brings the site the new version, `rollback` that the site rolls back, and
- * `stays` that the site cannot roll back.
+ * `out` means that the run brings the site the new version, `rollback` that the site rolls back,
+ * and `stays` that the site cannot roll back.
  */
 const ROLES = ["out", "rollback", "stays", "notReady"] as const;
 export type SiteRole = (typeof ROLES)[number];

@@ -9,7 +9,8 @@ import type { EarlierTrouble, SiteProgress, SiteVerdict } from "./site-progress.
 
 /**
  * A workload that was unhealthy before an update proves nothing about the new version when it fails
- * again. Agents of all releases name the workload in their messages, and count the unhealthy objects.
+ * again. Agents of all releases name the workload in their messages, and count the unhealthy
+ * objects.
  */
 
 /** Matches a name such as `apps/v1 Deployment shop/till`. */

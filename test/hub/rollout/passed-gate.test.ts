@@ -5,7 +5,9 @@ const FIVE = ["a", "b", "c", "d", "e"];
 const healthy = (...sites: string[]) => sites.map((site) => `report ${site} committed v2 healthy=600`).join("; ");
 const broken = (...sites: string[]) => sites.map((site) => `report ${site} committed v2 sick=till`).join("; ");
 
-/** The five sites of the wave `lab` have passed, `m` is in the open wave, and `z` in the last one. */
+/**
+ * The five sites of the wave `lab` have passed, `m` is in the open wave, and `z` in the last one.
+ */
 function afterLab(lab = "", ...settings: string[]): Scenario {
   return played(
     `fleet; ${FIVE.map((site) => `  ${site} ring=lab runs=v1`).join("; ")};   m ring=early runs=v1;   z runs=v1`,

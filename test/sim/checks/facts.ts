@@ -100,7 +100,8 @@ export function mayHaveLeft({ laterLabels }: Facts, site: string, { spec }: Obse
 
 /** The site waits for its signed delay, or for another bundle. */
 export function isWaiting({ heard, waited }: Facts, site: string, { target, sites }: ObservedRun): boolean {
-  // The hub keeps the version from a site that would wait. `npm run promises` checks when it starts.
+  // The hub keeps the version from a site that would wait. `npm run promises` checks when it
+  // starts.
   const { outcome, code } = sites.get(site) ?? {};
   if (outcome === "deferred" && (code === "requires" || (code === "rushed" && target.delays))) return true;
   const { items = [], blocked = [] } = heard.get(site)?.report?.body ?? {};
