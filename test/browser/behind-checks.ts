@@ -71,6 +71,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
       await page.getByText("no other rollout has taken over s-0010, s-0011").waitFor();
       await lookAt(stage, page, "deleted-fleet");
       await page.getByRole("link", { name: "Rollout pos has no file, but still serves 2 sites" }).click();
+      await page.getByText("More actions", { exact: true }).click();
       await page.getByRole("button", { name: "Abort" }).click();
       await page.getByRole("dialog").getByText("The rollout has no file, and ends").waitFor();
       await lookAt(stage, page, "deleted-rollout");

@@ -51,7 +51,7 @@ export const FAILURE_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
       const jobs = [{ job: "shop/migrate-4 of 1.2.0: complete", sites: 3 }];
-      stage.hub.rollback = { sites: 4, migrated: 3, left: [], jobs };
+      stage.hub.rollback = { sites: 4, migrated: 3, olderValues: 2, left: [], jobs };
       const page = await stage.open({ viewport: DESKTOP }, "rollouts");
       await page.route("**/runs/*/changes", (route) => route.fulfill({ json: CHANGES }));
       await page.getByRole("link", { name: "pos 1.2.0" }).click();
@@ -71,6 +71,7 @@ export const FAILURE_CHECKS: readonly Check[] = [
       await lookAt(stage, page, "failed-rollout");
       await page.getByRole("button", { name: "Revert" }).click();
       await page.getByRole("dialog").getByText("old programs run on migrated data").waitFor();
+      await page.getByRole("dialog").getByText("the old password comes back").waitFor();
       await lookAt(stage, page, "failed-revert");
     },
   },

@@ -93,40 +93,42 @@ function RevertPreview() {
   if (preview.data === null) return <p class="problem">The hub cannot show the effect: {preview.refusal?.detail}</p>;
   const { left, jobs } = preview.data;
   return (
-    <div class="way-back">
-      <p>
-        <b>{revertEffect(preview.data)}</b>
-      </p>
+    <>
+      <div class="way-back">
+        <p>
+          <b>{revertEffect(preview.data)}</b>
+        </p>
+        {jobs.length > 0 && (
+          <>
+            <p>These Jobs have run, and are not undone:</p>
+            <ul>
+              {jobs.map(({ job, sites: count }) => (
+                <li key={job}>
+                  <code>{job}</code>, at {formatCount(count, "site")}
+                </li>
+              ))}
+            </ul>
+          </>
+        )}
+        {left.length > 0 && (
+          <>
+            <p>{formatCount(left.length, "site")} cannot roll back:</p>
+            <ul class="left">
+              {left.map(({ site, why }) => (
+                <li key={site}>
+                  <code>{site}</code> {why}
+                </li>
+              ))}
+            </ul>
+          </>
+        )}
+      </div>
       {revertWarnings(preview.data).map((warning) => (
         <p key={warning} class="problem">
           <WithCode text={`${warning}.`} />
         </p>
       ))}
-      {jobs.length > 0 && (
-        <>
-          <p>These Jobs have run, and are not undone:</p>
-          <ul>
-            {jobs.map(({ job, sites: count }) => (
-              <li key={job}>
-                <code>{job}</code>, at {formatCount(count, "site")}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
-      {left.length > 0 && (
-        <>
-          <p>{formatCount(left.length, "site")} cannot roll back:</p>
-          <ul class="left">
-            {left.map(({ site, why }) => (
-              <li key={site}>
-                <code>{site}</code> {why}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
-    </div>
+    </>
   );
 }
 
