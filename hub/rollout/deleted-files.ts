@@ -1,9 +1,10 @@
 /** This file says how long a rollout goes on after its file was deleted. */
+import type { RunStatus } from "../common/contract/run-status.ts";
 import { isAllowedByRecord } from "../common/waves/eligibility.ts";
 import { supersededBy } from "./apply-verb.ts";
 import { type BundleFacts, type RunFacts, runOfFile } from "./bundle-facts.ts";
 import { claims, runsRemoval } from "./membership.ts";
-import { hasEnded, NO_SUCCESSOR, type Run } from "./run.ts";
+import { hasEnded, isStopped, NO_SUCCESSOR, type Run } from "./run.ts";
 import type { SiteState } from "./sites/evidence.ts";
 
 /** Returns true if the site belongs to a rollout without a file, and keeps it from ending. */
@@ -34,4 +35,18 @@ export function withoutEndOfRollout(run: Run | undefined): Run | null {
   if (run === undefined || !hasEnded(run)) return null;
   const { superseded: _, ...revived } = run;
   return revived;
+}
+
+/** Each step asks for this count, and the sites of an ended run rarely change. */
+const UPDATED = new WeakMap<Run["sites"], number>();
+
+/**
+ * A run that had completed stays completed when its rollout ends, because scripts read that from
+ * the exit code of `skerry rollout status`. Returns null for every other run.
+ */
+export function statusAfterEnd(run: Run): RunStatus | null {
+  if (!hasEnded(run) || isStopped(run) || run.stage.kind !== "completed") return null;
+  const healthy = UPDATED.get(run.sites) ?? [...run.sites].filter(([, each]) => each.outcome === "succeeded").length;
+  UPDATED.set(run.sites, healthy);
+  return { kind: "completed", healthy, of: healthy, behind: { count: 0, first: [] } };
 }

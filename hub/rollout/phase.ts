@@ -23,7 +23,7 @@ export function withPhase(run: Run, status: RunStatus, now: number): Run {
 function phaseOf(run: Run, status: RunStatus, now: number): Phase {
   const { stage, phase } = run;
   if (run.abort !== undefined) return { kind: "aborted", ...run.abort };
-  if (run.superseded !== undefined) return { kind: "superseded", ...run.superseded };
+  if (run.superseded !== undefined && status.kind !== "completed") return { kind: "superseded", ...run.superseded };
   if (status.kind === "paused" || status.kind === "reverting")
     return { kind: status.kind, because: status.why, since: now };
   if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };

@@ -4,7 +4,7 @@ import { standingsOf } from "./behind.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./blockers.ts";
 import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./bundle-facts.ts";
 import { followFile, judgeLateSites, rolloutWithStable } from "./catch-up.ts";
-import { withEndOfRollout } from "./deleted-files.ts";
+import { statusAfterEnd, withEndOfRollout } from "./deleted-files.ts";
 import type { Desired } from "./desired-version.ts";
 import { begin, type GateContext, passGate, type Transition } from "./pass-gates.ts";
 import { finalStatus, withPhase } from "./phase.ts";
@@ -116,7 +116,9 @@ function transition(seen: RunFacts, counts: SiteCounts | undefined, context: Gat
   const isStable = rolloutWithStable(run, context.facts) !== undefined;
   const judged = counts && isStable ? judgeLateSites(run, counts) : null;
   if (judged !== null) return { run: judged };
-  return isFinal(run) ? { status: finalStatus(run) } : passGate(seen, counts as SiteCounts, context);
+  return isFinal(run)
+    ? { status: statusAfterEnd(run) ?? finalStatus(run) }
+    : passGate(seen, counts as SiteCounts, context);
 }
 
 function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {

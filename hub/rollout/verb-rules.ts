@@ -1,7 +1,7 @@
 import { allowedVerbs, isVerbAllowed, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../shared/run-verbs.ts";
 import { approvalsFor, isSamePerson, missingApproval } from "./approvals.ts";
 import { type Blocker, isOfMirror, isResumable } from "./blockers.ts";
-import { type Approval, hasPause, isAutomatic, isUnrevertedReturn, openWave, type Run } from "./run.ts";
+import { type Approval, hasEnded, hasPause, isAutomatic, isUnrevertedReturn, openWave, type Run } from "./run.ts";
 import { FAILURES, type SiteProgress } from "./sites/site-progress.ts";
 import type { Standing } from "./standing.ts";
 import { approvesTakeovers, unapprovedSites } from "./takeover.ts";
@@ -95,6 +95,7 @@ export function refusalReason(run: Run, command: VerbCommand, blockers: readonly
  */
 export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): string | null {
   const { id, phase, stage, revert } = run;
+  if (hasEnded(run) && verb !== "revert") return `rollout ${run.rollout} has ended, because its file was deleted`;
   // After a restore, a run that had ended is shown as paused, but has no wave to continue with.
   const hadEnded = phase.kind === "paused" && (revert !== undefined || stage.kind === "completed");
   if (hadEnded && verb !== "resume" && verb !== "abort" && verb !== "revert") {

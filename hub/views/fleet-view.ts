@@ -16,7 +16,7 @@ import { runningImages } from "./running-images.ts";
 import { type SiteContext, siteContext, siteView } from "./site-view.ts";
 import type { HubPort } from "./snapshot.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
-import { standingView, whyNoRunOfFile } from "./standing-view.ts";
+import { endedStandingView, standingView, whyNoRunOfFile } from "./standing-view.ts";
 import { removedBundles } from "./version-traits.ts";
 
 export interface ViewSources {
@@ -177,7 +177,7 @@ export function rolloutViews(snapshot: Snapshot): RolloutView[] {
         deleted: sha256 === null,
         refused,
         ...(isRemoved && { removed: true }),
-        ...(standing && standingView(standing, snapshot)),
+        ...(standing ? standingView(standing, snapshot) : last && hasEnded(last) && endedStandingView(last)),
       };
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));

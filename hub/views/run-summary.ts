@@ -71,7 +71,9 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const crashes = crashesOfRun(run, fleet.crashes);
   const pausing = crashes.find(({ pausedRuns }) => pausedRuns.includes(run.id));
   const words = joinSentences([
-    run.phase.kind === "superseded" ? describeSuperseded(run) : describeStatus(status, detailsOf(run, health, fleet)),
+    run.superseded !== undefined && run.abort === undefined
+      ? describeSuperseded(run)
+      : describeStatus(status, detailsOf(run, health, fleet)),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
     ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
     brokenLater(status, run),

@@ -30,6 +30,13 @@ export function standingView(standing: Standing, snapshot: Snapshot): StandingVi
   };
 }
 
+/** A rollout that has ended shows the version with which it completed last, and has no sites. */
+export function endedStandingView(last: AnyRun): StandingView {
+  const hasCompleted = last.stage.kind === "completed" && !isStopped(last);
+  const stable = hasCompleted ? versionView({ run: last.id, target: last.target }) : null;
+  return { stable, candidate: null, isStopped: isStopped(last), behind: 0, warnings: [] };
+}
+
 function versionView(of: Standing["candidate"]): StandingView["candidate"] {
   return of && { run: of.run, version: of.target.version, values: of.target.given };
 }

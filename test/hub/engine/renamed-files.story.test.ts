@@ -31,7 +31,8 @@ test("a version is reverted under the new name, a new shop gets the one before, 
   await open(lab, "s-5", "shop");
   expect(versions(lab)).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
   expect([lab.attention(), lab.metric("sites_behind"), lab.alerts().paused.size]).toEqual([[], 0, 0]);
-  expect(lab.view("pos-2")?.words).toBe("Completed. The rollout has ended, because its file was deleted.");
+  const words = "Completed. The rollout has ended, because its file was deleted.";
+  expect(lab.view("pos-2")).toMatchObject({ phase: "completed", words, verbs: ["revert"] });
 });
 
 test("a new shop gets the old file's stable version if the first version under the new name is reverted", async () => {
