@@ -114,6 +114,11 @@ export function joinSentences(sentences: readonly Sentence[]): string {
 }
 
 function openWave(status: StatusOf<"moving">, details: Details): Sentence[] {
+  if (status.conflict)
+    return [
+      `Wave "${status.wave}" cannot pass, because another bundle has some of the same objects`,
+      ...notCounted(status),
+    ];
   return [
     status.partial && `In wave "${status.wave}", too few sites are updated and healthy`,
     ...waveProgress(status, gateNeeds(status.needed, status.of), details),

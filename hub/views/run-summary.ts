@@ -172,6 +172,8 @@ export function nextStep(
   const { rollout } = run;
   switch (status.kind) {
     case "moving":
+      if (status.conflict)
+        return "Remove the objects from one of the bundles, or move them. The run then goes on by itself";
       return status.broken ? stepForBrokenWave(run) : null;
     case "approval":
       if (status.takeovers) return stepForTakeovers(run);

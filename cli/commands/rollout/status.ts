@@ -34,6 +34,11 @@ const EXIT_CODES: Readonly<Record<RunPhase, number>> = {
   superseded: 1,
 };
 
+/** A conflict with another bundle does not pause the run, but only a person can end it. */
+function exitCodeOf({ phase, because }: RunView): number {
+  return "conflict" in because ? 1 : EXIT_CODES[phase];
+}
+
 interface StatusOptions extends HubOptions, PushedOptions, OutputOption {
   run?: string;
 }
@@ -79,7 +84,7 @@ export function rolloutStatusCommand(context: CliContext): Command {
     const { stable, candidate, behind, warnings } = rollout ?? {};
     if (wantsData(options.output)) context.printData({ ...run, return: revert, stable, candidate, behind, warnings });
     else context.print(runDetails(run, revert, await dryRunResults(client, run), rollout));
-    context.setExitCode(EXIT_CODES[run.phase]);
+    context.setExitCode(exitCodeOf(run));
   });
 }
 
@@ -108,7 +113,7 @@ export async function watchRollout(
     const shown = wantsData(options.output) ? JSON.stringify(run) : statusLine(run);
     if (shown !== printed) printStatus(context, run, options);
     printed = shown;
-    const code = typeof run === "string" ? IN_PROGRESS : EXIT_CODES[run.phase];
+    const code = typeof run === "string" ? IN_PROGRESS : exitCodeOf(run);
     context.setExitCode(code);
     const remaining = end - performance.now();
     if (code !== IN_PROGRESS || remaining <= 0) return code;

@@ -31,6 +31,8 @@ const some = z.object({ count, first: ordered(failure) });
  * and have become unhealthy since.
  */
 const broken = z.exactOptional(z.literal(true));
+/** Is set if the wave cannot pass, because too many of its deferred sites refuse as `claimed`. */
+const conflict = z.exactOptional(z.literal(true));
 /**
  * Lists the sites that the gates do not count, because only a workload fails there that was already
  * unhealthy before the update.
@@ -114,7 +116,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     ...away,
   }),
   // Fewer than `needed` of the `of` sites that count are healthy.
-  z.object({ kind: z.literal("moving"), needed: count, broken, ...waiting }),
+  z.object({ kind: z.literal("moving"), needed: count, broken, conflict, ...waiting }),
   // `needed` sites have been healthy for at least `shortestSeconds` of `soakSeconds`.
   z.object({ kind: z.literal("soaking"), needed: count, shortestSeconds: count, soakSeconds: z.number(), ...waiting }),
   // Fewer than `needed` sites count.

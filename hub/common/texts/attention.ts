@@ -168,7 +168,7 @@ function runItem(run: RunView, { runs }: FleetView): AttentionItem {
   const where = hasSeveralRollouts(bundle, runs) ? ` in rollout ${rollout}` : "";
   const item = { key: id, reason: words, next, sites: failedSites(run), since, href: runHref(run) };
   if (because.kind === "approval") return { ...item, sign: WAITING, title: `${subject} needs an approval${where}` };
-  const title = `${subject} is paused${where}`;
+  const title = `${subject} ${"conflict" in because ? "conflicts with another bundle" : "is paused"}${where}`;
   if (!hasFailed(run)) return { ...item, sign: phaseLabel(run), title };
   const [cause] = run.reasons;
   return { ...item, sign: BAD, title, reason: cause ? `${words} ${cause.first[0]} reports: ${cause.words}` : words };

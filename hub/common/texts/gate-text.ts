@@ -18,6 +18,11 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
     case "moving":
     case "soaking": {
       const { wave, healthy, of, needed } = because;
+      if ("conflict" in because)
+        return [
+          `Wave ${wave} cannot pass while its sites have the same objects in another bundle.`,
+          ...notCounted(because),
+        ];
       if ("broken" in because) {
         return [
           `Wave ${wave} had passed, but now has only ${formatCount(healthy, "healthy site")} of the ${of} that count.`,

@@ -13,6 +13,7 @@ const TAKEN_BACK: ReadonlySet<RunStatus["kind"]> = new Set(["reverting", "revert
  * alerts and commit statuses all use this answer, so that they cannot disagree.
  */
 export function judgeRun({ status, blockers = [] }: { status: RunStatus; blockers?: Blockers }): Verdict {
+  if ("conflict" in status) return { hasFailed: true, needsPerson: true };
   if (status.kind !== "paused")
     return { hasFailed: TAKEN_BACK.has(status.kind), needsPerson: status.kind === "approval" };
   return {

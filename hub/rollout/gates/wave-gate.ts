@@ -53,6 +53,10 @@ export function waveGate(
   const absent = notCounted(index, counts);
   const waitingFor = sites.sample(UNDECIDED);
   const progress = { wave: name, healthy, of: counted, needed, waitingFor, ...absent };
+  // A conflict closes the gate as a failure does. A pause would take the assignment from the site,
+  // which could then not go on by itself.
+  if (sites.conflicts > 0 && counted - failures < minCount(success, counted + sites.conflicts))
+    return { kind: "wait", because: { kind: "moving", conflict: true, ...progress } };
   if (counted > 0 && healthy < needed) return { kind: "wait", because: { kind: "moving", ...progress } };
   const shortestSeconds = counts.healthySeconds(index, needed);
   if (counted > 0 && shortestSeconds < soakSeconds) {

@@ -2,7 +2,7 @@ import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollo
 import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
 import { tolerableUnhealthy } from "../../common/waves/percent.ts";
 import { type MarkedSite, SAMPLE_SIZE, type SiteCounts } from "../sites/site-counts.ts";
-import { awaitsRetry, NEVER_COUNTED } from "../sites/site-progress.ts";
+import { awaitsRetry, CONFLICT, NEVER_COUNTED } from "../sites/site-progress.ts";
 
 /** Answers questions about the sites of one wave, without the excused and the waived sites. */
 export interface WaveSites {
@@ -14,6 +14,8 @@ export interface WaveSites {
   excused: readonly MarkedSite[];
   /** Counts the deferred sites that have failed, and will try again in their window. */
   awaitingRetry: number;
+  /** Counts the deferred sites that refuse the version, because another bundle has its objects. */
+  conflicts: number;
 }
 
 const MAY_COUNT = SITE_OUTCOMES.filter((outcome) => !NEVER_COUNTED.has(outcome));
@@ -39,5 +41,6 @@ export function waveSites(wave: number, counts: SiteCounts): WaveSites {
     broken: marked.filter((each) => each.progress.isBroken && isCounted(each)),
     excused,
     awaitingRetry: marked.filter(({ progress }) => awaitsRetry(progress)).length,
+    conflicts: marked.filter(({ progress }) => progress.why === CONFLICT).length,
   };
 }

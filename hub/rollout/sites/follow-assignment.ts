@@ -8,7 +8,7 @@ import type { Revision } from "../revision.ts";
 import { isUnderWay, openWave, type Run } from "../run.ts";
 import { failureOf, hasAcknowledged, isDownloading, isFresh, isSent, refusalCode, type SiteState } from "./evidence.ts";
 import type { SiteContext } from "./site-context.ts";
-import type { SiteProgress, SiteVerdict } from "./site-progress.ts";
+import { CONFLICT, type SiteProgress, type SiteVerdict } from "./site-progress.ts";
 
 /** These functions read from a site's reports how far it has come with its assignment. */
 
@@ -64,7 +64,7 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   if (obstacle?.kind === "waits") return assignedAs("deferred", obstacle.code ?? "claimed");
   const refused = refusalCode(member.site, bundle, assigned.digest);
   // The site keeps its assignment, so that it starts by itself when the other bundle lets go.
-  if (refused === "claimed") return assignedAs("deferred", refused);
+  if (refused === "claimed") return { ...assignedAs("deferred", refused), why: CONFLICT };
   if (refused !== undefined) return assignedAs("failed", refused);
   if (item === undefined || !isReportOf(item, assigned)) return runsAnotherVersion(item, assigned, obstacle);
   if (item.state === "failed" || item.state === "stuck") return assignedAs("failed", failureOf(item, assigned));

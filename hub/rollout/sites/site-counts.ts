@@ -6,7 +6,7 @@ import type { Run } from "../run.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
 import { itemOf } from "./evidence.ts";
 import type { ProgressMap } from "./progress-map.ts";
-import { awaitsRetry, type SiteProgress } from "./site-progress.ts";
+import { awaitsRetry, CONFLICT, type SiteProgress } from "./site-progress.ts";
 
 /**
  * `out` means that the run brings the site the new version, `rollback` that the site rolls back,
@@ -128,8 +128,7 @@ export class SiteCounts {
     const offline = isOffline(progress, member) ? 1 : 0;
     this.offline += offline - (this.#isOffline[index] ?? 0);
     this.#isOffline[index] = offline;
-    if (progress.isBroken || progress.isWaived || progress.isExcusable || awaitsRetry(progress))
-      counts.marked.set(index, progress);
+    if (isMarked(progress)) counts.marked.set(index, progress);
     else counts.marked.delete(index);
     if (progress.since > this.#lateAfter) this.#updateLate(index, outcome);
     const kind = kindOf(outcome, roleOf(progress));
@@ -145,7 +144,7 @@ export class SiteCounts {
     this.#soakStepOf[index] = soakStep;
   }
 
-  /** Lists the sites of a wave that are broken, waived or excusable, or await a retry. */
+  /** Lists the sites of a wave for which `isMarked` holds, in the order of the plan. */
   marked(wave: number): MarkedSite[] {
     const entries = [...(this.#waves[wave]?.marked ?? [])].toSorted(([a], [b]) => a - b);
     return entries.map(([index, progress]) => ({ site: this.sites.idAt(index), progress }));
@@ -265,4 +264,10 @@ function kindsOf(outcomes: Iterable<SiteOutcome>, roles: readonly SiteRole[]): n
 function copyInto<T extends Uint8Array | Uint16Array | Int16Array>(to: T, from: T): T {
   to.set(from);
   return to;
+}
+
+/** The gates must know more about these sites than their outcome. */
+function isMarked(progress: SiteProgress): boolean {
+  const { isBroken, isWaived, isExcusable, why } = progress;
+  return isBroken || isWaived || isExcusable || why === CONFLICT || awaitsRetry(progress);
 }

@@ -47,6 +47,9 @@ export interface EarlierTrouble {
   hasSpread?: true;
 }
 
+/** A site with this reason refuses the version until a person has changed one of the bundles. */
+export const CONFLICT = "another bundle has one of its objects";
+
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);
 /** Sites with these outcomes will never count in this run, so the quorum leaves them out. */

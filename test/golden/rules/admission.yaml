@@ -54,9 +54,15 @@
     - rule: A site keeps its assignment while another bundle has one of the objects
       when: north names v2, b has a conflict
       expect: { b is: deferred, b is assigned: v2 }
+    - rule: Such a site keeps its wave from passing, even if the wave has its quorum
+      when: north names v2 half-present, a commits, b has a conflict
+      expect: { north is: rolling, north says: /cannot pass.*another bundle/ }
+    - rule: A wave that allows a failure also passes without such a site
+      when: north names v2 half-present tolerant, a commits, b has a conflict
+      expect: { north is: completed }
     - rule: Such a site goes on without a person when the conflict has ended
       when: north names v2, a commits, b has a conflict, b commits
-      expect: { b is: succeeded }
+      expect: { b is: succeeded, north is: completed }
     - rule: A stuck site is not asked to start its version again
       when: north names v2, b gets stuck, b accepts
       expect: { b is assigned: v2 ended }

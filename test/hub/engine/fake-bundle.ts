@@ -18,6 +18,7 @@ export interface SiteFacts {
   holds: { record: number };
   sick: ReadonlySet<string>;
   floor: VersionOrder;
+  conflict: VersionOnDisk["ownershipConflict"];
   waits: boolean;
   applies: boolean;
   verifies: boolean;
@@ -88,7 +89,7 @@ export class FakeBundle {
     const disk = {
       values: hashValues(item.values),
       isRecordOnDisk: true,
-      onDisk: waits ? null : onDisk(item, this.site.floor),
+      onDisk: waits ? null : onDisk(item, this.site),
     };
     return fromAssignment(item, set, disk);
   }
@@ -118,7 +119,7 @@ export class FakeBundle {
   }
 }
 
-function onDisk({ digest, version, pair }: Assignment, floor: VersionOrder): VersionOnDisk {
+function onDisk({ digest, version, pair }: Assignment, { floor, conflict }: SiteFacts): VersionOnDisk {
   return {
     digest,
     version,
@@ -129,7 +130,7 @@ function onDisk({ digest, version, pair }: Assignment, floor: VersionOrder): Ver
     earliestStart: null,
     requirementMessage: null,
     maxHoldMs: 0,
-    ownershipConflict: null,
+    ownershipConflict: conflict,
     renderError: null,
   };
 }

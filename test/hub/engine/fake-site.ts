@@ -22,7 +22,7 @@ import type { ReportedSuspension } from "../../../shared/messages/suspension.ts"
 import type { Clock } from "../../../shared/ports.ts";
 import { type VerifiedAssignment, verifyAssignment } from "../../../shared/verify/assignment.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
-import { FakeBundle } from "./fake-bundle.ts";
+import { FakeBundle, type SiteFacts } from "./fake-bundle.ts";
 
 export const FLEET = "shops";
 
@@ -42,6 +42,8 @@ export interface SiteOptions {
 export class FakeSite {
   /** Versions that fail there. */
   readonly sick = new Set<string>();
+  /** Is set while another bundle has an object of every version. */
+  conflict: SiteFacts["conflict"] = null;
   readonly boot: string;
   readonly acks: Ack[] = [];
   /** The relayed documents. */

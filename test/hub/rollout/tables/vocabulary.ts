@@ -27,6 +27,7 @@ export const SETTINGS: Readonly<Record<string, object>> = {
   guarded: { prepare: { ready: "100%", approveTakeover: true } },
   "half-prepared": { prepare: { ready: "50%" } },
   tolerant: { failure: { over: "50%" }, waves: [{ name: "rest", success: "50%" }] },
+  "half-present": { quorum: "50%" },
   revertAll: onFailure("revertAll"),
   revertWave: onFailure("revertWave"),
   "revertAll-of-five": onFailure("revertAll", { minSample: 5, over: "40%" }),
