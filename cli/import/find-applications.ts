@@ -36,7 +36,7 @@ export async function findApplications(old: OldRepository, path: string, names: 
     code === "malformed" ? code : "others",
   );
   // What was left out is often the reason, so each kind gets one example.
-  throw combineErrors([...malformed, error, ...new Map(others.map((note) => [note.message, note])).values()]);
+  throw combineErrors([...malformed, error, ...new Map(others.map((note) => [note.fix, note])).values()]);
 }
 
 function inClusters({ argoClusters }: OldRepository, found: readonly Application[], hasFolders: boolean): Found {

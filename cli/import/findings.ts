@@ -3,10 +3,22 @@ import { schemaError, validationIssues } from "../../shared/documents/validate.t
 import { AppError } from "../../shared/errors.ts";
 import { isJsonObject, type Json } from "../../shared/kubernetes/kube-object.ts";
 import { ErrorList } from "../build/error-list.ts";
-import { type Findings, formatPlace, type OldObject, type Place, type Variable } from "./application.ts";
+import {
+  type Application,
+  type Findings,
+  formatPlace,
+  type OldObject,
+  type Place,
+  type Variable,
+} from "./application.ts";
 
 export function finding(place: Place, message: string, fix: string): AppError {
   return new AppError("unsupported", message, { where: formatPlace(place), fix });
+}
+
+export function pruneNote(place: Place, tool: Application["tool"]): AppError {
+  const message = `${tool} does not prune here, but a site deletes the objects that you later remove from a bundle`;
+  return finding(place, message, "protect an object with the annotation `skerry.dev/prune: never`");
 }
 
 /** This note names something that was not compared, so no result may be called the same. */

@@ -15,6 +15,7 @@ import { nextSteps } from "./next-steps.ts";
 import { Charts } from "./old/charts.ts";
 import { OldFiles, pathOf } from "./old/files.ts";
 import { GitSources } from "./old/git-sources.ts";
+import { notesOnTemplates } from "./old/left-out.ts";
 import { type ArgoCluster, clustersOutside, type OldRepository } from "./old/repository.ts";
 import { Variables } from "./old/variables.ts";
 import { report } from "./report.ts";
@@ -57,7 +58,9 @@ export async function runImport(context: CliContext, fleet: Trial, request: Impo
     const results = { all: [...new Set([...all, ...applications])], converted, clusters };
     const joining = await writeBundles(context.journal, fleet.repository.folder, conversion, results);
     const notes =
-      request.names.length > 0 ? notesNear(chosen, old.notes) : [...old.notes, ...notesOnGone(earlier, applications)];
+      request.names.length > 0
+        ? notesNear(chosen, old.notes)
+        : [...old.notes, ...notesOnTemplates(old), ...notesOnGone(earlier, applications)];
     context.print(old.variables.named(report(applications, converted, notes)));
     context.print(nextSteps(converted.filter(isImported), joining));
     context.printNotes("warning", [

@@ -6,22 +6,16 @@ import { type Application, newApplication, type OldObject } from "../application
 import { cached } from "../cached.ts";
 import { attempt, finding, readSpec } from "../findings.ts";
 import { type Applied, isUsualFolder } from "../fleet/cluster-folders.ts";
-import {
-  type EntryPoint,
-  hiddenStarts,
-  noteUnreached,
-  pathsOf,
-  type Start,
-  startsOf,
-  writtenObjects,
-} from "../old/entry-points.ts";
+import { type EntryPoint, hiddenStarts, pathsOf, type Start, startsOf, writtenObjects } from "../old/entry-points.ts";
 import { isWithin, pathOf } from "../old/files.ts";
 import { kustomize } from "../old/kustomize.ts";
+import { noteUnreached } from "../old/left-out.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { generateApplications } from "./application-set.ts";
 import { targetOf } from "./cluster-list.ts";
 import { addIgnoredFields, ignoreDifferences } from "./ignore-differences.ts";
 import { addSource, gitReferenceOf, manifestsIn, type Source, sourceSchema } from "./sources.ts";
+import { notesOnSyncPolicy } from "./sync-policy.ts";
 import { waveOf } from "./sync-waves.ts";
 
 const text = z.string();
@@ -67,7 +61,7 @@ async function followStarts(
   }
   const hidden = hiddenStarts(old, starts, applied);
   if (hidden !== null) return followStarts(old, hidden, written, names);
-  if (reached.length > 0 && names.length === 0) noteUnreached(old, written, reached);
+  if (names.length === 0) noteUnreached(old, written, reached);
   return applications;
 }
 
@@ -246,7 +240,7 @@ async function render(old: OldRepository, from: OldObject, application: Applicat
     application.notes.push(
       finding(
         from,
-        `the sync option ${option} is not converted`,
+        `the sync option ${option} is not converted${option.startsWith("Force") ? "" : ", so a site prunes without asking"}`,
         "see `recreate` and `prune` in docs/reference/bundle.md",
       ),
     );
@@ -270,6 +264,7 @@ async function render(old: OldRepository, from: OldObject, application: Applicat
     own.push(...wanted.filter(isOfArgo).map((object) => ({ object, file: from.file, line: from.line })));
     if (wanted.every(isOfArgo)) application.releases = application.releases.filter((each) => each !== release);
   }
+  if (application.objects.length + application.releases.length > 0) application.notes.push(...notesOnSyncPolicy(from));
   const fix = "the root says what each bundle may do, as docs/security/teams.md shows";
   old.notes.push(
     ...own.flatMap((each) => (installsOthers(each) ? [] : finding(each, "an AppProject is left out", fix))),

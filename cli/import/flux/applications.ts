@@ -7,8 +7,9 @@ import { formatRef, objectAt, objectsAt, refOf } from "../../../shared/kubernete
 import { type Application, addFindings, newApplication, type OldObject } from "../application.ts";
 import { cached } from "../cached.ts";
 import { attempt, finding } from "../findings.ts";
-import { type EntryPoint, hiddenStarts, noteUnreached, type Start, writtenObjects } from "../old/entry-points.ts";
-import { withParents } from "../old/files.ts";
+import { type EntryPoint, hiddenStarts, type Start, writtenObjects } from "../old/entry-points.ts";
+import { isWithin, withParents } from "../old/files.ts";
+import { noteUnreached, UNREACHED_FIX } from "../old/left-out.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { Cluster, FLUX_NAMESPACE, idOf } from "./cluster.ts";
 import { addHelmRelease } from "./helm-release.ts";
@@ -19,11 +20,16 @@ import { fluxStarts, isKustomization, KUSTOMIZATION } from "./starts.ts";
 
 /** Holds all objects that one Kustomization applies, and the cluster to which it applies them. */
 interface Rendered extends Application, Pick<EntryPoint, "appliedBy"> {
+  from: OldObject;
   appliedTo: Cluster;
 }
 
 export async function fluxApplications(old: OldRepository): Promise<Application[]> {
   const written = await writtenObjects(old, KUSTOMIZATION, HELM_RELEASE);
+  for (const each of await writtenObjects(old, "HelmRelease.helm.fluxcd.io")) {
+    const message = `the HelmRelease ${each.object.metadata.name} is left out, because it is for Flux version 1`;
+    if (isWithin(each.file, old.entry)) old.notes.push(finding(each, message, "follow docs/start/migrate.md"));
+  }
   const starts = await fluxStarts(old, written);
   if (starts.length === 0) return [];
   const { entryPoints, rendered } = await renderStarts(old, starts);
@@ -42,7 +48,16 @@ export async function fluxApplications(old: OldRepository): Promise<Application[
     .filter((file) => withParents(file).some((each) => folders.has(each) && (each !== "." || !file.includes("/"))))
     .flatMap((file) => old.files.objects(file))
     .filter((each) => each.object.metadata.name !== "" && !read.has(idOf(each)) && reasonToLeaveOut(each) === null);
-  noteUnreached(old, [...written, ...others], [...entryPoints, ...rendered.flatMap(({ objects }) => objects)]);
+  const reached = rendered.flatMap(({ from, objects }) => [from, ...objects]);
+  noteUnreached(old, written, reached);
+  // A patch has the kind and name of the object that it changes.
+  const known = new Set(reached.flatMap(({ file, object }) => [file, `${object.kind} ${object.metadata.name}`]));
+  for (const each of others.filter((one) => isWithin(one.file, old.entry) && !isHelmRelease(one))) {
+    const { kind, metadata } = each.object;
+    if (known.has(each.file) || known.has(`${kind} ${metadata.name}`)) continue;
+    const message = `the ${kind} is left out, because nothing that was imported installs it`;
+    old.notes.push(finding(each, message, UNREACHED_FIX));
+  }
   return applications;
 }
 
@@ -115,6 +130,10 @@ async function applicationsOf(
       ),
     );
     if (parts.length === 0) old.notes.push(...whole.notes);
+    if (parts.length === 0 && !isParent) {
+      const message = `the Kustomization ${whole.name} gives no bundle, because it has no objects of its own for sites`;
+      old.notes.push(finding(whole, message, "if you expected some, check its path"));
+    }
     return parts.map(([name, objects, target]) => {
       const place = name === whole.name ? whole : (objects.find(isHelmRelease) ?? objects[0] ?? whole);
       const ids = [...whole.ids, ...objects.filter(isHelmRelease).map((each) => idOf(each))];
@@ -178,6 +197,7 @@ async function renderAll(hub: Cluster, entryPoints: readonly EntryPoint[]): Prom
       ids: [...next.ids, idOf(from)],
       cluster: hub.name,
       target,
+      from,
       appliedTo,
       appliedBy,
     };

@@ -5,7 +5,7 @@ import type { AppError } from "../../../shared/errors.ts";
 import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { OldObject } from "../application.ts";
-import { finding, gap, gapsIn, readSpec } from "../findings.ts";
+import { finding, gap, gapsIn, pruneNote, readSpec } from "../findings.ts";
 import { isWithin, type OldFiles, pathOf } from "../old/files.ts";
 import { requireFolder } from "../old/git-sources.ts";
 import { mergeAll } from "../old/helm-values.ts";
@@ -50,10 +50,7 @@ export async function renderKustomization(
   const spec = readSpec(schema, from, HARMLESS, notes);
   const ofSettings = new Set(gapsIn({ notes }).filter((each) => !from.notes?.includes(each)));
   if (spec.suspend) notes.push(suspendedNote(from));
-  if (spec.prune === false) {
-    const message = "Flux does not prune here, but a site deletes the objects that you later remove from a bundle";
-    notes.push(finding(from, message, "protect an object with the annotation `skerry.dev/prune: never`"));
-  }
+  if (spec.prune === false) notes.push(pruneNote(from, "Flux"));
   const { top, folder, ignore } = await cluster.folderOf(from, spec.sourceRef, spec.path ?? ".", notes);
   requireFolder(old.files, folder, from, notes);
   const scanned = old.files.kustomizationIn(folder) === undefined && {
@@ -93,7 +90,7 @@ export async function renderKustomization(
 }
 
 export function suspendedNote(from: OldObject): AppError {
-  const message = `the ${from.object.kind} is suspended, so the clusters may run something else than the checkout says`;
+  const message = `the ${from.object.kind} is suspended, but a site will apply what the checkout says, which may differ from what its cluster runs`;
   return gap(`what the suspended ${from.object.kind} last applied`, from, message);
 }
 

@@ -56,6 +56,8 @@ export interface RenderedRelease extends Chart {
 }
 
 export class Charts {
+  /** Holds the folders of the checkout whose charts a release has used. */
+  readonly usedFolders = new Set<string>();
   readonly #files: OldFiles;
   readonly #variables: Variables;
   readonly #env: CliContext["env"];
@@ -74,6 +76,7 @@ export class Charts {
 
   /** Helm runs only once for clusters that give a chart the same values. */
   async render(release: Release): Promise<RenderedRelease> {
+    if (typeof release.chart === "string") this.usedFolders.add(release.chart);
     const key = JSON.stringify({ ...release, values: release.values.map(({ values }) => values) });
     return { ...(await cached(this.#rendered, key, () => this.#render(release))), release };
   }

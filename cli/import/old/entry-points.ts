@@ -5,7 +5,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { groupKindOf, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { OldObject } from "../application.ts";
 import { cached } from "../cached.ts";
-import { attempt, finding } from "../findings.ts";
+import { attempt } from "../findings.ts";
 import { type Applied, clusterFolders, foldersInConflict } from "../fleet/cluster-folders.ts";
 import { isWithin, pathOf, withParents } from "./files.ts";
 import { includedPaths, kustomizationOf, kustomizationsFrom, kustomize } from "./kustomize.ts";
@@ -118,8 +118,13 @@ async function uninstalled(old: OldRepository, candidates: readonly EntryPoint[]
     for (const path of await pathsOf(old, () => tool.foldersOf(candidate)))
       cached(readers, path, () => new Set()).add(candidate);
   }
+  // A person applies a whole file. One of its objects may read the folder of that file, and still
+  // not install the others, because the kustomization there does not list the file.
   const parentsOf = ({ appliedBy }: EntryPoint): EntryPoint[] =>
-    withParents(appliedBy).flatMap((path) => [...(readers.get(path) ?? [])]);
+    withParents(appliedBy).flatMap((path) => {
+      const isUnlisted = ![undefined, appliedBy].includes(old.files.kustomizationIn(path));
+      return [...(readers.get(path) ?? [])].filter((reader) => !isUnlisted || reader.appliedBy !== appliedBy);
+    });
   return candidates.filter(
     (each) => tool.isBootstrap?.(each) || parentsOf(each).every((parent) => parentsOf(parent).includes(each)),
   );
@@ -163,20 +168,4 @@ async function withOverlays(old: OldRepository, candidates: readonly EntryPoint[
         tool.ofOverlay([each], folder, true).length > 0,
     );
   return [...candidates.filter(isKept), ...found];
-}
-
-export function noteUnreached(
-  { entry, notes }: OldRepository,
-  written: readonly OldObject[],
-  reached: readonly OldObject[],
-): void {
-  // A patch has the kind and name of the object that it changes.
-  const known = new Set(reached.flatMap(({ file, object }) => [file, `${object.kind} ${object.metadata.name}`]));
-  for (const each of written.filter(({ file }) => isWithin(file, entry))) {
-    const { kind, metadata } = each.object;
-    if (known.has(each.file) || known.has(`${kind} ${metadata.name}`)) continue;
-    const fix =
-      "if a cluster runs it, correct any problem of its parent, or add its file to the parent in the checkout";
-    notes.push(finding(each, `the ${kind} is left out, because nothing that was imported installs it`, fix));
-  }
 }

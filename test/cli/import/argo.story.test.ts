@@ -57,7 +57,7 @@ spec: { template: { spec: { restartPolicy: Never, containers: [{ name: a, image:
     "`..|.a` of ignoreDifferences is not converted",
     "managedFieldsManagers",
     "after the takeover, uncomment `requires`",
-    "apps/unused/old.yaml:2: the Application is left out",
+    "apps/unused/old.yaml:2: the Application old is left out",
   ]) {
     expect(output).toContain(text);
   }
