@@ -16,6 +16,9 @@ export function finding(place: Place, message: string, fix: string): AppError {
   return new AppError("unsupported", message, { where: formatPlace(place), fix });
 }
 
+/** A file outside the folders of the clusters would give its values to all of them. */
+export const SAVE_FROM_CLUSTER = "save it in the checkout; with several clusters, save each one's own in its folder";
+
 export function pruneNote(place: Place, tool: Application["tool"]): AppError {
   const message = `${tool} does not prune here, but a site deletes the objects that you later remove from a bundle`;
   return finding(place, message, "protect an object with the annotation `skerry.dev/prune: never`");

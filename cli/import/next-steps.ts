@@ -15,6 +15,8 @@ export interface Joining {
    * This is true if some clusters are sites, or if agents get their rights only from the installer.
    */
   addsBundles: boolean;
+  /** Says why `join create` would refuse the list of sites. */
+  listWarnings: string[];
 }
 
 export function limitWarnings(bundles: number, secretValues: number): string[] {

@@ -5,7 +5,7 @@ import { listFirst } from "../../shared/list-first.ts";
 import type { Application } from "./application.ts";
 import { type Converted, isImported } from "./convert/convert.ts";
 import { verdictOf } from "./convert/verdict.ts";
-import { NeedsDecision } from "./findings.ts";
+import { NeedsDecision, SAVE_FROM_CLUSTER } from "./findings.ts";
 import { compareClusters } from "./fleet/cluster-folders.ts";
 import { equalGroups, labelOf } from "./fleet/variants.ts";
 import { DRAFTS_FOLDER, SITES_FILE } from "./write-files.ts";
@@ -91,7 +91,12 @@ function decisions(problems: readonly AppError[]): string[] {
   return groups.flatMap(({ name, isSecret, source, uses }) => [
     `${name} ${isSecret ? "is secret" : "has no value in the checkout"}, and a site cannot insert it here:`,
     ...new Set(uses.map(({ where, message }) => `    ${where}, ${message}`)),
-    `  -> if everyone who has the bundles may read it, add \`--public ${name}${source === undefined ? "=VALUE" : ""}\``,
+    ...(source === undefined
+      ? [
+          `  -> find the ${isSecret ? "Secret" : "ConfigMap"} that has it, and ${SAVE_FROM_CLUSTER}${isSecret ? ", encrypted with sops" : ""}`,
+          `  -> only if all clusters have the same value, and everyone who has the bundles may read it, add \`--public ${name}=VALUE\``,
+        ]
+      : [`  -> if everyone who has the bundles may read it, add \`--public ${name}\``]),
     ...(uses.some(({ isMovable }) => isMovable)
       ? [`  -> to keep it secret in a container, add \`--into-secret ${name}\`, which restarts the Pods once`]
       : []),

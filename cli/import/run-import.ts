@@ -7,6 +7,8 @@ import { shellLine } from "../../shared/shell-line.ts";
 import type { CliContext } from "../context.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
 import { sopsReader } from "../sops/secret-sources.ts";
+import { type Application, formatPlace } from "./application.ts";
+import { LIST_FIX } from "./argo/cluster-list.ts";
 import { type Converted, isImported } from "./convert/convert.ts";
 import { convertAll } from "./convert/convert-all.ts";
 import type { Trial } from "./convert/trial-build.ts";
@@ -66,6 +68,8 @@ export async function runImport(context: CliContext, fleet: Trial, request: Impo
     context.printNotes("warning", [
       ...unusedOptions(old, request, converted),
       ...otherClusters(old, request, joining === null),
+      ...(joining === null ? [] : [...valuesForAll(old, request), ...joining.listWarnings]),
+      ...clustersInNames(all, request),
     ]);
     return applications.every(({ problems }) => problems.length === 0);
   } finally {
@@ -82,6 +86,25 @@ function otherClusters(old: OldRepository, { path }: ImportRequest, isSingle: bo
   return [
     `the repository also has the clusters ${listFirst(others, 5)}, and ${effect}; to import all, run \`${command}\``,
   ];
+}
+
+function valuesForAll({ variables }: OldRepository, { publicValues }: ImportRequest): string[] {
+  return [...publicValues]
+    .filter(([name, value]) => value !== undefined && !variables.unusedNames.has(name))
+    .map(([name]) => `--public gives all clusters the same value of ${name}; check that none has another`);
+}
+
+/** Without Argo CD's list, clusters are named after their hosts, which Applications do not repeat. */
+function clustersInNames(all: readonly Application[], { argoClusters }: ImportRequest): string[] {
+  const remote = all.filter(({ tool, target }) => tool === "Argo CD" && target !== undefined);
+  const split = [...Map.groupBy(remote, formatPlace)].filter(([, same]) => {
+    const bundles = new Set(same.map(({ name }) => name)).size;
+    return bundles > 1 && bundles === new Set(same.map(({ cluster }) => cluster)).size && bundles === same.length;
+  });
+  return (argoClusters.length > 0 ? [] : split).map(
+    ([place]) =>
+      `the ApplicationSet in ${place} has become one bundle for each cluster; if their names have those of the clusters, ${LIST_FIX} to get one bundle`,
+  );
 }
 
 function unusedOptions(

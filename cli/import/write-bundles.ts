@@ -1,11 +1,12 @@
 /** This file decides which files an import adds to the fleet repository. */
 import { join } from "node:path";
 import type { Labels } from "../../shared/documents/schema-types.ts";
+import { decodeText } from "../../shared/files/decode-text.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { listJoinBatches } from "../join/join-files.ts";
-import { readTextOrEmpty } from "../sign/signed-files.ts";
-import { readSiteRecords } from "../sign/write-site-records.ts";
+import { readBytesOrNull } from "../sign/signed-files.ts";
+import { readFleetLabels, readSiteRecords } from "../sign/write-site-records.ts";
 import type { SecretSource } from "../sops/secret-sources.ts";
 import { type Application, takeName } from "./application.ts";
 import { type Conversion, type Converted, isImported } from "./convert/convert.ts";
@@ -36,10 +37,11 @@ export async function writeBundles(
   const proved = converted.filter(isImported).map(({ draft }) => draft.name);
   const requirements = sharedRequirements(all, new Set([...proved, ...(await listFolder(join(fleet, "bundles")))]));
   const records = (await readSiteRecords(fleet)).filter(({ retired }) => retired !== true);
-  const list =
-    clusters.size === 0
-      ? null
-      : new SiteList(await readTextOrEmpty(join(fleet, SITES_FILE)), SITES_FILE, records, clusters);
+  const readList = async (): Promise<SiteList> => {
+    const text = decodeText((await readBytesOrNull(join(fleet, SITES_FILE))) ?? new Uint8Array(), SITES_FILE);
+    return new SiteList(text, SITES_FILE, records, clusters, await readFleetLabels(fleet));
+  };
+  const list = clusters.size === 0 ? null : await readList();
   const output = new Output(fleet, journal);
   for (const each of converted) {
     const { applications, draft, comparisons } = each;
@@ -67,6 +69,7 @@ export async function writeBundles(
   return {
     batch: unknown === 0 ? null : takeName("import", new Set(await listJoinBatches(fleet))),
     addsBundles: unknown < ids.length || root.rights !== "follow",
+    listWarnings: ids.length === 0 ? [] : await list.warnings(),
   };
 }
 

@@ -83,14 +83,42 @@ export function readLabelList(
   };
 }
 
+/**
+ * Returns the columns and cells of a list, for a command that writes the list again. It throws only
+ * if cells would be lost. A string in `columns` says why that column cannot be read.
+ */
+export function readListCells(
+  text: string,
+  file: string,
+  fleetLabels: ReadonlySet<string>,
+): { titles: string[]; columns: (Column | string)[]; rows: string[][] } {
+  const { header, columns, body } = readTable(text, file, fleetLabels);
+  const losesCells =
+    header.cells.length === 0
+      ? text.trim() !== ""
+      : body.some(({ cells }) => cells.slice(columns.length).some(Boolean));
+  // The strict reader refuses both cases, and names the lines.
+  if (losesCells) readSiteList(text, file, fleetLabels);
+  return { titles: header.cells, columns, rows: body.map(({ cells }) => cells) };
+}
+
+function readTable(
+  text: string,
+  file: string,
+  fleetLabels: ReadonlySet<string>,
+): { header: SheetRow; columns: (Column | string)[]; body: SheetRow[] } {
+  const [header = { cells: [], line: 1, trimmed: [] }, ...body] = readSheet(text, file, countRequired);
+  return { header, columns: header.cells.map((title) => columnOf(title, header.cells, fleetLabels)), body };
+}
+
 function readRows(
   text: string,
   file: string,
   fleetLabels: ReadonlySet<string>,
   required: readonly Field[],
 ): { sites: ListedSite[]; columns: (Column & { title: string })[] } {
-  const [header = { cells: [], line: 1, trimmed: [] }, ...body] = readSheet(text, file, countRequired);
-  const columns = readHeader(header, file, fleetLabels, required);
+  const { header, columns: read, body } = readTable(text, file, fleetLabels);
+  const columns = checkHeader(read, `${file}:${header.line}`, required);
   const schema = required.includes("bundles") ? listedSite : z.extend(listedSite, { bundles: z.array(z.string()) });
   const errors: AppError[] = [];
   const rows: Row[] = [];
@@ -114,14 +142,7 @@ export function isRealSerial(serial: string): boolean {
   return serial.trim().length > 1 && !PLACEHOLDER_SERIAL.test(serial.trim());
 }
 
-function readHeader(
-  { cells, line }: SheetRow,
-  file: string,
-  fleetLabels: ReadonlySet<string>,
-  required: readonly Field[],
-): Column[] {
-  const where = `${file}:${line}`;
-  const read = cells.map((title) => columnOf(title, cells, fleetLabels));
+function checkHeader(read: readonly (Column | string)[], where: string, required: readonly Field[]): Column[] {
   const columns = read.filter((column) => typeof column !== "string");
   const names = columns.map(
     ({ field, label, variable }) => field ?? variable?.join("/") ?? (label && `for the label ${label}`),

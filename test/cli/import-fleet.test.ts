@@ -115,7 +115,7 @@ test("the common Helm values have nothing that differs", () => {
 });
 
 function listWith(value: Value | undefined, before = "") {
-  const list = new SiteList(before, "sites.csv", [], new Map([["east", { host: "big" }]]));
+  const list = new SiteList(before, "sites.csv", [], new Map([["east", { host: "big" }]]), new Set());
   const site = { labels: { "bundle/till": "enabled" }, values: new Map([["V", value]]), variables: new Map() };
   list.setBundle({ name: "till", sites: new Map([["east", site]]) });
   return readSiteList(list.format().text, "sites.csv");
@@ -127,6 +127,28 @@ test.each([7, false, "7", "007", "True", "", " a  b ", 'a,"b";c', "=1+1", "a\nb"
     expect(listWith(value)).toMatchObject([{ site: "east", labels: { host: "big" }, values: { till: { V: value } } }]);
   },
 );
+
+test.each(["Site,Bundles,Old-Cluster,Ring", "Site ID;Bundle;label:old-cluster;RING"])(
+  "another import reads the header %s as `join create` does, and keeps a copied row",
+  (header) => {
+    const before = `${header}\ns-9,db,east,lab\ns-10,db,east,shop\n`.replaceAll(",", header.includes(";") ? ";" : ",");
+    const list = new SiteList(before, "sites.csv", [], new Map(), new Set());
+    expect(list.siteOf("east")).toEqual({ id: "s-9", labels: { ring: "lab" } });
+    expect(listWith(1, before)).toMatchObject([
+      { site: "s-9", bundles: ["db", "till"], labels: { ring: "lab", "old-cluster": "east" } },
+      { site: "s-10", bundles: ["db"], labels: { ring: "shop" } },
+    ]);
+  },
+);
+
+test("another import warns of a list that `join create` refuses, and refuses only to lose cells", async () => {
+  const read = (text: string) => new SiteList(text, "sites.csv", [], new Map(), new Set());
+  const text = "site,bundles,Opening hours\ns-1,db,late\n";
+  expect(read(text).format().text).toBe(text);
+  expect(await read(text).warnings()).toEqual([expect.stringContaining("Opening hours cannot be a label")]);
+  expect(() => read("site,bundles\ns-1,db,lost\n")).toThrow("the row has 3 cells");
+  expect(() => read("shop,apps\ns-1,db\n")).toThrow("there is no column site");
+});
 
 test("another import keeps what people have written into the list, and other bundles", () => {
   const before = "site;bundles;old-cluster;serial;value:till/V;value:till/GONE;value:db/V\ns-9;db;east;PF3;own;a;1\n";

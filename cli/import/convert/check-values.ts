@@ -22,7 +22,8 @@ export async function checkValues(
     const value = await variables.plaintextOf(variable);
     if (value === undefined) {
       const message = `only the clusters have the value of ${name}, and sites refuse the bundle without it`;
-      const command = `run \`skerry secret set ${bundle} ${name}\``;
+      const forSites = cluster === "" ? "`" : " --site SITE` for each site";
+      const command = `run \`skerry secret set ${bundle} ${name}${forSites}`;
       const inList = `fill in the column value:${bundle}/${name} in the list of sites`;
       const fix = cluster === "" ? "set it under `values` in the site records" : inList;
       notes.push(gap(`the value of ${name}`, variable, message, variable.isSecret ? command : fix));

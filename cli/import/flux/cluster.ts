@@ -4,7 +4,7 @@ import type { AppError } from "../../../shared/errors.ts";
 import { objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { OldObject } from "../application.ts";
 import { cached } from "../cached.ts";
-import { finding, gap } from "../findings.ts";
+import { finding, gap, SAVE_FROM_CLUSTER } from "../findings.ts";
 import { unsealObject } from "../old/encrypted.ts";
 import { isWithin, pathOf, withParents } from "../old/files.ts";
 import type { OldRepository } from "../old/repository.ts";
@@ -69,7 +69,7 @@ export class Cluster {
     const found = await this.find(from, wanted);
     if (found !== undefined) return found;
     const how = wanted.kind === "Secret" ? ", and encrypt it with sops" : "";
-    throw finding(from, `the checkout does not have the ${idOf(from, wanted)}`, `save it there from a cluster${how}`);
+    throw finding(from, `the checkout does not have the ${idOf(from, wanted)}`, SAVE_FROM_CLUSTER + how);
   }
 
   /** Returns the top folder of a source, a folder in it, and the patterns that Flux ignores. */

@@ -5,7 +5,7 @@ import type { AppError } from "../../../shared/errors.ts";
 import { type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { formatPlace, type OldObject, type Variable } from "../application.ts";
-import { attempt, finding, gap, gapsIn, NeedsDecision } from "../findings.ts";
+import { attempt, finding, gap, gapsIn, NeedsDecision, SAVE_FROM_CLUSTER } from "../findings.ts";
 import { leavesOf } from "../json-leaves.ts";
 import { entriesOf, unsealObject } from "../old/encrypted.ts";
 import type { Built, OldRepository } from "../old/repository.ts";
@@ -61,7 +61,7 @@ export async function readPostBuild(
     const effect =
       names.length > 0 ? `may set or override ${listFirst(names, 10)}` : "can make Flux replace `$$` with `$`";
     const message = `the checkout does not have the ${id}, which ${effect}`;
-    notes.push(gap(`the ${id}`, from, message, "if the clusters have it, save it in the checkout, and import again"));
+    notes.push(gap(`the ${id}`, from, message, `if a cluster has it, ${SAVE_FROM_CLUSTER}`));
   }
   for (const [name, text] of Object.entries(substitute)) await add(name, text, from);
   return { ...result, isActive: result.isActive || result.known.size > 0 };
@@ -174,7 +174,7 @@ async function usedVariables(
       known.set(name, variable);
     else {
       const message = `the bundle has the default of a variable, because the checkout does not have the ${missing.join(" or the ")}`;
-      notes.push(finding(place, message, "if the clusters set the variable, add --public NAME=VALUE"));
+      notes.push(finding(place, message, `if a cluster has it, ${SAVE_FROM_CLUSTER}`));
     }
   }
   return { known, computed: new Set(uses.flatMap(([name, use]) => (use === "computed" ? [name] : []))) };

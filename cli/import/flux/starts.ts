@@ -1,8 +1,9 @@
 /** This file finds the Kustomizations with which Flux starts in each cluster. */
 import { groupKindOf, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import type { OldObject, Place } from "../application.ts";
+import { finding } from "../findings.ts";
 import { isUsualFolder, usualFolderOf } from "../fleet/cluster-folders.ts";
-import { type Start, startsOf, writtenObjects } from "../old/entry-points.ts";
+import { pathsOf, type Start, startsOf, writtenObjects } from "../old/entry-points.ts";
 import { isWithin, pathOf } from "../old/files.ts";
 import type { OldRepository } from "../old/repository.ts";
 import { FLUX_NAMESPACE } from "./cluster.ts";
@@ -40,7 +41,7 @@ export async function fluxStarts(old: OldRepository, written: readonly OldObject
   const folders = new Set([undefined, ...bootstrap.map(({ file }) => usualFolderOf(file))]);
   const withoutBootstrap = candidates.filter(({ file }) => !folders.has(usualFolderOf(file)));
   const starts = bootstrap.length === 0 ? [] : await find([...bootstrap, ...withoutBootstrap]);
-  if (starts.length > 0) return starts;
+  if (starts.length > 0) return (await besideSharedBootstrap(old, starts, candidates, find)) ?? starts;
   if (candidates.length > 0) return find(candidates);
   // The only Kustomization may have been created in the cluster, with `flux create kustomization`.
   const manifests = written.length === 0 ? [] : old.files.search(/^(?:kind|resources):/m);
@@ -52,6 +53,37 @@ export async function fluxStarts(old: OldRepository, written: readonly OldObject
   return first === undefined
     ? []
     : [{ cluster: "", entryPoints: [{ ...firstKustomization(old.entry, first), appliedBy: first.file }] }];
+}
+
+/**
+ * All clusters may share the folder from `flux bootstrap`, and each have first Kustomizations of its
+ * own elsewhere. Returns those clusters, or null if the others are more likely disabled copies.
+ */
+async function besideSharedBootstrap(
+  old: OldRepository,
+  starts: readonly Start[],
+  candidates: readonly OldObject[],
+  find: (some: readonly OldObject[]) => Promise<Start[]>,
+): Promise<Start[] | null> {
+  const [shared, other] = starts.flatMap(({ entryPoints }) => entryPoints);
+  if (shared === undefined || other !== undefined || old.clusterFolders.size > 0) return null;
+  if (usualFolderOf(shared.appliedBy) !== undefined || !isWithin(shared.appliedBy, folderOf(shared))) return null;
+  const paths = await pathsOf(old, () => [folderOf(shared)]);
+  const installed = candidates
+    .filter((each) => !isBootstrap(each) && paths.some((path) => isWithin(each.file, path)))
+    .map(({ object }) => object.metadata.name);
+  const found = await find(candidates);
+  const clusters = found.filter(({ cluster }) => cluster !== "");
+  const own = clusters.flatMap(({ entryPoints }) => entryPoints.map(({ object }) => object.metadata.name));
+  if (clusters.length < 2 || own.length <= installed.length || own.some((name) => installed.includes(name))) {
+    old.clusterFolders.clear();
+    return null;
+  }
+  // A folder next to those of the clusters is a cluster itself.
+  if (own.includes(FLUX_NAMESPACE)) return found;
+  const message = `the Kustomization ${FLUX_NAMESPACE} is in no cluster's folder, so the import gives its objects to all clusters`;
+  old.notes.push(finding(shared, message, "if they are for only one cluster, import each folder by itself"));
+  return clusters.map(({ cluster, entryPoints }) => ({ cluster, entryPoints: [shared, ...entryPoints] }));
 }
 
 function isBootstrap(each: OldObject): boolean {

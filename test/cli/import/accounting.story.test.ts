@@ -1,4 +1,6 @@
 /** The import must find all that the old tool installs, and say what it leaves out. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { chartYaml } from "../build/chart-fleet.ts";
 import {
@@ -83,4 +85,70 @@ test("Argo CD: the import names what was left to a person", async () => {
   expect(output).toContain("argo/keeps.yaml:2: Argo CD does not prune here");
   expect(output).toContain("argo/drifts.yaml:2: Argo CD does not revert manual changes");
   expect(output).not.toContain("full.yaml");
+});
+
+const SHARED_BOOTSTRAP = {
+  "setup/gotk-sync.yaml": kustomization("flux-system", "setup"),
+  "setup/menu.yaml": object("ConfigMap", "menu"),
+  ...forSites((site) => ({
+    [`sites/${site}/sync.yaml`]: kustomization("till", `apps/${site}`),
+    [`apps/${site}/till.yaml`]: object("ConfigMap", "till", `data: { store: ${site} }`),
+  })),
+};
+
+test("clusters that share a bootstrap folder are found, and a list in another encoding stays whole", async () => {
+  const { ada, fleet } = await oldFleet(SHARED_BOOTSTRAP);
+  const output = await ada.ok(IMPORT);
+  expect(output).toMatch(/Found 2 clusters.*shop-shared in s-1, s-2: 1 object.*till in s-1, s-2: 1 object/s);
+  expect(output).toContain("the import gives its objects to all clusters");
+  const file = join(fleet.folder, ".skerry/import.d/sites.csv");
+  const saved = Buffer.from("site,bundles,displayName\ns-1,till,Lübeck\n", "latin1");
+  writeFileSync(file, saved);
+  expect(await ada.refused(IMPORT)).toContain("the file is not UTF-8");
+  expect(readFileSync(file)).toEqual(saved);
+});
+
+test("disabled copies of a cluster's Kustomization are no clusters @long", async () => {
+  const { ada } = await oldFleet({ ...SHARED_BOOTSTRAP, "setup/till.yaml": kustomization("till", "apps/s-1") });
+  const output = await ada.ok(IMPORT);
+  expect(output).not.toContain("Found");
+  expect(output).toContain("In 2 places, the Kustomization till is left out");
+});
+
+test("the advice about a value that only the clusters have gives each cluster its own", async () => {
+  const fromCluster = "postBuild: { substituteFrom: [{ kind: ConfigMap, name: store }] }";
+  const { ada, write, follow, atSite } = await oldFleet({
+    "apps/till/all.yaml": object("ConfigMap", "till", 'data: { "owner.${STORE}": a }'),
+    ...forSites((site) => ({ [`clusters/${site}/sync.yaml`]: kustomization("till", "apps/till", fromCluster) })),
+  });
+  expect((await ada.run(IMPORT)).out).toMatch(/-> find the ConfigMap .* own in its folder\n +-> only if all clusters/);
+  expect(await ada.ok([...IMPORT, "--public", "STORE=s-1"])).toContain("gives all clusters the same value of STORE");
+  write(
+    forSites((site) => ({
+      [`clusters/${site}/store.yaml`]: object(
+        "ConfigMap",
+        "store",
+        `data: { STORE: ${site} }`,
+        "namespace: flux-system",
+      ),
+    })),
+  );
+  await follow(await ada.ok(IMPORT));
+  expect((await atSite("till", "s-2"))["ConfigMap till"]?.["data"]).toEqual({ "owner.s-2": "a" });
+});
+
+test("an ApplicationSet that gives a bundle for each cluster gets a hint @long", async () => {
+  const spec = `spec:
+  generators: [{ list: { elements: [{ cluster: north }, { cluster: south }] } }]
+  template:
+    metadata: { name: "{{cluster}}-till" }
+    spec:
+      source: { ${OWN_REPOSITORY}, path: till }
+      destination: { server: "https://{{cluster}}.shops.example", namespace: shop }`;
+  const { ada } = await oldFleet({
+    "set.yaml": object("ApplicationSet argoproj.io/v1alpha1", "till", spec),
+    "till/Chart.yaml": chartYaml("till", "1.0.0"),
+    "till/templates/all.yaml": object("ConfigMap", '"{{ .Release.Name }}"'),
+  });
+  expect(await ada.ok(IMPORT)).toMatch(/set.yaml:2 has become one bundle for each cluster.*--clusters FILE/);
 });
