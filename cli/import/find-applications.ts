@@ -9,6 +9,7 @@ import { finding } from "./findings.ts";
 import { compareClusters, shortNames } from "./fleet/cluster-folders.ts";
 import { withSharedNames } from "./fleet/same-applications.ts";
 import { fluxApplications } from "./flux/applications.ts";
+import { notesOnRancherFleet, RANCHER_FLEET_FIX } from "./old/rancher-fleet.ts";
 import type { OldRepository } from "./old/repository.ts";
 import { withBundleNames } from "./select.ts";
 
@@ -28,7 +29,13 @@ export async function findApplications(old: OldRepository, path: string, names: 
     const message = "an object is left out, because only Flux reads it";
     old.notes.push(...notes, ...objects.map((each) => finding(each, message, "check that you can do without it")));
   }
+  const ofRancher = notesOnRancherFleet(old);
+  old.notes.push(...ofRancher);
   if (found.length > 0) return inClusters(old, found, new Set(all.map(({ cluster }) => cluster)).size > 1);
+  if (ofRancher[0] !== undefined && ofRancher.length === old.notes.length) {
+    const message = "this is a repository of Rancher Fleet, and the import converts only those of Flux and Argo CD";
+    throw new AppError("not-found", message, { where: ofRancher[0].where, fix: RANCHER_FLEET_FIX });
+  }
   const fix =
     "name the top of the checkout, or the folder or chart that has a cluster's first Kustomization or Application";
   const error = new AppError("not-found", "Flux or Argo CD installs no application from here", { where: path, fix });
