@@ -53,6 +53,8 @@ export interface Release extends Place {
   values: (Place & { values: JsonObject; pointer: string })[];
   parameters: Parameter[];
   skipCrds: boolean;
+  /** By default, Flux leaves upgrades of the CRDs in a chart's folder crds/ to a person. */
+  keepsCrds?: boolean;
   /** Flux's `valuesFiles` take the place of the chart's own values.yaml. */
   withoutDefaults?: boolean;
   /** Changes what Helm has rendered into what the old tool applies. */

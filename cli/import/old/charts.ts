@@ -32,7 +32,7 @@ import { selectChart } from "../../repositories/select-chart.ts";
 import { Selection } from "../../repositories/selection.ts";
 import { formatPlace, type Place, type Release } from "../application.ts";
 import { cached } from "../cached.ts";
-import { gap } from "../findings.ts";
+import { finding, gap } from "../findings.ts";
 import { mentionedApis, presentApis, usedApis } from "./cluster-apis.ts";
 import { isWithin, type OldFiles, OTHER_REPOSITORIES, parseObjects, pathOf } from "./files.ts";
 import type { Variables } from "./variables.ts";
@@ -104,19 +104,27 @@ export class Charts {
     const apiVersions = [...new Set([...assumed, ...presentApis(mentioned, this.#usedApis, first)])].toSorted();
     const rendered = apiVersions.length === assumed.length ? first : await template(apiVersions, "--include-crds");
     const wanted = release.skipCrds ? await template(apiVersions) : rendered;
+    const hasKeptCrds =
+      release.keepsCrds === true &&
+      rendered.some(({ kind }) => kind === "CustomResourceDefinition") &&
+      (await template(apiVersions)).length < rendered.length;
     const unknown = queried.filter((api) => !apiVersions.includes(api));
     const names = new Set(rendered.map((object) => formatRef(refOf(object))));
     const withAll = unknown.length === 0 ? [] : await template([...apiVersions, ...unknown]).catch(() => []);
     const extra = withAll.map((object) => formatRef(refOf(object))).filter((name) => !names.has(name));
     await rm(home, { recursive: true });
     const message = `the chart also renders ${listFirst(extra, 3)} in a cluster that has ${unknown.join(" or ")}`;
-    const notes =
+    const notes: AppError[] =
       extra.length === 0
         ? []
         : [gap("the APIs of the clusters", release, message, "add your clusters' APIs to content.apiVersions")];
     for (const input of clusterInputs(texts)) {
       const why = `the chart uses ${input}, which may give another result in a cluster`;
       notes.push(gap(`the chart's use of ${input}`, release, why));
+    }
+    if (hasKeptCrds) {
+      const why = "Flux does not upgrade the CRDs in the chart's folder crds/, but a site does";
+      notes.push(finding(release, why, "read the dry run, because clusters may still have older CRDs"));
     }
     return { ...chart, release, templates: texts, rendered, wanted, kubeVersion, apiVersions, notes };
   }

@@ -8,6 +8,7 @@ import {
   helmRelease,
   kustomization,
   OWN_REPOSITORY,
+  OWN_SOURCE,
   object,
   oldFleet,
   useImportTools,
@@ -45,7 +46,19 @@ patches:
   - path: patch.yaml
   - target: { name: gone }
     patch: '{ apiVersion: v1, kind: Any, metadata: { name: any }, $patch: delete }'`,
-    "till/all.yaml": object("ConfigMap", "till"),
+    "till/all.yaml": helmRelease("till", `chart: { spec: { chart: chart, ${OWN_SOURCE} } }`),
+    "chart/Chart.yaml": chartYaml("till", "1.0.0"),
+    "chart/crds/menu.yaml": object(
+      "CustomResourceDefinition apiextensions.k8s.io/v1",
+      "menus.shops.example",
+      `spec:
+  group: shops.example
+  scope: Namespaced
+  names: { kind: Menu, plural: menus }
+  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]`,
+      "",
+    ),
+    "chart/templates/all.yaml": object("ConfigMap", "till"),
     "idle/alert.yaml": object("Alert notification.toolkit.fluxcd.io/v1beta3", "chat"),
     "other/till.yaml": kustomization("till", "other"),
     "other/db.yaml": helmRelease("db", "") + object("HelmRelease helm.fluxcd.io/v1", "ancient"),
@@ -61,6 +74,7 @@ patches:
     "the HelmRelease ancient is left out, because it is for Flux version 1",
     "start/templates/all.yaml:1: the template of the kind Kustomization is left out",
     "the Kustomization is suspended, but a site will apply",
+    "Flux does not upgrade the CRDs",
   ]) {
     expect(output).toContain(text);
   }
