@@ -94,7 +94,7 @@ function valuesForAll({ variables }: OldRepository, { publicValues }: ImportRequ
     .map(([name]) => `--public gives all clusters the same value of ${name}; check that none has another`);
 }
 
-/** Without Argo CD's list, clusters are named after their hosts, which Applications do not repeat. */
+/** Without Argo CD's list, a cluster is named after its host, which Applications rarely repeat. */
 function clustersInNames(all: readonly Application[], { argoClusters }: ImportRequest): string[] {
   const remote = all.filter(({ tool, target }) => tool === "Argo CD" && target !== undefined);
   const split = [...Map.groupBy(remote, formatPlace)].filter(([, same]) => {

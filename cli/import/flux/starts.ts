@@ -56,8 +56,8 @@ export async function fluxStarts(old: OldRepository, written: readonly OldObject
 }
 
 /**
- * All clusters may share the folder from `flux bootstrap`, and each have first Kustomizations of its
- * own elsewhere. Returns those clusters, or null if the others are more likely disabled copies.
+ * All clusters may share the folder from `flux bootstrap`, and each have its own Kustomizations
+ * elsewhere. Returns those clusters, or null if the others are more likely disabled copies.
  */
 async function besideSharedBootstrap(
   old: OldRepository,

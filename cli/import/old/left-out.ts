@@ -1,4 +1,4 @@
-/** This file names the objects of the old tool that are in the repository, but were not imported. */
+/** This file names the old tool's objects that are in the repository, but were not imported. */
 import { posix } from "node:path";
 import type { AppError } from "../../../shared/errors.ts";
 import { isJsonObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
