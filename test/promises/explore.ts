@@ -149,7 +149,10 @@ export async function* sequencesWithNewFiles(first: number, count: number, lengt
       yield* isSplit ? (["long wait", "north is split"] as const) : (["north is renamed"] as const);
       for (let step = random.pick(isSplit ? [0, 1, 1] : [0, 1, 2, 3]); step > 0; step -= 1) {
         yield "long wait";
-        yield choose(isSplit ? possible.filter((each) => AFTER_A_SPLIT.has(each)) : possible);
+        // A revert is about the newest run, and after a new name that is no run of site records.
+        const hadRecords = actions.includes("north starts records");
+        const fitting = possible.filter((each) => !hadRecords || each !== "north reverts");
+        yield choose(isSplit ? fitting.filter((each) => AFTER_A_SPLIT.has(each)) : fitting);
       }
       yield "long wait";
       if (possible.includes("n4 opens")) yield "n4 opens";
