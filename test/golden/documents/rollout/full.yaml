@@ -36,3 +36,5 @@ windows:
 after:
   - { rollout: base, soak: 1d }
 lane: emergency
+crashes: pause
+exclusive: true
