@@ -44,7 +44,8 @@ test("a dead node, a full disk, a wrong clock and a certificate that ends are na
     `${FULL}; its clock is 10 min behind the hub's; a certificate of its API server or kubelets ends at`,
   );
   const status = await answer("fleet status");
-  for (const text of [`s-1: ${DEAD}`, `s-3: ${FULL}`, "1 site with a wrong clock"]) expect(status).toContain(text);
+  expect(status).toContain(`s-1: ${DEAD}`);
+  expect(status).toMatch(new RegExp(`s-3: ${FULL}; also: a certificate .*; also: its clock is 10 min behind`));
   expect(status).not.toContain("unhealthy objects");
   const details = await answer("site show s-3");
   expect(details).toMatch(/node +box-1, ready, disk 5 to 10 % free\n +Kubernetes v1.33.4\+k3s1, Ubuntu 24.04.3 LTS/);

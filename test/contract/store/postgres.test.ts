@@ -114,7 +114,8 @@ describe("PostgreSQL", NEEDS_POSTGRES, () => {
 
     const store = await postgresStore({ url }, { journal: noJournal });
     expect(await tablesWithoutKey(url)).toEqual([]);
-    expect([await store.load(), await store.newestBackupAt()]).toEqual([content, 7]);
+    const upgraded = { ...content, meta: { ...content.meta, storedBefore: "0.7.0" } };
+    expect([await store.load(), await store.newestBackupAt()]).toEqual([upgraded, 7]);
     // A rewritten row would make the hub take the database for a restored dump, and pause all runs.
     expect(await server.sql("SELECT written = xmin AS same FROM origin", url)).toEqual([{ same: true }]);
     await server.sql("UPDATE run_sites SET body = body; DELETE FROM origin; DELETE FROM backups", url);

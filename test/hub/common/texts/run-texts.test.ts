@@ -46,7 +46,7 @@ it.each([
   ["abort", "18 sites will not get this version"],
   ["start", "A new run assigns the version in the rollout file to 26 sites"],
 ] as const)("says what %s will do to how many sites", (verb, text) => {
-  expect(verbEffect(run({ kind: "paused" }), verb)).toContain(text);
+  expect(verbEffect({ ...run({ kind: "paused" }), phase: "paused" }, verb)).toContain(text);
 });
 
 it("knows that nothing follows the last wave, and that the first follows the preparation", () => {
