@@ -41,7 +41,6 @@ export const LOGS_CHECKS: readonly Check[] = [
       await click("Logs before the restart", `08:00:02 ${MARKUP}`);
       const failed = { version: "1.2.0", at: "2026-11-02T08:00:00Z" };
       hub.siteLogs = { logs: [{ ...LOG, failed, notes: ["BackOff: restarting failed container"] }], more: 0 };
-      await page.getByText("An earlier update that failed").click();
       await click("Logs of the failed version", "kept when pos 1.2.0 failed");
       assert.deepEqual(
         hub.logCommands.map(({ query }) => query),
