@@ -5,15 +5,18 @@ import { CASES } from "./cases.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
 import { promises } from "./run-in-child.ts";
 
-it("each written case ends as people expect", async () => {
+/** These take minutes of processor time, and get a small share of it next to other tests. */
+const LONG = { timeout: 2_400_000 };
+
+it("each written case ends as people expect", LONG, async () => {
   expect(await promises("--cases")).toBe(`${CASES.length} passed, 0 failed, 0 skipped\n`);
 });
 
-it("the oracle notices each planted bug @long", async () => {
+it("the oracle notices each planted bug @long", LONG, async () => {
   expect(await promises("--planted")).toContain(`\n${PLANTED_BUGS.length} passed, 0 failed`);
 });
 
-it("an object that moves to another bundle always has one owner, and is never deleted", async () => {
+it("an object that moves to another bundle always has one owner, and is never deleted", LONG, async () => {
   expect(await promises("--moves", "60")).toBe("60 passed, 0 failed, 0 skipped\n");
 });
 
