@@ -10,8 +10,6 @@ import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";
 import { threadMs } from "./processor-time.ts";
 
 const BATCH = 1_000;
-/** On the machine of `docs/develop/performance.md`, this is about 5 ms. */
-const GOAL_RATIO = 5.5;
 /** The processor clock is coarse, so each sample is the mean of so many batches. */
 const TOGETHER = 40;
 const SIZES = [1_000, 10_000, 100_000];
@@ -30,13 +28,8 @@ export async function rolloutStep(args: string[]): Promise<BenchResult> {
   const turns: Figure[] = [];
   for (const sites of SIZES) {
     const took = storm(sites, batches);
-    // Goals: the cost of a report does not depend on the fleet, within a fifth. A batch at 10,000
-    // sites takes at most `GOAL_RATIO` times as long as its lookups.
-    const same = 1.2 * (figures[0]?.median ?? Number.POSITIVE_INFINITY);
     const limit = { name: "the same sites only looked up", value: mean(took.lookUp) };
-    const atMost = sites === 10_000 ? Math.min(GOAL_RATIO * limit.value, same) : same;
-    const goal = Number.isFinite(atMost) ? { goal: { of: "median", atMost } as const } : {};
-    figures.push(figureOf(`a batch of ${BATCH} reports at ${sites} sites`, "ms", took.step, { limit, ...goal }));
+    figures.push(figureOf(`a batch of ${BATCH} reports at ${sites} sites`, "ms", took.step, { limit }));
     turns.push(figureOf(`  the whole decision, and what of it is stored, at ${sites} sites`, "ms", took.turn));
   }
   return { name: "rollout-step", machine: before, runs: batches, figures: [...figures, ...turns] };

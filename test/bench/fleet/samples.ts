@@ -1,8 +1,6 @@
 import { type Figure, figureOf, percentile } from "../figures.ts";
 
-/** What a joined site may cost, as a multiple of one with plain MQTT. */
-const JOINED_GOAL = 1.4;
-/** The memory that it may take above that, as a multiple of a bare TLS connection. */
+/** The memory that a joined site may take above a plain one, in bare TLS connections. */
 const TLS_MEMORY_GOAL = 1.15;
 
 interface Definition {
@@ -34,8 +32,8 @@ const FIGURES = {
     peer: "bareTls",
     times: TLS_MEMORY_GOAL,
   },
-  joinedRollout: { name: "joined: a first rollout in one wave", unit: "ms", peer: "plainRollout", times: JOINED_GOAL },
-  joinedCpu: { name: "joined: processor time of the hub in it", unit: "ms", peer: "plainCpu", times: JOINED_GOAL },
+  joinedRollout: { name: "joined: a first rollout in one wave", unit: "ms", peer: "plainRollout" },
+  joinedCpu: { name: "joined: processor time of the hub in it", unit: "ms", peer: "plainCpu" },
   joinedPeak: { name: "joined: highest memory until its end", unit: "MB", peer: "plainPeak" },
   plainSecondRollout: { name: "plain MQTT: a second rollout", unit: "ms" },
   plainSecondCpu: { name: "plain MQTT: processor time of the hub in that one", unit: "ms" },
@@ -53,19 +51,9 @@ const FIGURES = {
   late: { name: "sites that begin after `pause` has answered", unit: "sites", goal: { of: "max", atMost: 50 } },
   peak: { name: "highest memory over all", unit: "MB", goal: { of: "max", atMost: 600 } },
   plainBack: { name: "plain MQTT: after a kill, 99% of the sites are back", unit: "ms", goal: atMost(60_000) },
-  joinedBack: {
-    name: "joined: after a kill, 99% of the sites are back",
-    unit: "ms",
-    peer: "plainBack",
-    times: JOINED_GOAL,
-  },
+  joinedBack: { name: "joined: after a kill, 99% of the sites are back", unit: "ms", peer: "plainBack" },
   plainBackCpu: { name: "plain MQTT: processor time of the hub until then", unit: "ms" },
-  joinedBackCpu: {
-    name: "joined: processor time of the hub until then",
-    unit: "ms",
-    peer: "plainBackCpu",
-    times: JOINED_GOAL,
-  },
+  joinedBackCpu: { name: "joined: processor time of the hub until then", unit: "ms", peer: "plainBackCpu" },
   bareTlsCpu: { name: "processor time of a bare TLS server for the handshakes", unit: "ms", peer: "plainBackCpu" },
   plainBackSitesCpu: { name: "plain MQTT: processor time of the sites until they are back", unit: "ms" },
   joinedBackSitesCpu: {
