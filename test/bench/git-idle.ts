@@ -1,4 +1,3 @@
-import { globSync, readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { Cluster } from "../lab/demo/cluster.ts";
@@ -7,7 +6,7 @@ import { until } from "../lab/demo/stage.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 import { manyObjects } from "./forty.ts";
-import { memoryOf, soloSite } from "./solo-site.ts";
+import { childrenOf, memoryOf, soloSite } from "./solo-site.ts";
 
 const GOAL_RATIO = 1.05;
 /** After the install, the agent collects its garbage, and the child of the download ends. */
@@ -79,10 +78,4 @@ async function restOf({ pid, requests }: IdleAgent, seconds: number): Promise<Re
     memory.push([pid, ...children].reduce((sum, each) => sum + memoryOf(each).now, 0));
   }
   return { memory, children: seen.size, polls: requests() - before };
-}
-
-function childrenOf(pid: number): number[] {
-  const lists = globSync(`/proc/${pid}/task/*/children`).map((file) => readFileSync(file, "utf8"));
-  if (lists.length === 0) throw new Error(`the kernel does not list the children of process ${pid}`);
-  return (lists.join(" ").match(/\d+/g) ?? []).map(Number);
 }

@@ -1,5 +1,5 @@
 import { execFile, type ProcessEnvOptions } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
 
 const CLOCK_TICK_MS = 10;
@@ -17,6 +17,13 @@ export function cpuOf(pid: number): number {
   const [, fields = ""] = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ");
   const [user = 0, system = 0] = fields.split(" ").slice(11, 13).map(Number);
   return (user + system) * CLOCK_TICK_MS;
+}
+
+/** As `cpuOf`, but finer than a clock tick. It leaves out threads that have ended. */
+export function exactCpuOf(pid: number): number {
+  const threads = globSync(`/proc/${pid}/task/*/schedstat`);
+  if (threads.length === 0) throw new Error(`the kernel keeps no scheduler statistics of process ${pid}`);
+  return threads.reduce((sum, file) => sum + Number.parseInt(readFileSync(file, "utf8"), 10), 0) / 1e6;
 }
 
 /** Processor time of this thread in ms, with garbage collection. */

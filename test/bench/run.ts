@@ -29,6 +29,7 @@ import { rolloutStep } from "./rollout-step.ts";
 import { scrape } from "./scrape.ts";
 import { secretHistory } from "./secret-history.ts";
 import { secretSet } from "./secret-set.ts";
+import { SHOP_HELP, shop } from "./shop.ts";
 import { startup } from "./startup.ts";
 import { storeBench } from "./store.ts";
 import { takeover } from "./takeover.ts";
@@ -46,6 +47,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   "git-idle": gitIdle,
   apply,
   noop,
+  shop,
   drift,
   "fuzz-verify": fuzzVerify,
   plan: planBench,
@@ -75,6 +77,7 @@ const HELP: Readonly<Record<string, string>> = {
   compare: COMPARE_HELP,
   fleet: FLEET_HELP,
   idle: IDLE_HELP,
+  shop: SHOP_HELP,
   transports: TRANSPORTS_HELP,
 };
 

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
@@ -42,6 +42,7 @@ export interface SoloSite {
   /** Assigns versions of several bundles in one set. */
   assignAll(
     versions: readonly { bundle: string; digest: string; seq: number; mode?: "run" | "prepare" }[],
+    options?: { reportEvery?: string },
   ): Promise<void>;
   /** Commits other files to the source. */
   commit(branch: string, files: Files, subject: string): void;
@@ -67,6 +68,8 @@ interface Published {
 export interface SoloOptions {
   /** The bundles of the site record. */
   bundles?: string[];
+  /** The kinds that the root allows the bundles. */
+  kinds?: string[];
   /** The poll interval. */
   poll?: string;
   /** The kind of the source. A folder saves the process of a Git server. */
@@ -79,14 +82,14 @@ export interface SoloOptions {
 
 export async function soloSite(
   cluster: Cluster,
-  { poll = "1s", bundles, from = "git", mirror, env }: SoloOptions = {},
+  { poll = "1s", bundles, kinds = ["*"], from = "git", mirror, env }: SoloOptions = {},
 ): Promise<SoloSite> {
   const dir = mkdtempSync(join(tmpdir(), "skerry-solo-"));
   const source = await SOURCES[from](join(dir, from === "git" ? "served" : "mirror"));
   const hub = await soloHub();
   const root = signedRoot({
     hubs: [{ url: hub.url, ca: "" }],
-    bundles: [{ pattern: "pos*", keys: ["pos"], threshold: 1, epoch: 1, namespaces: ["*"], kinds: ["*"] }],
+    bundles: [{ pattern: "pos*", keys: ["pos"], threshold: 1, epoch: 1, namespaces: ["*"], kinds }],
   });
   source.commit("trust", signedFiles("root/1.json", root), "root");
   source.commit(
@@ -166,11 +169,11 @@ export async function soloSite(
       const set = { fleet: "shops", site: "s-1", term: 1, number, root: 1, expires, items: [item] };
       await hub.send("down/assign", set, { retain: true });
     },
-    assignAll: async (versions) => {
+    assignAll: async (versions, { reportEvery = "1s" } = {}) => {
       number += 1;
       const items = versions.map(({ bundle, digest, seq, mode = "run" }) => {
         const version = `1.${seq - 1}.0`;
-        const rest = { record: 1, mode, run: "bench", wave: "all", values: {}, reportEvery: "1s" };
+        const rest = { record: 1, mode, run: "bench", wave: "all", values: {}, reportEvery };
         return { bundle, version, digest, pair: [1, seq], ...rest };
       });
       const set = { fleet: "shops", site: "s-1", term: 1, number, root: 1, expires: "2099-01-01T00:00:00Z", items };
@@ -238,4 +241,10 @@ export function memoryOf(pid: number): { now: number; peak: number; anonymous: n
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   const read = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, "m").exec(status)?.[1] ?? 0) / 1000;
   return { now: read("VmRSS"), peak: read("VmHWM"), anonymous: read("RssAnon") };
+}
+
+export function childrenOf(pid: number): number[] {
+  const lists = globSync(`/proc/${pid}/task/*/children`).map((file) => readFileSync(file, "utf8"));
+  if (lists.length === 0) throw new Error(`the kernel does not list the children of process ${pid}`);
+  return (lists.join(" ").match(/\d+/g) ?? []).map(Number);
 }
