@@ -27,6 +27,14 @@ export function verifyVersion(
   return verifyForSite(document, bundle, root, { record, marks, known, ...clock });
 }
 
+/** Stores the files in one transaction. */
+export function storeFiles(store: AgentStore, files: readonly VerifiedFile[]): void {
+  if (files.length === 0) return;
+  store.transaction("store.saveBlob", () => {
+    for (const { sha256, bytes } of files) store.saveBlob(sha256, bytes);
+  });
+}
+
 /** Stores a version after a trial render. All of its files must be on disk. Throws a refusal. */
 export function storeVersion(
   { store, record, unseal }: VerificationContext,

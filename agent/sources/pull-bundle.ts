@@ -3,10 +3,11 @@ import { AppError, isRefusal } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { Source, VersionRef } from "../../shared/source/source.ts";
 import { type VerifiedManifest, verifyManifest } from "../../shared/verify/bundle.ts";
-import { addChunk, finishFile, startFile } from "../../shared/verify/bundle-file.ts";
+import { addChunk, finishFile, startFile, type VerifiedFile } from "../../shared/verify/bundle-file.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import {
   documentDigest,
+  storeFiles,
   storeVersion,
   type VerificationContext,
   verifyVersion,
@@ -17,6 +18,11 @@ import type { Trust } from "./trust.ts";
 
 /** How many of the newest versions are fetched when the site has none of the bundle. */
 const INITIAL_VERSIONS = 2;
+/**
+ * Each transaction writes several pages and syncs the disk, so small files are collected until they
+ * have this size together. After a power cut, a site downloads at most one batch again.
+ */
+const BATCH_BYTES = 128 * 1024;
 
 export interface BundlePull {
   refusals: RefusalSink;
@@ -123,15 +129,26 @@ async function fetchFiles(
   const missing = manifest.files.filter((file) => !store.hasBlob(file.sha256));
   if (missing.length === 0) return;
   const incoming = new Map(missing.map((file) => [file.path, startFile(file)]));
-  for await (const { path, bytes, last } of source.blobs(ref, missing)) {
-    const file = incoming.get(path);
-    if (file === undefined)
-      throw new AppError("malformed", "the source sent a file that was not requested", { where: `files/${path}` });
-    addChunk(file, bytes);
-    if (!last) continue;
-    const verified = finishFile(file);
-    store.saveBlob(verified.sha256, verified.bytes);
-    incoming.delete(path);
+  const batch: VerifiedFile[] = [];
+  let batchBytes = 0;
+  try {
+    for await (const { path, bytes, last } of source.blobs(ref, missing)) {
+      const file = incoming.get(path);
+      if (file === undefined)
+        throw new AppError("malformed", "the source sent a file that was not requested", { where: `files/${path}` });
+      addChunk(file, bytes);
+      if (!last) continue;
+      const verified = finishFile(file);
+      incoming.delete(path);
+      batch.push(verified);
+      batchBytes += verified.bytes.length;
+      if (batchBytes < BATCH_BYTES) continue;
+      storeFiles(store, batch.splice(0));
+      batchBytes = 0;
+    }
+  } finally {
+    // This also runs when the connection is cut, so that the next pull continues after these files.
+    storeFiles(store, batch);
   }
   const [path] = incoming.keys();
   if (path !== undefined) throw new AppError("digest", "the source did not send this file", { where: `files/${path}` });

@@ -11,6 +11,7 @@ import type { Source } from "../../shared/source/source.ts";
 import { addChunk, finishFile, startFile } from "../../shared/verify/bundle-file.ts";
 import {
   documentDigest,
+  storeFiles,
   storeVersion,
   type VerificationContext,
   verifyVersion,
@@ -60,12 +61,12 @@ function applyDelta(context: VerificationContext, bundle: string, delta: Uint8Ar
     const baseFiles = new Map(base.files.map((file) => [file.path, file.sha256]));
     const changed = changedFiles(base, next.manifest);
     const contents = readDeltaFiles(delta, changed, (path) => store.blob(baseFiles.get(path) ?? ""));
-    for (const [index, file] of changed.entries()) {
+    const files = changed.map((file, index) => {
       const incoming = startFile(file);
       addChunk(incoming, contents[index] ?? new Uint8Array());
-      const { sha256, bytes } = finishFile(incoming);
-      store.saveBlob(sha256, bytes);
-    }
+      return finishFile(incoming);
+    });
+    storeFiles(store, files);
     storeVersion(context, next, document);
     return true;
   } catch (error) {

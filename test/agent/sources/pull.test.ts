@@ -213,6 +213,36 @@ describe("a network failure", () => {
   });
 });
 
+describe("a first download of 500 small files", () => {
+  const objects = Array.from({ length: 500 }, (_value, n) => configMap(`till-${n}`, { text: "x".repeat(500) }));
+
+  it("stores them in a few transactions", async () => {
+    const commits: string[] = [];
+    site = pullingSite((effect, place) => place === "after" && commits.push(effect));
+    site.publish(signedBundle({}, objects));
+    await site.pull();
+    expect(site.complete()).toEqual(["1.0.0"]);
+    expect(commits.length).toBeLessThanOrEqual(10);
+  });
+
+  it("keeps the earlier batches, and no incomplete version, if the power fails in a later batch", async () => {
+    let batches = 0;
+    let hasPower = true;
+    site = pullingSite((effect, place) => {
+      if (effect === "store.saveBlob" && place === "between" && (batches += 1) === 2) hasPower = false;
+      if (!hasPower) throw new Error("power cut");
+    });
+    const made = signedBundle({}, objects);
+    const stored = () => [...made.checked.keys()].filter((sha256) => site.cache.hasBlob(sha256)).length;
+    site.publish(made);
+    await expect(site.pull()).rejects.toThrow("power cut");
+    expect([site.complete(), stored() > 100, stored() < 500]).toEqual([[], true, true]);
+    hasPower = true;
+    await site.pull();
+    expect([site.complete(), stored()]).toEqual([["1.0.0"], 500]);
+  });
+});
+
 describe("roots", () => {
   const withRoot2 = { ...rootDocument().roles, root: { keys: ["root2"], threshold: 1 } };
 

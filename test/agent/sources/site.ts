@@ -3,7 +3,7 @@ import { pull } from "../../../agent/sources/pull.ts";
 import { NO_TRUST, type SiteIdentity, type Trust } from "../../../agent/sources/trust.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { type SiteEvent } from "../../../shared/messages/event.ts";
-import type { SignedDocument } from "../../../shared/ports.ts";
+import type { Journal, SignedDocument } from "../../../shared/ports.ts";
 import { recordBranch, type Source } from "../../../shared/source/source.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import {
@@ -71,8 +71,8 @@ export function publisher(address = "memory") {
 }
 
 /** A site that pulls from a source in memory. */
-export function pullingSite() {
-  const store = inMemoryAgentStore();
+export function pullingSite(journal?: Journal) {
+  const store = inMemoryAgentStore(journal);
   const from = publisher();
   const identity: SiteIdentity = {
     site: "s-1",
