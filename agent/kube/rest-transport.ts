@@ -1,6 +1,7 @@
 import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import type { Socket } from "node:net";
+import { finished } from "node:stream";
 import { type ConnectionOptions, TLSSocket } from "node:tls";
 import { AppError } from "../../shared/errors.ts";
 import type { Answer } from "./classify-api-error.ts";
@@ -111,7 +112,7 @@ export class Transport {
   ): Promise<Answer | null> {
     const timeout = new AbortController();
     const timer = setTimeout(() => timeout.abort(timeoutError(this.limits, this.host)), this.limits.timeoutMs);
-    let isInHandler = false;
+    let hasHandlerFailed = false;
     try {
       const request = await this.request({ method: "GET", path }, false, AbortSignal.any([signal, timeout.signal]));
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -123,15 +124,23 @@ export class Transport {
         return { ...answer, body: await readBody(response, this.limits.maxBodyBytes, this.host) };
       clearTimeout(timer);
       handlers.open();
-      for await (const chunk of response) {
-        if (signal.aborted) break;
-        isInHandler = true;
-        handlers.chunk(chunk as Buffer);
-        isInHandler = false;
-      }
+      await new Promise<void>((resolve, reject) => {
+        finished(response, (error) => (error ? reject(error) : resolve()));
+        // Iterating over the response would take more processor time for each event of a watch.
+        response.on("data", (chunk: Buffer) => {
+          if (signal.aborted || hasHandlerFailed) return;
+          try {
+            handlers.chunk(chunk);
+          } catch (error) {
+            hasHandlerFailed = true;
+            reject(error);
+            response.destroy();
+          }
+        });
+      });
       return null;
     } catch (error) {
-      if (isInHandler) throw error;
+      if (hasHandlerFailed) throw error;
       if (signal.aborted) return null;
       throw connectionError(timeout.signal.aborted ? timeout.signal.reason : error, this.host);
     } finally {

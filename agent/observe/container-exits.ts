@@ -6,7 +6,7 @@ import {
   objectsAt,
 } from "../../shared/kubernetes/kube-object.ts";
 import { condition, isTrue, numberAt } from "./conditions.ts";
-import { isJob, mayWaitFor } from "./observe-pod.ts";
+import { isJob, mayWaitFor, type OtherPod } from "./observe-pod.ts";
 import { containerStatuses, isDown, lastExitOf } from "./pod-problem.ts";
 
 /** An application that gives up waiting for something usually does so within this time. */
@@ -77,7 +77,7 @@ export function newExits(
 export function mayHaveWaited(
   exit: ContainerExit,
   { workload, createdAt }: ObservedPod,
-  site: { pods: readonly ObservedPod[]; changed: readonly string[]; now: number },
+  site: { pods: readonly OtherPod[]; changed: readonly string[]; now: number },
 ): boolean {
   if (exit.isOomKilled) return false;
   // An application that has run for a while waits for no Job, and for no Pod that has long been

@@ -20,6 +20,8 @@ const STALE_AFTER_MS = 10_000;
  * minute.
  */
 const SILENT_AFTER_MS = 150_000;
+/** To save processor time, a stream of events restarts that timer only this often. */
+const RESTART_TIMER_MS = 1_000;
 /** A watch that ends sooner counts as a failed attempt, so that the next attempt waits. */
 const MIN_WATCH_MS = 5_000;
 /**
@@ -173,10 +175,13 @@ export class KindWatch {
     if (this.isListing) this.handlers.onListing();
     let cancelTimer = () => {};
     let isSilent = false;
+    let restartedAt = Number.NEGATIVE_INFINITY;
     const restartTimer = () => {
-      cancelTimer();
+      const now = clock.monotonic();
       // The requests of a list have their own timeouts, and a slow server may need many of them.
-      if (this.isListing) return;
+      if (this.isListing || now - restartedAt < RESTART_TIMER_MS) return;
+      restartedAt = now;
+      cancelTimer();
       cancelTimer = clock.after(SILENT_AFTER_MS, () => {
         isSilent = true;
         this.abort.abort();

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { DownNode, KubeObject, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
 import { type ContainerExit, type KnownExits, mayHaveWaited, NOTICE_MS, newExits } from "./container-exits.ts";
+import { type ForeignPod, noteForeignPod } from "./foreign-pod.ts";
 import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
-import { isJob, observePod } from "./observe-pod.ts";
+import { isJob, type OtherPod, observePod, type PodStart, workloadOf } from "./observe-pod.ts";
 
 /**
  * This selector leaves out holder Pods, which only keep images on a node and belong to no workload.
@@ -14,14 +15,23 @@ export interface LivePodsDeps extends WatchDeps {
   onContainerExit?(pod: ObservedPod, exit: ContainerExit): void;
 }
 
+interface Workloads {
+  /** Returns true if the workload is in the cluster, and has the label of a bundle. */
+  isLive(workload: string): boolean;
+  onChange(workload: string): void;
+}
+
 /**
- * Keeps a summary of each Pod in the namespaces with workloads. Pods do not have the label of their
- * bundle, so there is one watch for each namespace.
+ * Keeps a summary of each Pod of a bundle. Pods do not have the label of their bundle, so there is
+ * one watch for each namespace with workloads, which also delivers the Pods of no bundle.
  */
 export class LivePods {
   private readonly watches = new Map<string, KindWatch>();
   /** The key is the UID of the Pod. */
   private readonly pods = new Map<string, ObservedPod>();
+  private readonly foreignPods = new Map<string, ForeignPod>();
+  /** The workloads of the versions that have run, including those that are not applied yet. */
+  private readonly wanted = new Set<string>();
   private readonly exits = new Map<string, KnownExits>();
   /** The monotonic time in ms at which a Pod last went away or finished starting, by workload. */
   private readonly changedAt = new Map<string, number>();
@@ -34,18 +44,29 @@ export class LivePods {
   /** A Pod on one of these nodes is not ready, but it is not starting either. */
   downNodes: readonly DownNode[] = [];
   private readonly deps: LivePodsDeps;
-  private readonly onChange: (workload: string) => void;
+  private readonly workloads: Workloads;
 
-  constructor(deps: LivePodsDeps, onChange: (workload: string) => void) {
+  constructor(deps: LivePodsDeps, workloads: Workloads) {
     this.deps = deps;
-    this.onChange = onChange;
+    this.workloads = workloads;
   }
 
-  watch(namespace: string): void {
+  watch(workload: string, namespace: string): void {
+    if (!this.wanted.has(workload)) this.claim(workload);
+    this.wanted.add(workload);
     if (this.watches.has(namespace)) return;
     const kind = { apiVersion: "v1", kind: "Pod" };
     const selection = { namespace, labels: LABELS };
     this.watches.set(namespace, new KindWatch(kind, selection, this.deps, this.handlersOf(namespace)));
+  }
+
+  /**
+   * Call this when a workload turns out to belong to a bundle. If it already has Pods, they are
+   * listed again, because too little was kept of them.
+   */
+  claim(workload: string): void {
+    const pod = [...this.foreignPods.values()].find((each) => each.workload === workload);
+    if (pod !== undefined) this.watches.get(pod.namespace)?.relist();
   }
 
   byWorkload(): ReadonlyMap<string, readonly ObservedPod[]> {
@@ -62,6 +83,7 @@ export class LivePods {
     const removeUnlisted = (): void => {
       for (const { uid, ref } of this.pods.values())
         if (ref.namespace === namespace && !listed.has(uid)) this.remove(uid);
+      for (const [uid, pod] of this.foreignPods) if (pod.namespace === namespace && !listed.has(uid)) this.remove(uid);
       listed.clear();
     };
     return {
@@ -90,21 +112,48 @@ export class LivePods {
   }
 
   private update(object: KubeObject): void {
+    const [uid, workload] = [uidOf(object), workloadOf(object)];
+    if (this.pods.has(uid) || this.wanted.has(workload) || this.workloads.isLive(workload))
+      return this.summarise(object);
+    const previous = this.foreignPods.get(uid);
+    const pod = noteForeignPod(object, workload, previous, this.deps.clock.monotonic());
+    this.foreignPods.set(uid, pod);
+    this.noteChange(workload, pod, previous);
+  }
+
+  private summarise(object: KubeObject): void {
     const previous = this.pods.get(uidOf(object));
+    const foreign = this.foreignPods.get(uidOf(object));
     const pod = observePod(object, previous, this.reachablePods(), this.deps.clock.monotonic());
-    const hasStarted = previous?.startingSince != null && (pod.isReady || pod.hasEnded) && pod.startingSince === null;
-    if (hasStarted || (pod.deleting && previous?.deleting === false && !pod.hasEnded))
-      this.changedAt.set(pod.workload, this.deps.clock.monotonic());
+    if (foreign !== undefined) {
+      // A Pod that a bundle takes over was not created by the update.
+      pod.createdAt = Math.min(pod.createdAt, foreign.createdAt);
+      pod.startingSince &&= foreign.startingSince ?? pod.startingSince;
+      this.foreignPods.delete(pod.uid);
+    }
+    this.noteChange(pod.workload, pod, previous ?? foreign);
     this.reportExits(object, pod);
     if (isDeepStrictEqual(pod, previous)) return;
     this.pods.set(pod.uid, pod);
     this.grouped = null;
-    this.onChange(pod.workload);
+    this.workloads.onChange(pod.workload);
+  }
+
+  private noteChange(workload: string, pod: PodStart, previous: PodStart | undefined): void {
+    const hasStarted = previous?.startingSince != null && (pod.isReady || pod.hasEnded) && pod.startingSince === null;
+    if (!hasStarted && !(pod.deleting && previous?.deleting === false && !pod.hasEnded)) return;
+    const now = this.deps.clock.monotonic();
+    this.forgetChanges(now);
+    this.changedAt.set(workload, now);
+  }
+
+  private forgetChanges(now: number): void {
+    for (const [workload, at] of this.changedAt) if (now - at > NOTICE_MS) this.changedAt.delete(workload);
   }
 
   private reportExits(object: KubeObject, pod: ObservedPod): void {
     const now = this.deps.clock.monotonic();
-    for (const [workload, at] of this.changedAt) if (now - at > NOTICE_MS) this.changedAt.delete(workload);
+    this.forgetChanges(now);
     // A Job has its own limit of attempts, and fails as a whole.
     if (isJob(pod.workload)) return;
     const { known, exits } = newExits(object, this.exits.get(pod.uid));
@@ -115,17 +164,19 @@ export class LivePods {
     }
   }
 
-  private *reachablePods(): Iterable<ObservedPod> {
-    for (const pod of this.pods.values()) if (!this.downNodes.some(({ name }) => name === pod.node)) yield pod;
+  private *reachablePods(): Iterable<OtherPod> {
+    for (const pod of [...this.pods.values(), ...this.foreignPods.values()])
+      if (!this.downNodes.some(({ name }) => name === pod.node)) yield pod;
   }
 
   private remove(uid: string): void {
+    this.foreignPods.delete(uid);
     const pod = this.pods.get(uid);
     if (pod === undefined) return;
     this.pods.delete(uid);
     this.exits.delete(uid);
     this.grouped = null;
-    this.onChange(pod.workload);
+    this.workloads.onChange(pod.workload);
   }
 }
 

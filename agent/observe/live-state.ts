@@ -65,15 +65,18 @@ export class LiveState {
 
   constructor(deps: LiveStateDeps) {
     this.deps = deps;
-    this.pods = new LivePods(deps, (workload) => {
-      if (this.objects.has(workload)) deps.onChange();
+    this.pods = new LivePods(deps, {
+      isLive: (workload) => this.objects.has(workload),
+      onChange: (workload) => {
+        if (this.objects.has(workload)) deps.onChange();
+      },
     });
   }
 
   /** Watches the Pods of the workloads among these objects. */
   watchPods(objects: Iterable<{ ref: ObjectRef }>): void {
     if (this.closed) return;
-    for (const { ref } of objects) if (hasPods(ref)) this.pods.watch(ref.namespace);
+    for (const { ref } of objects) if (hasPods(ref)) this.pods.watch(formatRef(ref), ref.namespace);
   }
 
   watchKinds(wanted: Iterable<KindRef & { namespace?: string }>): void {
@@ -240,6 +243,7 @@ export class LiveState {
     if (deletedAt !== undefined && !isOlder(deletedAt, object.resourceVersion)) return;
     this.deletedAt.delete(name);
     this.objects.set(name, object);
+    if (known === undefined) this.pods.claim(name);
   }
 
   private remove(object: KubeObject): void {

@@ -100,6 +100,26 @@ export function hasCurrentTemplate(pod: ObservedPod, { podRevision }: ObservedOb
   return podRevision === EVERY_REVISION || podRevision === pod.revision;
 }
 
+/** Says whether a Pod is starting, and why it is not ready. */
+export type PodStart = Pick<ObservedPod, "isReady" | "deleting" | "hasEnded" | "problem" | "startingSince">;
+/** What decides whether the Pods of other workloads may be waiting for a Pod. */
+export type OtherPod = Pick<ObservedPod, "workload" | "problem" | "startingSince">;
+
+export function startOf(pod: KubeObject, workload: string, previous: PodStart | undefined, now: number): PodStart {
+  const status = objectAt(pod, "status");
+  const { phase } = status;
+  const isReady = isTrue(condition(status, "Ready"));
+  const deleting = pod.metadata["deletionTimestamp"] !== undefined;
+  const hasEnded = phase === "Succeeded" || phase === "Failed";
+  const problem = isReady || phase === "Succeeded" ? null : podProblem(pod);
+  const isStarting = !deleting && !hasEnded && problem?.kind !== "crashed" && (!isReady || isJob(workload));
+  return { isReady, deleting, hasEnded, problem, startingSince: isStarting ? (previous?.startingSince ?? now) : null };
+}
+
+export function nodeOf(pod: KubeObject): string | undefined {
+  return textAt(objectAt(pod, "spec"), "nodeName");
+}
+
 /**
  * `previous` is the last observation of the same Pod, `others` are the Pods of the site, and `now`
  * is a monotonic time in ms.
@@ -107,40 +127,30 @@ export function hasCurrentTemplate(pod: ObservedPod, { podRevision }: ObservedOb
 export function observePod(
   pod: KubeObject,
   previous: ObservedPod | undefined,
-  others: Iterable<ObservedPod>,
+  others: Iterable<OtherPod>,
   now: number,
 ): ObservedPod {
-  const status = objectAt(pod, "status");
-  const { phase } = status;
   const workload = workloadOf(pod);
-  const isReady = isTrue(condition(status, "Ready"));
-  const deleting = pod.metadata["deletionTimestamp"] !== undefined;
-  const hasEnded = phase === "Succeeded" || phase === "Failed";
+  const start = startOf(pod, workload, previous, now);
   // Containers that are stopped because their Pod is deleted have not crashed.
-  const crashes = deleting ? (previous?.crashes ?? null) : crashesOf(pod);
+  const crashes = start.deleting ? (previous?.crashes ?? null) : crashesOf(pod);
   const count = crashes?.count ?? 0;
-  const problem = isReady || phase === "Succeeded" ? null : podProblem(pod);
   const createdAt = previous?.createdAt ?? (count === 0 ? now : Number.NEGATIVE_INFINITY);
   const hasCrashed = previous !== undefined && (crashes?.total ?? 0) > (previous.crashes?.total ?? 0);
   const isCounted = hasCrashed && !mayWaitFor(others, workload, createdAt, now);
   const isSameLoop = previous !== undefined && now - previous.crashedAt < LOOP_ENDS_MS;
   const crashesAlone = (isSameLoop ? previous.crashesAlone : 0) + Number(isCounted);
-  const isStarting = !deleting && !hasEnded && problem?.kind !== "crashed" && (!isReady || isJob(workload));
   return {
     ref: refOf(pod),
     uid: String(pod.metadata["uid"]),
     workload,
     revision: revisionOf(pod),
-    isReady,
-    deleting,
-    hasEnded,
-    problem,
+    ...start,
     crashes,
     crashesAlone,
     createdAt,
     crashedAt: hasCrashed ? now : (previous?.crashedAt ?? Number.NEGATIVE_INFINITY),
-    startingSince: isStarting ? (previous?.startingSince ?? now) : null,
-    ...placeOf(objectAt(pod, "spec"), status),
+    ...placeOf(pod),
   };
 }
 
@@ -150,8 +160,9 @@ export function observePod(
  */
 const LEFT_OUT = /untolerated taint|were unschedulable/;
 
-function placeOf(spec: JsonObject, status: JsonObject): Pick<ObservedPod, "node" | "reachedNodeAt" | "unscheduled"> {
-  const [node, startTime] = [textAt(spec, "nodeName"), textAt(status, "startTime")];
+function placeOf(pod: KubeObject): Pick<ObservedPod, "node" | "reachedNodeAt" | "unscheduled"> {
+  const [spec, status] = [objectAt(pod, "spec"), objectAt(pod, "status")];
+  const [node, startTime] = [nodeOf(pod), textAt(status, "startTime")];
   if (node) return { node, ...(startTime !== undefined && { reachedNodeAt: Date.parse(startTime) }) };
   return LEFT_OUT.test(String(condition(status, "PodScheduled")?.["message"])) ? { unscheduled: spec } : {};
 }
@@ -160,7 +171,7 @@ function placeOf(spec: JsonObject, status: JsonObject): Pick<ObservedPod, "node"
  * An application may keep exiting until its database has started, or until a Job has migrated the
  * database.
  */
-export function mayWaitFor(others: Iterable<ObservedPod>, workload: string, createdAt: number, now: number): boolean {
+export function mayWaitFor(others: Iterable<OtherPod>, workload: string, createdAt: number, now: number): boolean {
   return [...others].some(
     (other) =>
       other.workload !== workload &&

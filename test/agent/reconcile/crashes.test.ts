@@ -73,7 +73,8 @@ describe("a crash loop", () => {
   it("is not excused by a Pod on a dead node, which is not ready but does not start either", async () => {
     const site = await shop();
     await site.edit(deployment("logs", "stuck"));
-    await site.until("a Pod", () => site.live().view().pods?.has("apps/v1 Deployment shop/logs") === true);
+    const pods = async () => (await site.kube.list({ apiVersion: "v1", kind: "Pod" }, { labels: "app=logs" })).objects;
+    await site.until("a Pod", async () => (await pods()).some((pod) => "nodeName" in objectAt(pod, "spec")));
     site.live().setDownNodes([{ name: site.lab.node.fail(), since: 0, hasCapacityFor: () => false }]);
     site.assign(2, [till("crash")], LATE);
     await site.until("given up", () => site.failure() !== undefined);
