@@ -1,11 +1,13 @@
 /** Requests to hold the site are files, so that they work while the agent is stopped. */
 import { randomBytes } from "node:crypto";
 import { closeSync, existsSync, openSync, readFileSync, readSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import * as z from "zod/mini";
 import { textPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { syncFolderOf } from "../../shared/files/sync-folder.ts";
+import { watchFolder } from "../../shared/files/watch-folder.ts";
+import type { Clock } from "../../shared/ports.ts";
 import type { HoldRequest } from "../store/store.ts";
 
 const MAX_REASON_LENGTH = 120;
@@ -47,6 +49,16 @@ export function readHoldRequests({ request, flag, moved }: HoldFiles): HoldReque
   if (existsSync(flag)) requests.push({ by: "file", id: "file", reason: oneLine(readReason(flag)), forMs: null });
   for (const file of [request, moved]) if (existsSync(file)) requests.push(readRequestFile(file));
   return requests;
+}
+
+/** Calls `onChange` when a request may have changed. Returns a function that ends the watches. */
+export function watchHoldFiles({ request, flag, moved }: HoldFiles, clock: Clock, onChange: () => void): () => void {
+  const stops = [...Map.groupBy([request, flag, moved], (file) => dirname(file))].map(([folder, files]) => {
+    // In the volume of a ConfigMap, the kubelet changes all files by replacing the link `..data`.
+    const names = new Set(["..data", ...files.map((file) => basename(file))]);
+    return watchFolder(folder, (name) => names.has(name), clock, onChange);
+  });
+  return () => stops.forEach((stop) => stop());
 }
 
 /** Replaces the previous request. Throws `storage`. */

@@ -53,11 +53,14 @@ function parseLease(object: KubeObject): LeaseContent {
 export class HoldLease {
   private readonly live: Pick<LiveState, "watchKinds" | "view">;
   private readonly clock: Clock;
+  private readonly onExpiry: () => void;
   private lastChange = { version: "", at: 0 };
+  private cancelExpiry = () => {};
 
-  constructor(live: Pick<LiveState, "watchKinds" | "view">, clock: Clock) {
+  constructor(live: Pick<LiveState, "watchKinds" | "view">, clock: Clock, onExpiry: () => void) {
     this.live = live;
     this.clock = clock;
+    this.onExpiry = onExpiry;
     live.watchKinds([LEASE]);
   }
 
@@ -71,8 +74,14 @@ export class HoldLease {
     const { uid, resourceVersion: version, live } = lease;
     if (version !== this.lastChange.version) this.lastChange = { version, at: now };
     const { holder, reason, seconds } = JSON.parse(live) as LeaseContent;
-    const isExpired = seconds !== null && now - this.lastChange.at >= seconds * 1000;
-    if (holder === "" || isExpired) return null;
+    const leftMs = seconds === null ? null : this.lastChange.at + seconds * 1000 - now;
+    if (holder === "" || (leftMs !== null && leftMs <= 0)) return null;
+    this.cancelExpiry();
+    if (leftMs !== null) this.cancelExpiry = this.clock.after(Math.ceil(leftMs), this.onExpiry);
     return { by: "lease", id: uid, reason: reason === "" ? holder : reason, forMs: null };
+  }
+
+  stop(): void {
+    this.cancelExpiry();
   }
 }

@@ -4,12 +4,15 @@ import type { Clock, Log, Random } from "../../shared/ports.ts";
 import type { Kube } from "../kube/kube.ts";
 import { LiveState } from "../observe/live-state.ts";
 import type { AgentStore, HoldRequest, MaintenanceHold } from "../store/store.ts";
-import { type HoldFiles, readHoldRequests } from "./hold-files.ts";
+import { type HoldFiles, readHoldRequests, watchHoldFiles } from "./hold-files.ts";
 import { HOLD_LEASE_SELECTION, HoldLease, leaseFingerprint } from "./hold-lease.ts";
 import { countAhead, holdMessage, remainingMs, updateHold } from "./maintenance-hold.ts";
 
-/** Not every file system reports changes, so the files are polled. */
-const POLL_MS = 1_000;
+/**
+ * Changes of the files are watched. This poll finds those that no watch reports, such as a change
+ * behind a symbolic link.
+ */
+const POLL_MS = 60_000;
 const RETRY_MS = 5_000;
 /**
  * The elapsed time of a hold is stored this far in advance. That needs at most one write a minute,
@@ -52,6 +55,7 @@ export class HoldTracker {
   private current: MaintenanceHold | null;
   private stored: MaintenanceHold | null;
   private isLeaseKnown = false;
+  private isStopped = false;
   private cancelTimer = () => {};
 
   constructor(deps: HoldTrackerDeps) {
@@ -60,7 +64,7 @@ export class HoldTracker {
     this.current = this.stored;
     this.startedAt = deps.clock.monotonic();
     this.updatedAt = this.startedAt;
-    this.schedule(POLL_MS);
+    this.schedule(LEASE_WAIT_MS);
   }
 
   /**
@@ -77,21 +81,40 @@ export class HoldTracker {
     const fromLease = answer === "unseen" ? this.current?.asks.find(({ by }) => by === "lease") : answer;
     const requests = fromLease ? [...requestsFromFiles(), fromLease] : requestsFromFiles();
     this.current = updateHold(this.current, requests, passedMs);
+    // This timer stays only if the hold cannot be stored.
+    this.schedule(RETRY_MS);
     this.save();
     this.isLeaseKnown ||= answer !== "unseen" || now - this.startedAt >= LEASE_WAIT_MS;
+    this.schedule(this.dueInMs());
     return this.current ?? (this.isLeaseKnown ? null : "unknown");
   }
 
-  /** Returns who holds the site and why, or null if the site is not held. */
+  /** Call this when a request may have changed. It calls `onChange` if the hold has changed. */
+  check(): void {
+    if (this.isStopped) return;
+    const { stored, isLeaseKnown } = this;
+    try {
+      this.update();
+    } catch (error) {
+      this.deps.log.error({ words: formatError(error) }, "cannot store the hold of this site; retrying in 5 seconds");
+    }
+    // Each stored minute may end the hold for a version that allows a shorter hold than the others.
+    if (stored !== this.stored || isLeaseKnown !== this.isLeaseKnown) this.deps.onChange();
+  }
+
+  /** Returns who holds the site and why as of the last `update`, or null if it is not held. */
   message(): string | null {
-    return this.status()?.words ?? null;
+    return holdStatus(this.current, this.deps.maxHoldMs())?.words ?? null;
   }
 
   status(): HeldStatus | null {
-    return holdStatus(this.current, this.deps.maxHoldMs());
+    const { clock, maxHoldMs } = this.deps;
+    const passedMs = clock.monotonic() - this.updatedAt;
+    return holdStatus(updateHold(this.current, this.current?.asks ?? [], passedMs), maxHoldMs());
   }
 
   stop(): void {
+    this.isStopped = true;
     this.cancelTimer();
   }
 
@@ -118,20 +141,19 @@ export class HoldTracker {
     if (wasHeld !== isHeld) log.info({ words: message }, isHeld ? "site held: no new version starts" : "site released");
   }
 
+  /** Returns the time in ms after which the hold ends, or must be stored again. */
+  private dueInMs(): number {
+    const { current, stored, startedAt, updatedAt } = this;
+    const ends = [this.deps.maxHoldMs(), Number.POSITIVE_INFINITY].map((maxMs) => remainingMs(current, maxMs));
+    const delays = ends.filter((ms) => ms > 0);
+    if (delays.length > 0) delays.push((stored?.spentMs ?? 0) - (current?.spentMs ?? 0) + 1);
+    if (!this.isLeaseKnown) delays.push(startedAt + LEASE_WAIT_MS - updatedAt);
+    return Math.ceil(Math.min(POLL_MS, ...delays));
+  }
+
   private schedule(inMs: number): void {
-    this.cancelTimer = this.deps.clock.after(inMs, () => {
-      const { stored, isLeaseKnown } = this;
-      try {
-        this.update();
-        this.schedule(POLL_MS);
-      } catch (error) {
-        this.deps.log.error({ words: formatError(error) }, "cannot store the hold of this site; retrying in 5 seconds");
-        this.schedule(RETRY_MS);
-      }
-      // Each stored minute may end the hold for a version that allows a shorter hold than the
-      // others.
-      if (stored !== this.stored || isLeaseKnown !== this.isLeaseKnown) this.deps.onChange();
-    });
+    this.cancelTimer();
+    if (!this.isStopped) this.cancelTimer = this.deps.clock.after(inMs, () => this.check());
   }
 }
 
@@ -162,14 +184,16 @@ function releaseReason(hold: MaintenanceHold | null): string {
   return isCounting ? "the running versions do not allow a longer hold" : "the requested time is over";
 }
 
-/** Opens a tracker with its own watch of the hold Lease. */
+/** Opens a tracker with its own watches of the hold files and the hold Lease. */
 export function openHoldTracker(options: HoldTrackerOptions & { kube: Kube; random: Random; files: HoldFiles }): {
   tracker: HoldTracker;
   stop(): void;
 } {
-  const live = new LiveState({ ...options, fingerprint: leaseFingerprint, selection: HOLD_LEASE_SELECTION });
-  const lease = new HoldLease(live, options.clock);
-  const tracker = new HoldTracker({
+  const onChange = (): void => tracker.check();
+  const live = new LiveState({ ...options, onChange, fingerprint: leaseFingerprint, selection: HOLD_LEASE_SELECTION });
+  const lease = new HoldLease(live, options.clock, onChange);
+  const stopWatching = watchHoldFiles(options.files, options.clock, onChange);
+  const tracker: HoldTracker = new HoldTracker({
     ...options,
     requestsFromFiles: () => readHoldRequests(options.files),
     requestFromLease: () => lease.request(),
@@ -178,6 +202,8 @@ export function openHoldTracker(options: HoldTrackerOptions & { kube: Kube; rand
     tracker,
     stop: () => {
       tracker.stop();
+      stopWatching();
+      lease.stop();
       live.close();
     },
   };

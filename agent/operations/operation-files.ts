@@ -4,8 +4,9 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { syncFolderOf } from "../../shared/files/sync-folder.ts";
+import { watchFolder } from "../../shared/files/watch-folder.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
-import type { Log } from "../../shared/ports.ts";
+import type { Clock, Log } from "../../shared/ports.ts";
 import { NO_OPERATIONS, type OperationHistory, operationHistory } from "./operation-history.ts";
 
 /** A `bundle` of null means all bundles. A `forMs` of 0 ends the suspension. */
@@ -43,6 +44,11 @@ export function operationFiles(dataDir: string, log: Log): OperationFiles {
         .map((name) => ({ file: join(dataDir, name), request: read(join(dataDir, name), localRequest) })),
     remove: (file) => rmSync(file, { force: true }),
   };
+}
+
+/** Calls `onChange` when there may be a new request. Returns a function that ends the watch. */
+export function watchLocalRequests(dataDir: string, clock: Clock, onChange: () => void): () => void {
+  return watchFolder(dataDir, (name) => REQUEST_FILE.test(name), clock, onChange);
 }
 
 /** The request is a file, so that it also works while the agent is stopped. Throws `storage`. */

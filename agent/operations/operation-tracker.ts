@@ -24,7 +24,8 @@ import {
   withSuspension,
 } from "./operation-history.ts";
 
-const POLL_MS = 1_000;
+/** New requests are watched, so this poll only has to keep the stored running time current. */
+const POLL_MS = 60_000;
 /**
  * During a suspension, the running time is stored this far in advance, so that the suspension also
  * ends for an agent that is killed often.
@@ -57,6 +58,7 @@ export class OperationTracker {
   private saveAt = 0;
   /** Remembers processed files, so that a request whose file cannot be deleted counts only once. */
   private readonly taken = new Set<string>();
+  private isStopped = false;
   private cancelTimer = () => {};
 
   constructor(deps: OperationTrackerDeps) {
@@ -132,6 +134,7 @@ export class OperationTracker {
   }
 
   stop(): void {
+    this.isStopped = true;
     this.cancelTimer();
   }
 
@@ -150,6 +153,7 @@ export class OperationTracker {
     const isEmpty = next.restarts.length + next.suspensions.length + actionRunsOfLastDay(next).length === 0;
     if (isChanged || hasNews || (!isEmpty && next.now >= this.saveAt))
       this.tryTo("store the history of repairs", () => this.save(next));
+    this.schedule();
     const about = (bundle: string | null) => (bundle === null ? {} : { bundle });
     for (const each of begun)
       this.record({ kind: "held", ...about(each.bundle), words: describeSuspension(reportedOf(each)) });
@@ -192,10 +196,12 @@ export class OperationTracker {
     }
   }
 
+  /** Updates the history when a suspension ends, or when the time stored in advance has passed. */
   private schedule(): void {
-    this.cancelTimer = this.deps.clock.after(POLL_MS, () => {
-      this.update();
-      this.schedule();
-    });
+    const { now } = this.history;
+    const times = [this.saveAt, ...activeSuspensions(this.history).map(({ to }) => to)].filter((at) => at > now);
+    const inMs = Math.ceil(Math.min(POLL_MS, ...times.map((at) => at - now)));
+    this.cancelTimer();
+    if (!this.isStopped) this.cancelTimer = this.deps.clock.after(inMs, () => this.update());
   }
 }

@@ -24,7 +24,7 @@ import { SiteMirror } from "../images/site-mirror.ts";
 import { readLogs } from "../logs/read-logs.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
 import { LiveState } from "../observe/live-state.ts";
-import { operationFiles } from "../operations/operation-files.ts";
+import { operationFiles, watchLocalRequests } from "../operations/operation-files.ts";
 import { OperationTracker } from "../operations/operation-tracker.ts";
 import { ImageLoop } from "../reconcile/image-loop.ts";
 import { ReconcileLoop } from "../reconcile/loop.ts";
@@ -65,6 +65,7 @@ export class Agent {
   private readonly crashCounter: CrashCounter;
   private readonly hold: ReturnType<typeof openHoldTracker>;
   private readonly operationTracker: OperationTracker;
+  private readonly stopWatchingRequests: () => void;
   private actions: Promise<ActionRunner> | undefined;
   private readonly hubSession: HubSession;
   private readonly facts: FactsWatcher;
@@ -136,6 +137,7 @@ export class Agent {
       isClockSynced: () => this.time().synced,
       onChange: this.wake,
     });
+    this.stopWatchingRequests = watchLocalRequests(config.dataDir, clock, () => this.operationTracker.update());
     this.facts = this.createFactsWatcher();
     this.hubSession = this.createHubSession();
     this.hub = new HubAccess({
@@ -192,6 +194,7 @@ export class Agent {
     this.crashCounter.stop();
     this.hold.stop();
     (await this.actions)?.stop();
+    this.stopWatchingRequests();
     this.operationTracker.stop();
     this.rootFollower.stop();
     this.live.close();
@@ -318,7 +321,7 @@ export class Agent {
       trust: () => this.trust,
       neededDigests: () => neededDigests(this.site.store, this.assignments()),
       onTrustChange: (trust) => this.onTrustChange(trust),
-      onRoundEnd: this.wake,
+      onRoundEnd: () => this.loop.wakeIfOutdated(),
     });
   }
 

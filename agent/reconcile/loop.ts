@@ -35,6 +35,7 @@ import { BundleReconciler, type BundleReconcilerDeps } from "./bundle-reconciler
 import type { DecisionContext } from "./bundle-resolver.ts";
 import type { BundleView } from "./bundle-view.ts";
 import { bundlesWithUnseenPods, podOwnerOf } from "./crash-owners.ts";
+import { cycleInputsKey } from "./cycle-inputs.ts";
 import { logSourceOf } from "./log-source.ts";
 import { neededDigests, neededRecords } from "./needed-content.ts";
 import { operableBundleOf } from "./operable-bundles.ts";
@@ -50,6 +51,11 @@ const RETRY_MS = 5_000;
  * for offline.
  */
 const DOWNLOAD_REPORT_MS = 120_000;
+/**
+ * A cycle runs at least this often, so that the status of a quiet site stays fresh, and its metrics
+ * show that the loop works.
+ */
+const RESYNC_MS = 300_000;
 
 export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   /** Returns the free disk space in bytes, or null if it is unknown. */
@@ -96,6 +102,7 @@ export class ReconcileLoop {
   private readonly runner: SerialRunner;
   private lastNeededRecords = "";
   private lastCommits = "";
+  private lastInputs = "";
   private wasPaused = false;
   private lastReport: UnnumberedReport | null = null;
 
@@ -108,6 +115,19 @@ export class ReconcileLoop {
   /** Requests a cycle. */
   wake(): void {
     this.runner.wake();
+  }
+
+  /**
+   * Requests a cycle only if something was stored since the last cycle began, or if a document has
+   * expired since then.
+   */
+  wakeIfOutdated(): void {
+    try {
+      if (this.inputsKey() === this.lastInputs) return;
+    } catch {
+      // The cycle reports that the database cannot be read.
+    }
+    this.wake();
   }
 
   async stop(): Promise<void> {
@@ -189,6 +209,7 @@ export class ReconcileLoop {
       this.wasPaused = false;
       const startedAt = clock.monotonic();
       store.retryDisk();
+      this.lastInputs = this.inputsKey();
       await this.reconcileAll();
       counters.cycles += 1;
       counters.cycleSeconds += (clock.monotonic() - startedAt) / 1000;
@@ -199,6 +220,11 @@ export class ReconcileLoop {
       this.runner.wakeIn(RETRY_MS);
       this.reportFailure(formatError(error));
     }
+  }
+
+  private inputsKey(): string {
+    const { store, trust, assignments, time } = this.deps;
+    return cycleInputsKey(store, trust(), assignments(), time());
   }
 
   /** Without a new report, the hub would keep showing the last one, which may say "healthy". */
@@ -479,7 +505,6 @@ export class ReconcileLoop {
     const bundles = [...this.bundles.values()].map((bundle) => bundle.wakeIn(states.get(bundle.bundle)));
     const delays = [...bundles, this.preparer.wakeIn(), hubSession.wakeIn(reportIntervalMs)];
     if (store.diskFailure() !== null) delays.push(RETRY_MS);
-    const next = Math.min(...delays.filter((delay) => delay !== null));
-    if (Number.isFinite(next)) this.runner.wakeIn(next);
+    this.runner.wakeIn(Math.min(RESYNC_MS, ...delays.filter((delay) => delay !== null)));
   }
 }

@@ -40,6 +40,7 @@ function tablesOver(database: AgentDatabase): AgentStore {
     transaction: database.transaction,
     diskFailure: database.diskFailure,
     retryDisk: database.retryDisk,
+    changeCount: () => database.get<{ count: number }>("SELECT total_changes() AS count")?.count ?? 0,
     ...contentStore(database),
     ...siteStateStore(database),
     ...outboxStore(database),

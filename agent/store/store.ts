@@ -23,6 +23,8 @@ export interface AgentStore {
   diskFailure(): string | null;
   /** Moves the writes that were kept in memory to the disk, if it accepts writes again. */
   retryDisk(): void;
+  /** Returns a number that grows whenever this process changes a row. */
+  changeCount(): number;
 
   /** Returns the roots sorted by number, starting with the pinned root. */
   roots(): SignedDocument[];

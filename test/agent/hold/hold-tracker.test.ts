@@ -44,15 +44,23 @@ describe("a held site", () => {
     const { clock, requests, tracker, events, wakes } = startTracker();
     expect([tracker.update(), tracker.message()]).toEqual([null, null]);
     requests.files = [sale];
-    clock.advance(2_000);
+    tracker.check();
     expect([wakes(), tracker.message(), events()]).toEqual([1, "sale (command)", ["held: sale (command)"]]);
-    clock.advance(HOUR);
-    expect(tracker.message()).toBe("sale (command)");
-    clock.advance(HOUR);
+    clock.advance(HOUR + 30_000);
+    expect(tracker.status()).toEqual({ words: "sale (command)", heldForSeconds: 3_630, leftSeconds: 3_570 });
+    clock.advance(HOUR - 30_000);
     expect([tracker.message(), events()]).toEqual([
       null,
       ["held: sale (command)", "released: the requested time is over"],
     ]);
+  });
+
+  it("notices a request that no watch reports within a minute", () => {
+    const { clock, requests, tracker } = startTracker();
+    clock.advance(HOUR);
+    requests.files = [sale];
+    clock.advance(60_000);
+    expect(tracker.message()).toBe("sale (command)");
   });
 
   it("counts the time without the wall clock, and over restarts", () => {
@@ -93,7 +101,8 @@ describe("a held site", () => {
       2 * HOUR,
     );
     requests.files = [{ by: "file", id: "file", reason: "", forMs: null }];
-    clock.advance(2 * HOUR + 2_000);
+    tracker.check();
+    clock.advance(2 * HOUR);
     expect([tracker.message(), events()]).toEqual([
       null,
       ["held: no reason given (file)", "released: the running versions do not allow a longer hold"],
@@ -125,7 +134,7 @@ describe("a held site", () => {
     second.clock.advance(60_000);
     expect(second.tracker.message()).toBe("till (lease)");
     second.requests.lease = null;
-    second.clock.advance(1_000);
+    second.tracker.check();
     expect(second.tracker.message()).toBeNull();
   });
 

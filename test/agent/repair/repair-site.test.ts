@@ -119,6 +119,15 @@ it("a suspension lasts over a kill and ends in time, whatever a clock that is no
   expect(store.nextEventBatch(10).map(({ kind }) => kind)).toEqual(["held", "released"]);
 });
 
+it("a suspension ends on time without a reconcile cycle", () => {
+  const [clock, store] = [new FakeClock(NOW), inMemoryAgentStore()];
+  const files = operationFiles(dirname(temporaryFile("repairs.json")), quiet);
+  const tracker = new OperationTracker({ files, store, clock, log: quiet, isClockSynced: () => false, onChange() {} });
+  tracker.suspend({ bundle: "pos", by: "site", note: "", forMs: 90_000, allowedMs: 0 });
+  clock.advance(90_000);
+  expect(store.nextEventBatch(10).map(({ kind }) => kind)).toEqual(["held", "released"]);
+});
+
 it("a synced clock ends a suspension whose time passed without an agent", async () => {
   const { ask, kill, time, facts, isSuspendedAfter } = site();
   facts.isSynced = true;

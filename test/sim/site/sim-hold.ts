@@ -4,7 +4,7 @@ import { quiet } from "../../support/quiet-log.ts";
 import type { SimContext } from "../sim-context.ts";
 import type { Version } from "../versions.ts";
 
-/** The agent looks every second. Here less is enough, and only during a hold. */
+/** The agent may notice the end of a hold this late. */
 const LOOK_MS = 10_000;
 /** A killed agent may lose this much of the time that it was held. */
 const CHARGE_MS = 60_000;
@@ -82,24 +82,23 @@ export class SimHold {
     const { context } = this;
     this.startedAt = context.queue.now;
     this.leaseSeen = false;
-    let next: (() => void) | null = null;
-    let over = false;
     const clock = {
       now: () => context.queue.now,
       monotonic: () => context.queue.now,
-      after: (_: number, run: () => void) => {
-        next = run;
+      after: (ms: number, run: () => void) => {
+        let isCancelled = false;
+        // Without a hold, the timer would only slow the simulation down.
         if (this.requests.length > 0 || store.maintenanceHold() !== null)
-          context.queue.after(LOOK_MS, () => {
-            if (!over && next === run) run();
+          context.queue.after(ms, () => {
+            if (!isCancelled) run();
           });
         return () => {
-          over = true;
+          isCancelled = true;
         };
       },
     };
     context.queue.after(context.random.delay(1_000), () => {
-      if (over) return;
+      if (this.look !== look) return;
       this.leaseSeen = true;
       this.look();
     });
@@ -113,9 +112,8 @@ export class SimHold {
       requestsFromFiles: () => this.requests.filter(({ by }) => by !== "lease"),
       requestFromLease,
     });
-    this.look = () => {
-      if (!over) next?.();
-    };
+    const look = () => holding.check();
+    this.look = look;
     return holding;
   }
 
