@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
+import { ask } from "../lab/demo/cluster.ts";
 import { labClusters } from "../lab/demo/clusters.ts";
 import { setStage, until } from "../lab/demo/stage.ts";
 import { join1, ROLLOUT } from "../lab/demo/story.ts";
@@ -62,7 +63,16 @@ test("an application in a new namespace is added, relabelled and removed", { tim
   );
 
   expect(await skerry("bundle", "remove", "signage", "--watch", ...key("pos"))).toContain("completed: 2 of 2");
-  for (const command of ["site ls", "rollout ls", "fleet status"]) {
+  for (const command of ["site ls", "rollout ls"]) {
     expect(await skerry(...command.split(" "))).not.toContain("signage");
   }
+  // The bundle does not allow the deletion of its namespace, so only that is left.
+  for (const cluster of clusters) {
+    expect((await ask(cluster, "GET", "/api/v1/namespaces/signage/configmaps/screen")).status).toBe(404);
+    expect((await ask(cluster, "GET", "/api/v1/namespaces/signage")).status).toBe(200);
+  }
+  const status = (await skerry("fleet", "status")).split("\n");
+  expect(status.filter((line) => line.includes("signage"))).toEqual([
+    expect.stringContaining("signage at 2 sites: v1 Namespace signage is kept"),
+  ]);
 });
