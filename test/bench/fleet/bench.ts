@@ -25,7 +25,8 @@ for each other. It needs 2 N + 200 open files (ulimit -n). Each figure is printe
 and the medians at the end. Each run measures, with plain MQTT and sites that download nothing:
 
   start                        until the hub has read all site records from Git
-  a rollout in one wave        from the push of its file until the hub says that it is completed
+  a rollout in one wave        from the push of its file until the hub says that it is completed;
+                               then the size of the hub's data folder
   ${REPORTS} reports of each site       as fast as the hub stores them, from 100 senders at once, then from 1,000;
                                compared with the bare ed25519 rate: one core that only verifies them.
                                The broker acknowledges a stored report (PUBACK). The signed acknowledgement
@@ -127,6 +128,7 @@ async function measureRollout(
   samples.add(`${kind}Rollout`, ms);
   samples.add(`${kind}Cpu`, cpu);
   samples.add(`${kind}Peak`, memoryOf(program.pid).peak);
+  samples.add(`${kind}Disk`, stage.hubDisk() / 1e6);
   return hub;
 }
 
