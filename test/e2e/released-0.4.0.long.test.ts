@@ -54,8 +54,8 @@ async function expectAllThatWasStored(): Promise<void> {
   );
   const status = await story.run("skerry fleet status");
   expect(status).toMatch(/until 2026-12-29T00:00:00Z.*holidays/);
-  expect(status).toMatch(/^pos +1\.2\.0 +paused .*the receipts are too long/m);
-  expect(status).toMatch(/^kiosk +1\.1\.0 +paused .*failed/m);
+  expect(status).toMatch(/^ +pos 1\.2\.0 is paused\n.*the receipts are too long/m);
+  expect(status).toMatch(/^ +kiosk 1\.1\.0 is paused\n.*failed/m);
   expect(status).toMatch(/s-3: stock is suspended until 2026-12-26T16:43:53Z.*another printer/);
   expect(await story.run("skerry site show s-2")).toContain("skerry site retry s-2");
   expect(await story.run("skerry rollout history signage")).toMatch(
