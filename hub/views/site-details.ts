@@ -4,6 +4,7 @@ import { actionRefusal } from "../../shared/messages/action-refusal.ts";
 import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import type { SiteDetails, SiteRow } from "../common/contract/site.ts";
+import { isMoving } from "../common/texts/site-health.ts";
 import { commitsOf } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { ConnectionChange, StoredEvent } from "../store/store.ts";
@@ -86,7 +87,7 @@ function whyNoAction({ bundle, version, digest, state }: SiteRow["bundles"][numb
   return actionRefusal({
     bundle,
     version: version ?? "",
-    isMoving: state === "applying" || state === "verifying" || state === "reverting",
+    isMoving: isMoving({ state }),
     isCommitted: commitsOf(site, bundle).at(-1)?.digest === digest,
   });
 }

@@ -9,14 +9,28 @@ import { rolling } from "./scenes.ts";
 
 export const REPAIR_CHECKS: readonly Check[] = [
   {
-    what: "a workload is restarted and a bundle suspended from the page of a site",
+    what: "a workload is restarted and a bundle suspended from the page of a site, but not during an update",
     run: async (stage) => {
       const { hub } = stage;
-      hub.show(rolling(Date.now()));
+      const scene = rolling(Date.now());
+      const showIn = (state: "verifying" | "committed"): void => {
+        const items = scene.members.find(({ id }) => id === "s-0005")?.site.report?.body.items;
+        for (const item of items ?? []) item.state = state;
+        hub.show({ ...scene });
+      };
+      showIn("verifying");
       hub.siteObjects = { at: Date.now(), objects: OBJECTS };
       const hash = sha256Hex("operator");
       hub.people.set(hash, { name: "operator", hash, roles: ["operator"], emails: [], createdAt: 0 });
       const page = await stage.open({}, "sites/s-0005?open=objects-pos");
+      await page
+        .locator(".tree code", { hasText: /^till$/ })
+        .first()
+        .waitFor();
+      assert.equal(await page.getByRole("button", { name: /^(Restart|Suspend) / }).count(), 0);
+      await stage.shot(page, "site-updating");
+      showIn("committed");
+      await page.reload();
       const dialog = page.getByRole("dialog");
       for (const [button, submit] of [
         ["Restart till", "Restart"],

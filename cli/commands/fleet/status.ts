@@ -12,6 +12,7 @@ import type { JoinList } from "../../../hub/common/contract/joins.ts";
 import type { BehindView } from "../../../hub/common/contract/standing.ts";
 import { attentionItems, hasSeveralRollouts } from "../../../hub/common/texts/attention.ts";
 import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
+import { crashCaveat } from "../../../hub/common/texts/crash-items.ts";
 import { needsPerson, stateText, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { describeConditions, fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
 import { freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
@@ -58,7 +59,8 @@ export function fleetStatusCommand(context: CliContext): Command {
         ...(images && { images }),
         ...(dependencies && { dependencies }),
       });
-    context.print(describeHealth(status.health), "", attention.length === 0 ? "nothing needs you" : "needs you:");
+    const headline = [describeHealth(status.health), crashCaveat(status.health, crashes) ?? []].flat().join(" ");
+    context.print(headline, "", attention.length === 0 ? "nothing needs you" : "needs you:");
     // The items are not printed as a table, because a table would cut off the advice.
     for (const { title, reason, next } of attention)
       context.print(

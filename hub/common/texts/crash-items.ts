@@ -1,5 +1,5 @@
 import type { CrashesView } from "../contract/crashes.ts";
-import type { FleetView, RunView } from "../contract/fleet.ts";
+import type { FleetView, HealthCounts, RunView } from "../contract/fleet.ts";
 import type { AttentionItem } from "./attention-item.ts";
 import { bundleHref, rolloutHref } from "./links.ts";
 
@@ -23,6 +23,16 @@ export function crashItems({ crashes = [] }: Pick<FleetView, "crashes">): Attent
       href: rollout === undefined ? bundleHref(bundle) : rolloutHref(rollout),
     };
   });
+}
+
+/**
+ * Returns the sentence that follows the fleet's headline if that names no trouble although a
+ * version crashes. A site is healthy between two crashes.
+ */
+export function crashCaveat({ unhealthy, failed }: HealthCounts, crashes: readonly CrashesView[]): string | null {
+  const bundles = [...new Set(crashes.flatMap(({ verdict, bundle }) => (verdict === "watched" ? [] : bundle)))];
+  if (unhealthy > 0 || failed !== undefined || bundles.length === 0) return null;
+  return `But ${bundles.join(" and ")} ${bundles.length === 1 ? "crashes" : "crash"} more than before.`;
 }
 
 /** Whether the item about the crashes already says all about the run's pause. */

@@ -48,6 +48,11 @@ function isUpdating({ state }: RunningBundle): boolean {
   return state === "applying" || state === "verifying";
 }
 
+/** During an update or a rollback, a site refuses restarts, suspensions and actions. */
+export function isMoving(bundle: RunningBundle): boolean {
+  return isUpdating(bundle) || bundle.state === "reverting";
+}
+
 export function isBroken({ state, objects = null, healthyFor = 0 }: RunningBundle): boolean {
   if (state === "committed" || state === "reverted") return !isHealthy({ objects, healthyFor });
   return state === "reverting" || state === "failed" || state === "stuck";

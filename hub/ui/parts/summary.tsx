@@ -1,5 +1,6 @@
 import type { CrashesView } from "../../common/contract/crashes.ts";
 import type { HealthCounts, RolloutView } from "../../common/contract/fleet.ts";
+import { crashCaveat } from "../../common/texts/crash-items.ts";
 import { standingText } from "../../common/texts/labels.ts";
 import { describeHealth } from "../../common/texts/site-health.ts";
 import { Icon } from "./icon.tsx";
@@ -16,12 +17,9 @@ export function HealthLine({
   crashes: readonly CrashesView[] | undefined;
 }) {
   const isBad = health.unhealthy > 0 || health.failed !== undefined;
-  // A site is healthy between two crashes, but the line must not be green then.
-  const crashing = isBad
-    ? []
-    : [...new Set(crashes.flatMap((each) => (each.verdict === "watched" ? [] : each.bundle)))];
+  const caveat = crashCaveat(health, crashes);
   const [tone, icon] =
-    isBad || crashing.length > 0
+    isBad || caveat !== null
       ? ([isBad ? "bad" : "warn", "bang"] as const)
       : health.silent > 0
         ? (["away", "away"] as const)
@@ -30,8 +28,7 @@ export function HealthLine({
     <p class={`health tone-${tone}`}>
       <Icon name={icon} />
       {describeHealth(health)}
-      {crashing.length > 0 &&
-        ` But ${crashing.join(" and ")} ${crashing.length === 1 ? "crashes" : "crash"} more than before.`}
+      {caveat !== null && ` ${caveat}`}
     </p>
   );
 }

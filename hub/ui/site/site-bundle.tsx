@@ -5,6 +5,7 @@ import type { SiteDetails } from "../../common/contract/site.ts";
 import { recentCrash } from "../../common/texts/crash-text.ts";
 import { hasWantedFailed, isPresentFailure, STATE } from "../../common/texts/labels.ts";
 import { bundleHref } from "../../common/texts/links.ts";
+import { isMoving } from "../../common/texts/site-health.ts";
 import { reasonsOf } from "../../common/texts/site-reason.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
@@ -109,6 +110,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           site={site}
           bundle={name}
           isSuspended={suspensionsOf(view, name).length > 0}
+          canSuspend={!isMoving(bundle)}
           canRevert={isSame && details !== null && details.isFirstVersion !== true}
         />
       )}
@@ -133,6 +135,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           changed={JSON.stringify([digest, state, objects])}
           isOpenAtFirst={view.connection === "online" && (isUnwell || objects.drifted > 0)}
           hasLogs={allowsLogs(digest ?? "")}
+          canRestart={!isMoving(bundle)}
           crash={crash}
         />
       )}

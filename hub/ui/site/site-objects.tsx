@@ -26,6 +26,7 @@ interface TreeProps {
   /** The tree is loaded again whenever this value changes. */
   changed: unknown;
   hasLogs: boolean;
+  canRestart: boolean;
   /** This is the running version's last crash, if it is less than a day old. */
   crash: Crash | undefined;
 }
@@ -41,7 +42,7 @@ export function SiteObjects({ isOpenAtFirst, ...tree }: TreeProps & { isOpenAtFi
   );
 }
 
-function Tree({ site, bundle: name, changed, hasLogs, crash }: TreeProps) {
+function Tree({ site, bundle: name, changed, ...row }: TreeProps) {
   const { data, refusal } = useHub<SiteObjectList>(`/api/v1/sites/${site}/objects`, changed);
   if (data === null)
     return refusal === null ? <Loading what="the objects: the hub asks the site" /> : <Refused refusal={refusal} />;
@@ -60,7 +61,7 @@ function Tree({ site, bundle: name, changed, hasLogs, crash }: TreeProps) {
                   {kind}
                   <ul>
                     {members.map((object) => (
-                      <ObjectRow key={`${object.apiVersion} ${object.name}`} {...{ site, object, hasLogs, crash }} />
+                      <ObjectRow key={`${object.apiVersion} ${object.name}`} {...{ site, object }} {...row} />
                     ))}
                   </ul>
                 </li>
@@ -86,8 +87,9 @@ function ObjectRow({
   site,
   object,
   hasLogs,
+  canRestart,
   crash,
-}: Pick<TreeProps, "site" | "hasLogs" | "crash"> & { object: KubeObject }) {
+}: Omit<TreeProps, "bundle" | "changed"> & { object: KubeObject }) {
   const { kind, namespace, name, health, reason, drift, pods, morePods } = object;
   const logs = { workload: `${kind}/${name}`, namespace };
   const hasRestarted = pods.some(({ restarts }) => restarts > 0);
@@ -114,7 +116,7 @@ function ObjectRow({
           {morePods > 0 && <li class="quiet">{formatCount(morePods, "more Pod")}</li>}
         </ul>
       )}
-      <RestartButton site={site} object={object} />
+      {canRestart && <RestartButton site={site} object={object} />}
       {hasLogs && (pods.length + morePods > 0 || kind === "CronJob" || kind === "Pod") && (
         <SiteLogs
           site={site}

@@ -26,16 +26,19 @@ interface RepairProps {
   site: string;
   bundle: string;
   isSuspended: boolean;
+  canSuspend: boolean;
   /** Is true if the site runs its assigned version, and may have an earlier one to roll back to. */
   canRevert: boolean;
 }
 
-export function RepairButtons({ site, bundle, isSuspended, canRevert }: RepairProps) {
+export function RepairButtons({ site, bundle, isSuspended, canSuspend, canRevert }: RepairProps) {
   return (
     <div class="site-logs">
-      <button type="button" class="verb" onClick={() => openOperation({ site, repair: "suspend", bundle })}>
-        Suspend {bundle}
-      </button>
+      {canSuspend && (
+        <button type="button" class="verb" onClick={() => openOperation({ site, repair: "suspend", bundle })}>
+          Suspend {bundle}
+        </button>
+      )}
       {canRevert && !isSuspended && (
         <button type="button" class="verb" onClick={() => openSiteRevert(site, bundle)}>
           Revert {bundle} here

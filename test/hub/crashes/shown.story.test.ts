@@ -5,6 +5,7 @@ import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
 import { notificationOf } from "../../../hub/alerts/notification.ts";
 import { fleetView as fleetSchema, type RunView } from "../../../hub/common/contract/fleet.ts";
+import { crashCaveat } from "../../../hub/common/texts/crash-items.ts";
 import { fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
 import { bundleDetails } from "../../../hub/views/bundle-details.ts";
 import { siteList } from "../../../hub/views/site-list.ts";
@@ -49,6 +50,12 @@ test("both statuses and the alert say it once, and name the way back", async () 
     state: "failure",
     words: expect.stringContaining("crashes too often"),
   });
+});
+
+test("the headline does not stop at saying that no site is unhealthy", async () => {
+  const { sites, crashes = [] } = (await pausedForCrashes()).lab.fleet();
+  expect(crashCaveat(fleetHealth(sites), crashes)).toBe("But pos crashes more than before.");
+  expect(crashCaveat(fleetHealth(sites), [])).toBeNull();
 });
 
 test("the JSON, the events and the metrics have the same facts", async () => {
