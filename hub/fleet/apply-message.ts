@@ -105,6 +105,8 @@ function isStillReported({ bundle, digest }: Refusal, report: Report): boolean {
   // A refusal can pause the run. The site then reports only that its assignment has ended.
   if (blocked.some((each) => each.reason === "ended" && each.bundle === bundle && (each.digest ?? digest) === digest))
     return true;
+  // If that was its first version, the hub withdraws it, and the site no longer names the bundle.
+  if (![...items, ...blocked, ...refused, ...prepared].some((each) => each.bundle === bundle)) return true;
   const isSame = (entry: { bundle: string; digest: string }) => entry.bundle === bundle && entry.digest === digest;
   const isFailed = items.some((item) => item.bundle === bundle && item.failed?.digest === digest);
   return isFailed || refused.some(isSame) || prepared.some((entry) => isSame(entry) && entry.code !== undefined);

@@ -116,7 +116,30 @@ describe("explanations of refusals", () => {
     expect(after([naming(1, 1, 2), refusedEvent(1, 1), refusedEvent(2, 2), naming(2, 2)]).refusals).toEqual([
       refusal(2),
     ]);
-    expect(after([refusedEvent(1, 1), naming(1, 1), naming(2)])).not.toHaveProperty("refusals");
+    expect(after([refusedEvent(1, 1), naming(1, 1), naming(2, 2)])).not.toHaveProperty("refusals");
+  });
+
+  it("are kept after a refused first version is withdrawn, until the site runs the bundle", () => {
+    const withdrawn = [refusedEvent(1, 1), naming(1, 1), naming(2)];
+    expect(after(withdrawn).refusals).toEqual([refusal(1)]);
+    const item = { bundle: "pos", digest: digest(1), values: "", record: 1, since: AT, healthyFor: 9 };
+    const running: SiteMessage = {
+      kind: "report",
+      body: {
+        ...body(3),
+        items: [
+          {
+            ...item,
+            state: "committed",
+            marks: [
+              [1, 1],
+              [1, 1],
+            ],
+          },
+        ],
+      },
+    };
+    expect(after([...withdrawn, running])).not.toHaveProperty("refusals");
   });
 
   it("are kept while the site says only that the assignment of their version has ended", () => {
