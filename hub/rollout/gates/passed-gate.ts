@@ -20,7 +20,8 @@ export function passedGate(run: Run, index: number, counts: SiteCounts): GateVer
   // If the wave has passed only because of sites that were unhealthy before, they must stay
   // healthy.
   const indispensable = witnesses < quorum ? sites.excused.filter(({ progress }) => progress.isBroken) : [];
-  const broken = [...sites.broken, ...indispensable].map(({ site, progress: { outcome, code } }) => {
+  const newlyBroken = sites.listBroken();
+  const broken = [...newlyBroken, ...indispensable].map(({ site, progress: { outcome, code } }) => {
     return { site, outcome, code };
   });
   if (broken.length === 0) return PASS;
@@ -34,7 +35,7 @@ export function passedGate(run: Run, index: number, counts: SiteCounts): GateVer
 
   const failed = broken.filter(({ outcome }) => FAILURES.has(outcome));
   if (healthy + broken.length - failed.length < needed) {
-    if (sites.broken.length === 0) return { kind: "pause", because: tooFewWitnesses(wave, sites) };
+    if (newlyBroken.length === 0) return { kind: "pause", because: tooFewWitnesses(wave, sites) };
     return { kind: "pause", because: { kind: "cannotPass", wave, failed, counted, needed, broken: true } };
   }
   const waitingFor = { count: broken.length, first: broken.slice(0, SAMPLE_SIZE) };

@@ -9,7 +9,7 @@ export interface WaveSites {
   count(outcomes: Iterable<SiteOutcome>): number;
   list(outcomes: Iterable<SiteOutcome>): Failure[];
   sample(outcomes: readonly SiteOutcome[]): SiteSample;
-  broken: readonly MarkedSite[];
+  listBroken(): MarkedSite[];
   /** These sites are not counted, because what fails there was unhealthy before the update. */
   excused: readonly MarkedSite[];
   /** Counts the deferred sites that have failed, and will try again in their window. */
@@ -38,7 +38,7 @@ export function waveSites(wave: number, counts: SiteCounts): WaveSites {
     count,
     list,
     sample: (outcomes) => ({ count: count(outcomes), first: firstOf(outcomes) }),
-    broken: marked.filter((each) => each.progress.isBroken && isCounted(each)),
+    listBroken: () => counts.broken(wave).filter(isCounted),
     excused,
     awaitingRetry: marked.filter(({ progress }) => awaitsRetry(progress)).length,
     conflicts: marked.filter(({ progress }) => progress.why === CONFLICT).length,

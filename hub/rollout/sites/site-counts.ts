@@ -130,6 +130,8 @@ export class SiteCounts {
     this.#isOffline[index] = offline;
     if (isMarked(progress)) counts.marked.set(index, progress);
     else counts.marked.delete(index);
+    if (progress.isBroken) counts.broken.set(index, progress);
+    else counts.broken.delete(index);
     if (progress.since > this.#lateAfter) this.#updateLate(index, outcome);
     const kind = kindOf(outcome, roleOf(progress));
     const isHealthy = outcome === "succeeded" && member !== undefined;
@@ -146,8 +148,12 @@ export class SiteCounts {
 
   /** Lists the sites of a wave for which `isMarked` holds, in the order of the plan. */
   marked(wave: number): MarkedSite[] {
-    const entries = [...(this.#waves[wave]?.marked ?? [])].toSorted(([a], [b]) => a - b);
-    return entries.map(([index, progress]) => ({ site: this.sites.idAt(index), progress }));
+    return this.#inOrder(this.#waves[wave]?.marked);
+  }
+
+  /** Lists the broken sites of a wave. With a bad version, these can be all of its sites. */
+  broken(wave: number): MarkedSite[] {
+    return this.#inOrder(this.#waves[wave]?.broken);
   }
 
   offlineIndexes(): number[] {
@@ -166,6 +172,11 @@ export class SiteCounts {
   #updateLate(index: number, outcome: SiteOutcome): void {
     this.#lateFailures[outcome === "failed" || outcome === "reverted" ? "add" : "delete"](index);
     this.#lateSuccesses[outcome === "succeeded" ? "add" : "delete"](index);
+  }
+
+  #inOrder(sites: Iterable<[number, SiteProgress]> = []): MarkedSite[] {
+    const entries = [...sites].toSorted(([a], [b]) => a - b);
+    return entries.map(([index, progress]) => ({ site: this.sites.idAt(index), progress }));
   }
 
   #describe(index: number): Failure {
@@ -205,8 +216,9 @@ export class SiteCounts {
 
 class WaveCounts {
   readonly byKind = new Int32Array(KINDS);
-  /** The keys are indexes of sites. */
+  /** The keys of both maps are indexes of sites. */
   readonly marked = new Map<number, SiteProgress>();
+  readonly broken = new Map<number, SiteProgress>();
   readonly #soakSeconds: number;
   readonly #stepSeconds: number;
   /**
@@ -268,6 +280,6 @@ function copyInto<T extends Uint8Array | Uint16Array | Int16Array>(to: T, from: 
 
 /** The gates must know more about these sites than their outcome. */
 function isMarked(progress: SiteProgress): boolean {
-  const { isBroken, isWaived, isExcusable, why } = progress;
-  return isBroken || isWaived || isExcusable || why === CONFLICT || awaitsRetry(progress);
+  const { isWaived, isExcusable, why } = progress;
+  return isWaived || isExcusable || why === CONFLICT || awaitsRetry(progress);
 }
