@@ -3,7 +3,7 @@ import { describeBlocked, runningProblem } from "../../shared/messages/blocked.t
 import { describeProblem, isHealthy, isReportOf, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Condition, Connection, SiteCause } from "../common/contract/fleet.ts";
-import { type Health, healthOf } from "../common/texts/site-health.ts";
+import { type Health, healthOf, isMoving } from "../common/texts/site-health.ts";
 import { SILENCE } from "../common/texts/site-reason.ts";
 import { obstacleOf } from "../fleet/blocked.ts";
 import { cloneProblem } from "../fleet/clones.ts";
@@ -258,8 +258,4 @@ function troubledNode({ member }: Facts): Finding[] {
   const facts = member.site.report?.body.facts;
   const message = facts === undefined ? null : nodeProblem(facts);
   return message === null ? [] : [["unhealthy", "node", message]];
-}
-
-function isMoving({ state }: ReportItem): boolean {
-  return state === "applying" || state === "verifying" || state === "reverting";
 }
