@@ -21,13 +21,10 @@ const fleetStatus = fleetStatusCommand(output as CliContext);
 /** What the commands print. They get the hub's answers without HTTP. */
 export async function show(hub: Pick<HubPort, "read">): Promise<Shown> {
   const snapshot = hub.read();
-  HubClient.prototype.sites = async () => fleetView(snapshot);
-  HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
-  HubClient.prototype.metrics = async () => "";
   const { sites } = siteList(snapshot, new Map(), { selector: {}, conditions: [], waiting: false, limit: 100 });
   return {
     rollouts: Object.fromEntries(lastRuns(snapshot).map((run) => [run.rollout, runDetails(run, null).join("\n")])),
-    fleet: await printed(() => fleetStatus.parseAsync([], { from: "user" })),
+    fleet: await printed(() => runFleetStatus(snapshot)),
     sites: await printed(() => printSites(output as CliContext, sites, undefined)),
   };
 }
@@ -44,6 +41,19 @@ export function refusalOf(snapshot: Snapshot, rollout: string): string | null {
 
 export function lastRuns(snapshot: Snapshot): RunView[] {
   return rolloutList(snapshot, { last: 1 }).runs;
+}
+
+/** Other tests of this process use the real client, so it gets its methods back afterwards. */
+async function runFleetStatus(snapshot: Snapshot): Promise<void> {
+  const { sites, joins, metrics } = HubClient.prototype;
+  HubClient.prototype.sites = async () => fleetView(snapshot);
+  HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
+  HubClient.prototype.metrics = async () => "";
+  try {
+    await fleetStatus.parseAsync([], { from: "user" });
+  } finally {
+    Object.assign(HubClient.prototype, { sites, joins, metrics });
+  }
 }
 
 async function printed(command: () => unknown): Promise<string> {
