@@ -97,8 +97,9 @@ export function checkAssigned(
   const item = checker.heard.get(site)?.report?.body.items.find((reported) => reported.bundle === bundle);
   const runsIt = item?.digest === shortenDigest(run.target.digest) && item.values === run.target.values;
   const holder = checker.runs.get(was?.run ?? "");
+  const outcome = holder?.sites.get(site)?.outcome;
   const isWithdrawn =
-    holder?.phase.kind === "paused" || holder?.revert !== undefined || holder?.sites.get(site)?.outcome === "deferred";
+    holder?.phase.kind === "paused" || holder?.revert !== undefined || outcome === "deferred" || outcome === "offline";
   if (!(isBack && runsIt && isWithdrawn)) checkTakenOver(checker, site, was, run);
   if (checker.heard.get(site)?.report?.body.held !== undefined)
     checker.fail("held", `${site} is assigned ${what} by ${id} while it is held`, about);
