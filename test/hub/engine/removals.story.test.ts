@@ -6,6 +6,7 @@ const WEST = { ring: "west" };
 /** Version 1.4.0 removes the bundle from the west, and 1.5.0 is a later release. */
 const REMOVAL = { version: "1.4.0", sites: WEST, exclusive: true };
 const POS = { version: "1.1.0" };
+const SOAKING_WEST = { sites: WEST, waves: [{ name: "all", soak: "1h" }] };
 
 class RemovalLab {
   readonly lab: ShopLab;
@@ -80,6 +81,28 @@ test("a removal without a file keeps its sites empty until it is ended, and gets
   expect(lab.attention()).toMatchObject([{ title: "Rollout gone has no file, but still serves 1 site" }]);
   await lab.follow(lab.attention()[0]?.next);
   expect([fleet.versions(), lab.attention()]).toEqual(["1.1.0 1.1.0 1.1.0 1.1.0", []]);
+});
+
+test("a file that takes the place of a removal has no stable version, and gives the removal to no site", async () => {
+  const fleet = await RemovalLab.open();
+  const { lab } = fleet;
+  await lab.push({ pos: POS, west: { version: "1.5.0", exclusive: true, ...SOAKING_WEST } });
+  expect(lab.fleet().rollouts).toMatchObject([{ name: "pos" }, { name: "west", stable: null }]);
+  await lab.ask("revert", "west-1");
+  await fleet.label("s-3", "west");
+  expect(lab.site("s-3").version("pos")).toBe("1.1.0");
+});
+
+test("a removal that takes the place of a file gives that file's version to no new site", async () => {
+  const lab = await ShopLab.open();
+  await new RemovalLab(lab).label("s-4", "west");
+  await lab.push({ west: { ...POS, sites: WEST } });
+  lab.repository.commit("bundles/pos", filesOfBundle(signedBundle({ seq: 5, remove: true }, [])), "1.4.0");
+  await lab.push({ gone: { version: "1.4.0", ...SOAKING_WEST } });
+  await lab.ask("pause", "gone-1");
+  lab.addSite("s-5", WEST);
+  await lab.pass(12);
+  expect(["s-4", "s-5"].map((site) => lab.site(site).version("pos"))).toEqual(["1.4.0", undefined]);
 });
 
 test("a site does not get the stable version back while the removal of its own rollout is paused", async () => {
