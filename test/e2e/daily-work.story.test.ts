@@ -30,7 +30,7 @@ async function fleet(hubPrograms?: string) {
   const env = { ...process.env, SKERRY_HUB: stage.hub.url, SKERRY_TOKEN: "a-token-that-no-hub-knows" };
   const skerry = async (command: string): Promise<{ out: string; err: string }> => {
     const args = [SKERRY, ...command.split(" ")];
-    const { stdout, stderr } = await run(process.execPath, args, { env, cwd: stage.dir }).catch(
+    const { stdout, stderr } = await run(process.execPath, args, { env, cwd: stage.fleet.dir }).catch(
       (error: { stdout: string; stderr: string }) => error,
     );
     return { out: stdout, err: stderr };
@@ -65,6 +65,13 @@ test("a fleet with this hub", async () => {
   const scanned = `image --severity CRITICAL --exit-code 1 registry.example/till:1@sha256:${"1".repeat(64)}\n`;
   expect([await scan("skerry bundle show", 0), await scan("for image in", 0)]).toEqual([scanned, scanned]);
   expect(await scan("for image in", 1)).toMatch(/^image .*\nSITE .*\ns-1 .*\ns-2 .*\n$/);
+});
+
+test("a hub of 0.6.0 is named as too old for what it does not know @long", async () => {
+  const { skerry } = await fleet(releasedPrograms("0.6.0", undo));
+  expect((await skerry("site ls --state crashing")).err).toMatch(/^unsupported: .* too old for --state crashing/);
+  expect((await skerry("bundle remove pos --selector ring=lab")).err).toMatch(/^unsupported: .* a hub of version 0\.7/);
+  expect((await skerry("fleet status")).out).toMatch(/nothing needs you.*Completed: 2 of 2 sites/s);
 });
 
 test("a fleet with a hub of 0.1.0 @long", async () => {
