@@ -1,5 +1,6 @@
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
+import type { PauseReason } from "../common/contract/run-status.ts";
 import { describePause, pauseDetails } from "./pause-text.ts";
 import { hasEnded, isForCrashes, openWave, type Phase, type Run } from "./run.ts";
 import { describeRollback } from "./run-status.ts";
@@ -51,9 +52,8 @@ function describeChange(before: Run, after: Run): string | null {
     return `${id}: site records have new values, so wave ${plan.waves[wave]?.name} gets them first`;
   }
   if (after.catchUpPause !== undefined && before.catchUpPause === undefined) {
-    const details = pauseDetails(after.catchUpPause);
     const cause = isForCrashes(after.catchUpPause) ? "it crashes too often" : "too many have failed";
-    return [`${id}: no further site catches up to ${target.version}, because ${cause}`, ...details].join(". ");
+    return withDetails(`${id}: no further site catches up to ${target.version}, because ${cause}`, after.catchUpPause);
   }
   if (hasEnded(after) && !hasEnded(before)) return `rollout ${after.rollout} has ended, because its file was deleted`;
   if (before.phase === phase) return null;
@@ -66,7 +66,7 @@ function describeChange(before: Run, after: Run): string | null {
     case "rolling":
       return was === wave ? null : `${id}: wave ${plan.waves[phase.wave]?.name} opened`;
     case "paused":
-      return [`${id} paused ${describePause(phase.because, target)}`, ...pauseDetails(phase.because)].join(". ");
+      return withDetails(`${id} paused ${describePause(phase.because, target)}`, phase.because);
     case "reverting":
       return revert === undefined ? null : `${id} ${describeRollback(revert, after)}`;
     case "reverted":
@@ -78,4 +78,8 @@ function describeChange(before: Run, after: Run): string | null {
     case "superseded":
       return `${id} superseded by ${phase.by}`;
   }
+}
+
+function withDetails(message: string, why: PauseReason): string {
+  return [message, ...pauseDetails(why).map(({ text }) => text)].join(". ");
 }

@@ -1,7 +1,7 @@
-import { listFirst } from "../../shared/list-first.ts";
-import type { Failure, PauseReason } from "../common/contract/run-status.ts";
+import type { Failure, PauseReason, SentenceView } from "../common/contract/run-status.ts";
 import { hasNotStarted, resultText } from "../common/texts/code-text.ts";
 import { sitesOf } from "../common/texts/site-health.ts";
+import { aboutSites } from "./sentences.ts";
 
 interface PauseText<Reason> {
   /** Continues a sentence that begins with "Paused" or "Reverted". */
@@ -9,7 +9,7 @@ interface PauseText<Reason> {
   /** Gives the cause without counts of sites, which a person with a limited role may not see. */
   briefly?(why: Reason): string;
   /** Returns sentences that name the sites that caused the pause. */
-  sites?(why: Reason): string[];
+  sites?(why: Reason): (SentenceView | null)[];
   /** Says what a person can do about the pause. */
   next(why: Reason, rollout: string): string;
 }
@@ -39,14 +39,7 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
         ? `because ${sitesOf(failed.length, counted)} in the earlier wave "${wave}" became unhealthy with ${version}, and did not recover in time`
         : `because ${version} failed at ${sitesOf(failed.length, counted)} in wave "${wave}", whose gate needs ${needed} healthy`,
     sites: ({ failed, broken }) =>
-      broken && failed.length > 0
-        ? [
-            `${listFirst(
-              failed.map(({ site }) => site),
-              3,
-            )} stayed unhealthy`,
-          ]
-        : byCode(failed),
+      broken ? [aboutSites(idsOf(failed), (names) => `${names} stayed unhealthy`)] : byCode(failed),
   },
   notReady: {
     cause: ({ failed, counted, needed }) =>
@@ -66,7 +59,7 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
     cause: ({ sites, of, atMost }) =>
       `because ${sitesOf(sites.length, of)} ${wasOrWere(sites)} offline, which is more than ${atMost}`,
     briefly: ({ atMost }) => `because more than ${atMost} of the sites were offline`,
-    sites: ({ sites }) => (sites.length === 0 ? [] : [`The hub did not hear from ${listFirst(sites, 3)}`]),
+    sites: ({ sites }) => [aboutSites(sites, (names) => `The hub did not hear from ${names}`)],
     next: (_, rollout) => `When the sites are back, run \`skerry rollout resume ${rollout} --reason TEXT\``,
   },
   person: {
@@ -83,8 +76,9 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
 /** A wave lacks its quorum, because it does not count the sites that were unhealthy before. */
 const TOO_FEW_WITNESSES: PauseText<Extract<PauseReason, { kind: "nobody" }>> = {
   cause: ({ wave }, version) => `because too few sites in wave "${wave}" can show whether ${version} will work`,
-  sites: ({ unhealthyBefore: sites = [] }) =>
-    sites.length === 0 ? [] : [`${listFirst(sites, 3)} ${wasOrWere(sites)} unhealthy before the update`],
+  sites: ({ unhealthyBefore: sites = [] }) => [
+    aboutSites(sites, (names) => `${names} ${wasOrWere(sites)} unhealthy before the update`),
+  ],
   next: (_, rollout) =>
     `Repair these sites. Then run \`skerry rollout retry ${rollout} --reason TEXT\` if they have rolled back, and otherwise \`skerry rollout resume ${rollout} --reason TEXT\``,
 };
@@ -108,9 +102,11 @@ export function describeRevert(why: PauseReason, options?: Parameters<typeof des
 }
 
 /** Names the sites that caused the pause. For a limited role, `why` may have none of them. */
-export function pauseDetails(why: PauseReason): string[] {
-  const sentences = textOf(why).sites?.(why);
-  return sentences?.length === 0 ? ["None of your sites is among them"] : (sentences ?? []);
+export function pauseDetails(why: PauseReason): SentenceView[] {
+  const sentences = textOf(why)
+    .sites?.(why)
+    .filter((sentence) => sentence !== null);
+  return sentences?.length === 0 ? [{ text: "None of your sites is among them" }] : (sentences ?? []);
 }
 
 export function stepAfterPause(why: PauseReason, rollout: string): string {
@@ -124,11 +120,14 @@ function wasOrWere(sites: readonly unknown[]): string {
 
 const MAX_CODES = 3;
 
-function byCode(failed: readonly Failure[]): string[] {
+function idsOf(failed: readonly Failure[]): string[] {
+  return failed.map(({ site }) => site);
+}
+
+function byCode(failed: readonly Failure[]): (SentenceView | null)[] {
   const groups = [...Map.groupBy(failed, resultText)].toSorted(([, a], [, b]) => b.length - a.length);
-  return groups.slice(0, MAX_CODES).map(([text, group]) => {
-    const sites = group.map(({ site }) => site);
+  return groups.slice(0, MAX_CODES).map(([text, group]) =>
     // Without "and", the last comma of the list would look like the end of it.
-    return `At ${listFirst(sites, 3).replace(/, (\S+)$/, " and $1")}, ${text ?? "the update failed"}`;
-  });
+    aboutSites(idsOf(group), (names) => `At ${names.replace(/, (\S+)$/, " and $1")}, ${text ?? "the update failed"}`),
+  );
 }

@@ -4,8 +4,8 @@ import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "..
 import { isOrAre, sitesOf } from "../common/texts/site-health.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
 import { NO_SUCCESSOR, type Revert, type Run } from "./run.ts";
+import { aboutSites, joinSentences, MAX_NAMES, type Sentence } from "./sentences.ts";
 
-type Sentence = string | null | false | undefined;
 type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
 
 /** Holds what the sentences say beyond the status itself. */
@@ -72,7 +72,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     ...pauseDetails(why),
     ...also.map((other) => `It is also paused ${describePause(other, { version, partial })}`),
     keepingIt(keeping),
-    finishing !== undefined && finishing.count > 0 && `${namesOf(finishing, withOutcome)} may still finish`,
+    finishing && aboutSample(finishing, withOutcome, (names) => `${names} may still finish`),
   ],
   reverting: (status, details) => rollback("Reverting", status, details),
   reverted: (status, details) => rollback("Reverted", status, details),
@@ -97,20 +97,23 @@ const ONLY_OWN = "Only your sites are counted";
 
 /** Says what has happened to a run and what it waits for, in whole sentences on one line. */
 export function describeStatus(status: RunStatus, details: StatusDetails = {}): string {
+  return joinSentences(statusSentences(status, details));
+}
+
+export function statusSentences(status: RunStatus, details: StatusDetails): Sentence[] {
   const describe = SENTENCES[status.kind] as (status: RunStatus, details: Details) => Sentence[];
-  return joinSentences(
-    describe(status, { version: "the version", rolledBackTo: [], hasUnchangedSites: false, unhealthy: [], ...details }),
-  );
+  return describe(status, {
+    version: "the version",
+    rolledBackTo: [],
+    hasUnchangedSites: false,
+    unhealthy: [],
+    ...details,
+  });
 }
 
 /** Every other reason to defer a site has a code. */
 export function waitsForWindow({ outcome, code }: Pick<Failure, "outcome" | "code">): boolean {
   return outcome === "deferred" && code === null;
-}
-
-/** Ends each sentence with a full stop, unless a reason that a person wrote already ends it. */
-export function joinSentences(sentences: readonly Sentence[]): string {
-  return sentences.flatMap((text) => (text ? [/[.!?]$/.test(text) ? text : `${text}.`] : [])).join(" ");
 }
 
 function openWave(status: StatusOf<"moving">, details: Details): Sentence[] {
@@ -165,7 +168,7 @@ function rollback(
     ...pauseDetails(why),
     of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${result}`,
     waitingFor(behind),
-    left.length > 0 && `${firstOf(left)} cannot roll back`,
+    aboutSites(left, (names) => `${names} cannot roll back`),
     keepingIt(keeping),
     jobs.length > 0 && `A rollback does not undo ${jobNames(jobs)}`,
     partial && ONLY_OWN,
@@ -204,7 +207,7 @@ function updated(healthy: number, of: number, unhealthy: readonly string[]): str
 }
 
 function unhealthyAnyway(sites: readonly string[]): Sentence {
-  return sites.length > 0 && `${firstOf(sites)} ${isOrAre(sites.length)} unhealthy for a reason outside this bundle`;
+  return aboutSites(sites, (names) => `${names} ${isOrAre(sites.length)} unhealthy for a reason outside this bundle`);
 }
 
 function inWave(wave: string | null): string {
@@ -216,7 +219,7 @@ function gateNeeds(needed: number, of: number): string {
 }
 
 function waitingFor(sites: SiteSample): Sentence {
-  return sites.count > 0 && `The run waits for ${namesOf(sites, withOutcome)}`;
+  return aboutSample(sites, withOutcome, (names) => `The run waits for ${names}`);
 }
 
 /** Returns the whole sample if it would otherwise count sites without naming any. */
@@ -238,11 +241,16 @@ function notCounted({ offline, held, deferred }: NotCounted): Sentence[] {
 }
 
 function sitesAre(sites: SiteSample, describe: (site: Failure) => string, state: string): Sentence {
-  return sites.count > 0 && `${namesOf(sites, describe)} ${isOrAre(sites.count)} ${state}`;
+  return aboutSample(sites, describe, (names) => `${names} ${isOrAre(sites.count)} ${state}`);
 }
 
-function namesOf({ first, count }: SiteSample, describe: (site: Failure) => string): string {
-  return firstOf(first.map(describe), count);
+function aboutSample(
+  { first, count }: SiteSample,
+  nameOf: (site: Failure) => string,
+  describe: (names: string) => string,
+): Sentence {
+  const sites = first.slice(0, MAX_NAMES).map(({ site }) => site);
+  return count > 0 && { text: describe(firstOf(first.map(nameOf), count)), sites };
 }
 
 function withNote({ site, note }: Failure): string {
@@ -272,7 +280,7 @@ function withOutcome(progress: Failure): string {
 }
 
 function firstOf(items: readonly string[], count: number = items.length): string {
-  return listFirst(items, 3, count);
+  return listFirst(items, MAX_NAMES, count);
 }
 
 /** Formats both times in the unit that suits `of`, rounded down, as in `6 of 10 s`. */

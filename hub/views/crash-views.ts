@@ -5,7 +5,7 @@ import { crashCounts, sitesOfEntry } from "../crashes/crash-counts.ts";
 import { type CrashEntry, isListed, verdictOf, type WayBack } from "../crashes/crash-entry.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { hasPause, isFinal, isForCrashes, type Run } from "../rollout/run.ts";
-import { joinSentences } from "../rollout/run-status.ts";
+import { joinSentences } from "../rollout/sentences.ts";
 import { command } from "./behind-reasons.ts";
 import { traitsInCommon } from "./failure-traits.ts";
 import type { Snapshot } from "./snapshot.ts";

@@ -1,9 +1,9 @@
-import { listFirst } from "../../shared/list-first.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
 import { isOrAre } from "../common/texts/site-health.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { openWave, type Run } from "../rollout/run.ts";
+import { aboutSites, type Sentence } from "../rollout/sentences.ts";
 import type { EarlierTrouble } from "../rollout/sites/site-progress.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 
@@ -12,7 +12,7 @@ import { siteExplanation } from "./failure-reasons.ts";
 const MAX_TROUBLES = 3;
 
 /** `versions` maps short digests to version names. */
-export function excusedSentences(status: RunStatus, run: Run, versions: ReadonlyMap<string, string>): string[] {
+export function excusedSentences(status: RunStatus, run: Run, versions: ReadonlyMap<string, string>): Sentence[] {
   const troubleAt = (site: string) => {
     const trouble = run.sites.get(site)?.unhealthyBefore;
     return `${trouble?.workload} was already unhealthy there with ${versionOf(trouble, versions)}`;
@@ -21,7 +21,9 @@ export function excusedSentences(status: RunStatus, run: Run, versions: Readonly
   return [...Map.groupBy(excused, troubleAt)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .slice(0, MAX_TROUBLES)
-    .map(([trouble, sites]) => `${listFirst(sites, 3)} ${isOrAre(sites.length)} not counted, because ${trouble}`);
+    .map(([trouble, sites]) =>
+      aboutSites(sites, (names) => `${names} ${isOrAre(sites.length)} not counted, because ${trouble}`),
+    );
 }
 
 /**
@@ -48,11 +50,13 @@ function versionOf(trouble: EarlierTrouble | undefined, versions: ReadonlyMap<st
  * The failure rule counts a broken site like one that never became healthy, so this tells them
  * apart.
  */
-export function brokenLater(status: RunStatus, { sites, target }: Run): string | null {
+export function brokenLater(status: RunStatus, { sites, target }: Run): Sentence {
   const failed = status.kind === "paused" && status.why.kind === "failures" ? status.why.failed : [];
   const broken = failed.flatMap(({ site }) => (sites.get(site)?.isBroken ? site : []));
-  if (broken.length === 0) return null;
-  return `${listFirst(broken, 3)} had been healthy with ${target.version} at first, and became unhealthy later`;
+  return aboutSites(
+    broken,
+    (names) => `${names} had been healthy with ${target.version} at first, and became unhealthy later`,
+  );
 }
 
 /** Says what happens if the broken sites of an earlier wave stay unhealthy. */

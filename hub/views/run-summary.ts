@@ -1,5 +1,4 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import { listFirst } from "../../shared/list-first.ts";
 import type { CrashesView } from "../common/contract/crashes.ts";
 import type { HealthCounts, RunView } from "../common/contract/fleet.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
@@ -10,7 +9,8 @@ import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { describePause, describeRevert, stepAfterPause } from "../rollout/pause-text.ts";
 import { hasPause, isFailure, isFinal, type Run } from "../rollout/run.ts";
-import { describeStatus, describeSuccessor, joinSentences, type StatusDetails } from "../rollout/run-status.ts";
+import { describeSuccessor, type StatusDetails, statusSentences } from "../rollout/run-status.ts";
+import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/sentences.ts";
 import { itemOf } from "../rollout/sites/evidence.ts";
 import { FAILURES } from "../rollout/sites/site-progress.ts";
 import { unapprovedSites } from "../rollout/takeover.ts";
@@ -26,7 +26,7 @@ import { nextOpening } from "./window-openings.ts";
  * People read these fields of a run first, in this order: how healthy its sites are, what happened
  * and why, and what to do next.
  */
-type RunSummary = Pick<RunView, "health" | "words" | "unapproved" | "opensAt" | "crashes" | "next">;
+type RunSummary = Pick<RunView, "health" | "words" | "sentences" | "unapproved" | "opensAt" | "crashes" | "next">;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
 export interface FleetFacts extends Pick<Snapshot, "now" | "bundles" | "runs" | "rollouts"> {
@@ -70,19 +70,19 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const unapproved = unapprovedSites(run);
   const crashes = crashesOfRun(run, fleet.crashes);
   const pausing = crashes.find(({ pausedRuns }) => pausedRuns.includes(run.id));
-  const words = joinSentences([
-    run.superseded !== undefined && run.abort === undefined
-      ? describeSuperseded(run)
-      : describeStatus(status, detailsOf(run, health, fleet)),
+  const sentences = finishSentences([
+    ...(run.superseded !== undefined && run.abort === undefined
+      ? [describeSuperseded(run)]
+      : statusSentences(status, detailsOf(run, health, fleet))),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
     ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
     brokenLater(status, run),
     ...excusedSentences(status, run, fleet.versions),
-    unapproved.length > 0 && `The takeover may change values or restart Pods at ${listFirst(unapproved, 3)}`,
+    aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),
     opensAt !== null && `The next window opens at ${opensAt}`,
     describeStepBack(run, fleet),
     run.keepsVersions && "This run only brings new site records, and each site keeps its version",
-    lacksValues && `The newest values are not at ${listFirst(olderValues, 3)}`,
+    lacksValues && aboutSites(olderValues, (names) => `The newest values are not at ${names}`),
     warningBeforeResume(run, fleet),
   ]);
   const next = joinSentences([
@@ -95,7 +95,8 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   ]);
   return {
     health,
-    words,
+    words: joinSentences(sentences),
+    ...(sentences.some(({ sites }) => sites !== undefined) && { sentences }),
     ...(unapproved.length > 0 && { unapproved }),
     ...(opensAt !== null && { opensAt }),
     ...(crashes.length > 0 && { crashes }),
@@ -107,18 +108,17 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
  * A file that steps back moves sites even while its own run waits. Those rollbacks belong to the
  * superseded run, whose status people no longer see.
  */
-function describeStepBack(run: Run, { runs }: FleetFacts): string | null {
+function describeStepBack(run: Run, { runs }: FleetFacts): Sentence {
   if (run.stage.kind === "completed" || run.revert !== undefined || isFinal(run)) return null;
   const before = runs.find((seen) => seen.run.superseded?.by === run.id)?.run;
   if (before?.revert?.because.kind !== "file") return null;
   const rolledBack = [...before.sites].filter(
     ([, { outcome, rollbackTo }]) => outcome === "reverted" && rollbackTo != null,
   );
-  if (rolledBack.length === 0) return null;
   const sites = rolledBack.map(([site]) => site).toSorted();
   const versions = new Set(rolledBack.map(([, { rollbackTo }]) => rollbackTo?.version));
-  const subject = `${listFirst(sites, 3)} ${sites.length === 1 ? "has" : "have"}`;
-  return `${subject} rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.words}`;
+  const result = `rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.words}`;
+  return aboutSites(sites, (names) => `${names} ${sites.length === 1 ? "has" : "have"} ${result}`);
 }
 
 function detailsOf(
@@ -265,7 +265,7 @@ function recoveredSites(
   { why, also, finishing, keeping }: Extract<RunStatus, { kind: "paused" }>,
   { target }: Run,
   { members, versions, healthOf }: FleetFacts,
-): string[] {
+): Sentence[] {
   const failures = isFailure(why) && "failed" in why ? why.failed : [];
   const failed = failures.map(({ site }) => site);
   // "Both" would point at other sites if the sentence before names any.
@@ -275,15 +275,18 @@ function recoveredSites(
     const member = healthOf(site) === "healthy" ? members.get(site) : undefined;
     return member && itemOf(member.site, target.bundle)?.digest;
   };
-  return [...Map.groupBy(failed, digestAt)].flatMap(([digest, sites]) => {
-    if (digest === undefined) return [];
-    const isAll = followsFailed && sites.length === failed.length && sites.length > 1;
-    const subject = isAll ? (sites.length === 2 ? "Both" : "All of them") : listFirst(sites, 3);
+  const stateOf = (digest: string, sites: readonly string[]): string => {
     const [has, is] = sites.length === 1 ? ["has", "is"] : ["have", "are"];
-    if (digest === shortenDigest(target.digest)) return `${subject} ${is} healthy again`;
+    if (digest === shortenDigest(target.digest)) return `${is} healthy again`;
     const version = versions.get(digest) ?? "the previous version";
-    if (sites.some((site) => !rolledBack.has(site))) return `${subject} ${is} healthy on ${version}`;
-    return `${subject} ${has} rolled back to ${version} and ${is} healthy`;
+    if (sites.some((site) => !rolledBack.has(site))) return `${is} healthy on ${version}`;
+    return `${has} rolled back to ${version} and ${is} healthy`;
+  };
+  return [...Map.groupBy(failed, digestAt)].map(([digest, sites]) => {
+    if (digest === undefined) return null;
+    const isAll = followsFailed && sites.length === failed.length && sites.length > 1;
+    const all = sites.length === 2 ? "Both" : "All of them";
+    return aboutSites(sites, (names) => `${isAll ? all : names} ${stateOf(digest, sites)}`);
   });
 }
 
@@ -291,10 +294,12 @@ function recoveredSites(
  * Warns that resuming after a restore may change values. Git still has the values of a reverted
  * secret rotation, and a restored hub does not know about the revert.
  */
-function warningBeforeResume(run: Run, { members }: FleetFacts): string | null {
+function warningBeforeResume(run: Run, { members }: FleetFacts): Sentence {
   if (!hasPause(run, "restore") || isFinal(run)) return null;
   const sites = [...members.values()].filter((member) => getsOtherValuesOnResume(run, member)).map(({ id }) => id);
-  if (sites.length === 0) return null;
   const check = `\`skerry secret revert ${run.target.bundle} --dry-run\` compares the secret ones`;
-  return `A resume gives ${listFirst(sites.toSorted(), 3)} newer site records, which may have other values; ${check}`;
+  return aboutSites(
+    sites.toSorted(),
+    (names) => `A resume gives ${names} newer site records, which may have other values; ${check}`,
+  );
 }

@@ -7,7 +7,7 @@ import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { isForCrashes, isStopped } from "../rollout/run.ts";
 import { runNumber } from "../rollout/run-id.ts";
-import { joinSentences } from "../rollout/run-status.ts";
+import { joinSentences } from "../rollout/sentences.ts";
 import type { BehindReason, Standing } from "../rollout/standing.ts";
 import { command } from "./behind-reasons.ts";
 import { siteExplanation } from "./failure-reasons.ts";

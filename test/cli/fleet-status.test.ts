@@ -40,6 +40,43 @@ test("a site whose failure has paused the run is named only in the item of the r
   ]);
 });
 
+test("the other problems of such a site are in that item, too", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.release("1.1.0", SOAKING);
+  await lab.hub.actOnSite({ site: "s-1", verb: "hold", ...BY_ADA });
+  const [, items = ""] = (await status(lab)).split("\n\n");
+  expect(items.split("\n")).toEqual([
+    "needs you:",
+    "  pos 1.1.0 is paused",
+    expect.stringMatching(/^ {4}Paused .* s-1 has rolled back/),
+    expect.stringMatching(/^ {4}Also at s-1: updates are held: wrong prices/),
+    expect.stringMatching(/^ {4}Release a fix/),
+  ]);
+});
+
+test("all sites with a conflict are in the item of their run", async () => {
+  const lab = await ShopLab.running();
+  for (const site of lab.sites.values()) site.conflict = { message: "it belongs to bundle till", isTemporary: false };
+  await lab.release("1.1.0");
+  const text = await status(lab);
+  expect(text.match(/^ {2}\S.*/gm)).toEqual(["  pos 1.1.0 conflicts with another bundle"]);
+  expect(text).toMatch(/^ {4}Also at s-1, s-2, s-3, s-4: .*belongs to another bundle$/m);
+});
+
+test("the table leaves out what it has said about a site, and keeps what a person wrote about it", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0");
+  await lab.disconnect("s-4");
+  await lab.hub.act({ run: "pos-2", verb: "revert", who: "ada", reason: "Wrong prices. Seen at s-4" });
+  await lab.pass(8);
+  expect(lab.view("pos-2")?.words).toContain("The run waits for s-4");
+  expect(linesWith("s-4", await status(lab))).toEqual([
+    expect.stringMatching(/^ {2}s-4: .* offline$/),
+    expect.stringMatching(/^pos .* by ada: Wrong prices\. Seen at s-4\. 3 of 4 sites have confirmed the rollback\.$/),
+  ]);
+});
+
 test("two rollouts of one bundle can be told apart", async () => {
   const lab = await ShopLab.open();
   const files = (version: string) => ({

@@ -256,18 +256,15 @@ function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView, above: Abov
       phase,
       `${done} of ${of}`,
       ...standingCells(rollout),
-      above.keys.has(run?.id ?? "") && status === run?.words ? "See above." : withoutSites(status, above.sites),
+      status === run?.words ? statusBelow(run, above) : status,
     ];
   });
   return [["ROLLOUT", "VERSION", "PHASE", "SITES", ...STANDING_TITLES, "STATUS"], ...rows];
 }
 
-/**
- * The first sentence of a status says what has happened. The later sentences list sites, and are
- * left out if these sites are named above the table.
- */
-function withoutSites(status: string, named: ReadonlySet<string>): string {
-  const [first = "", ...later] = status.split(/(?<=\.) /);
-  const isNew = (sentence: string): boolean => !sentence.split(/[^\w-]+/).some((word) => named.has(word));
-  return [first, ...later.filter(isNew)].join(" ");
+/** Leaves out what stands above the table: the item of the run, or what is wrong at its sites. */
+function statusBelow({ id, words, sentences = [{ text: words }] }: RunView, above: Above): string {
+  if (above.keys.has(id)) return "See above.";
+  const news = sentences.filter(({ sites = [] }) => !sites.some((site) => above.sites.has(site)));
+  return news.map(({ text }) => text).join(" ");
 }

@@ -23,7 +23,7 @@ import { commonTrait, crashesView, siteCrashes } from "./crashes.ts";
 import { dependencyView } from "./dependencies.ts";
 import { factsView } from "./facts.ts";
 import { networkView, settingsView } from "./network.ts";
-import { note, outcome, ranJob, runStatus } from "./run-status.ts";
+import { note, outcome, ranJob, runStatus, sentenceView } from "./run-status.ts";
 import { behindView, standingView } from "./standing.ts";
 
 /**
@@ -353,6 +353,11 @@ export const runView = z.object({
   health: z.exactOptional(healthCounts),
   /** Explains `because` in sentences: what has happened, and what the run is waiting for. */
   words: z.string(),
+  /**
+   * Holds the same text sentence by sentence, so that a client can leave out what it has already
+   * said about a site. It is left out if no sentence is about sites, and by hubs before 0.7.0.
+   */
+  sentences: z.exactOptional(z.array(sentenceView)),
   /**
    * Says what a person can do next. It is left out if nobody needs to act, and by hubs before
    * 0.5.0.

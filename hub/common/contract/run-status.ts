@@ -195,3 +195,7 @@ export function namesExcusedSites(
 ): status is Extract<RunStatus, { kind: (typeof WITH_EXCUSED)[number] }> {
   return WITH_EXCUSED.some((kind) => kind === status.kind);
 }
+
+/** Holds one sentence about a run. `sites` lists the first few sites that it is about, if any. */
+export const sentenceView = z.object({ text: z.string(), sites: z.exactOptional(ordered(siteId)) });
+export type SentenceView = z.infer<typeof sentenceView>;

@@ -9,7 +9,7 @@ import { dependencyText, needsPerson, usedDependencies } from "./dependency-text
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "./freeze-text.ts";
 import { failedFirst, formatCount, hasFailed, type IconName, PHASE, phaseLabel } from "./labels.ts";
 import { rolloutHref, runHref } from "./links.ts";
-import { siteItems } from "./site-items.ts";
+import { withSiteProblems } from "./site-items.ts";
 import { blockersOf, judgeRun, verdictOf } from "./verdict.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
 
@@ -32,7 +32,7 @@ const WAITING = { tone: "moving", icon: "clock" } as const satisfies { tone: str
  */
 export function attentionItems(fleet: FleetView, machines: readonly WaitingMachine[]): AttentionItem[] {
   const alarms = new Set(machines.flatMap(({ alarm }) => alarm ?? []));
-  return [
+  const items = [
     ...usedDependencies(fleet).filter(needsPerson).map(dependencyItem),
     ...restoredHub(fleet),
     ...[...alarms].slice(0, MAX_ALARMS).map((alarm): AttentionItem => {
@@ -47,9 +47,8 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
     ...rolloutWarnings(fleet),
     ...pausedFleet(fleet),
     ...refusedRollouts(fleet),
-    ...siteItems(fleet.sites, toldFailures(fleet)),
-    ...joinItem(machines),
   ];
+  return [...withSiteProblems(items, fleet.sites, toldFailures(fleet)), ...joinItem(machines)];
 }
 
 function dependencyItem({ name, state, message }: DependencyView): AttentionItem {
@@ -146,6 +145,15 @@ function failedSites(run: RunView): string[] {
   );
 }
 
+/** The item of a run is about the sites that have stopped the run, and about those that it names. */
+function sitesOfItem(run: RunView): string[] {
+  const inConflict = run.waves.flatMap(({ sites }) =>
+    sites.flatMap(({ site, code }) => (code === "claimed" ? site : [])),
+  );
+  const named = (run.sentences ?? []).flatMap(({ sites = [] }) => sites);
+  return [...new Set([...failedSites(run), ...("conflict" in run.because ? inConflict : []), ...named])];
+}
+
 function sitesBehind(sites: readonly SiteView[], name: string, reasons: readonly string[]): string[] {
   return sites.flatMap(({ id, behind = [] }) =>
     behind.some(({ rollout, reason }) => rollout === name && reasons.includes(reason)) ? id : [],
@@ -166,7 +174,7 @@ function runItem(run: RunView, { runs }: FleetView): AttentionItem {
   const { id, rollout, bundle, version, recordsOnly, because, words, next, since } = run;
   const subject = recordsOnly ? `The run with new site records for ${bundle}` : `${bundle} ${version}`;
   const where = hasSeveralRollouts(bundle, runs) ? ` in rollout ${rollout}` : "";
-  const item = { key: id, reason: words, next, sites: failedSites(run), since, href: runHref(run) };
+  const item = { key: id, reason: words, next, sites: sitesOfItem(run), since, href: runHref(run) };
   if (because.kind === "approval") return { ...item, sign: WAITING, title: `${subject} needs an approval${where}` };
   const title = `${subject} ${"conflict" in because ? "conflicts with another bundle" : "is paused"}${where}`;
   if (!hasFailed(run)) return { ...item, sign: phaseLabel(run), title };

@@ -8,58 +8,83 @@ import { delaysOf, type SiteProblem, siteProblems } from "./site-problems.ts";
 
 interface TroubledSite {
   id: string;
-  first: SiteProblem;
-  others: Pick<SiteProblem, "key" | "reason" | "next">[];
+  /** Is the most urgent problem. A site that is only behind for now has none. */
+  first: SiteProblem | undefined;
+  problems: Pick<SiteProblem, "key" | "reason" | "next">[];
 }
 
 /**
- * Each site is in the item of its most urgent problem, and its line there has its other problems,
- * too. `told` holds the sites whose failed update is reported by the item of a run or a rollout.
+ * Adds the problems of sites to the items of runs and rollouts. A site stays in the first item that
+ * is about it. Every other site is in the item of its most urgent problem. In both cases, its line
+ * has all its problems. `told` holds the sites whose failed update one of the items reports.
  */
-export function siteItems(sites: readonly SiteView[], told: ReadonlySet<string>): AttentionItem[] {
+export function withSiteProblems(
+  items: readonly AttentionItem[],
+  sites: readonly SiteView[],
+  told: ReadonlySet<string>,
+): AttentionItem[] {
   const troubled = sites.flatMap((site): TroubledSite[] => {
-    const [first, ...others] = siteProblems(site, told.has(site.id));
-    if (first === undefined) return [];
+    const own = siteProblems(site, told.has(site.id));
     const delays = delaysOf(site).map(({ rollout, reason, message }) => ({
       key: `behind ${rollout} ${reason}`,
       reason: message,
     }));
-    return [{ id: site.id, first, others: [...others, ...delays] }];
+    return own.length + delays.length === 0 ? [] : [{ id: site.id, first: own[0], problems: [...own, ...delays] }];
   });
-  const sorted = troubled.toSorted((a, b) => a.first.rank - b.first.rank);
-  return [...Map.groupBy(sorted, ({ first }) => first.key).values()].map(itemOf);
+  const itemOfSite = new Map(items.toReversed().flatMap((item) => (item.sites ?? []).map((id) => [id, item] as const)));
+  const byItem = Map.groupBy(troubled, ({ id }) => itemOfSite.get(id));
+  return [...items.map((item) => withProblemsOf(byItem.get(item), item)), ...ownItems(byItem.get(undefined) ?? [])];
 }
 
-/**
- * Sites with the same kinds of problems share a line. The item links to the site's page if there is
- * only one site, and otherwise to the list of the sites.
- */
-function itemOf(sites: readonly TroubledSite[]): AttentionItem {
-  const { id, first } = sites[0] as TroubledSite;
-  const groups = largestFirst(sites, ({ others }) => others.map(({ key }) => key).join());
-  const [reason = "", ...more] = groups.map(lineOf);
-  const problems = sites.flatMap((site) => [site.first, ...site.others]);
-  const advice = [...Map.groupBy(problems, ({ key }) => key).values()].flatMap(([problem]) => problem?.next ?? []);
+function withProblemsOf(sites: readonly TroubledSite[] | undefined, item: AttentionItem): AttentionItem {
+  if (sites === undefined) return item;
+  const more = linesOf(sites).map((line) => `Also at ${line}`);
+  return { ...item, more, next: [item.next ?? [], adviceFor(sites)].flat().join(" ") };
+}
+
+function ownItems(sites: readonly TroubledSite[]): AttentionItem[] {
+  return [...Map.groupBy(sites, ({ first }) => first?.key).values()]
+    .flatMap((group) => (group[0]?.first ? { group, first: group[0].first } : []))
+    .toSorted((a, b) => a.first.rank - b.first.rank)
+    .map(({ group, first }) => itemOf(group, first));
+}
+
+/** The item links to the site's page if there is only one site, and otherwise to their list. */
+function itemOf(sites: readonly TroubledSite[], first: SiteProblem): AttentionItem {
+  const { id } = sites[0] as TroubledSite;
+  const [reason = "", ...more] = linesOf(sites);
+  const advice = adviceFor(sites);
   return {
     key: first.key,
     sign: SITE_STATE[first.state],
     title: `${formatCount(sites.length, "site")} ${first.title}`,
     reason,
     ...(more.length > 0 && { more }),
-    ...(advice.length > 0 && { next: [...new Set(advice)].join(" ") }),
+    ...(advice.length > 0 && { next: advice.join(" ") }),
     sites: sites.map((site) => site.id),
     since: null,
     href: sites.length === 1 ? siteHref(id) : sitesHref({ is: first.state }),
   };
 }
 
+/** Each kind of problem has one piece of advice, and several kinds may share it. */
+function adviceFor(sites: readonly TroubledSite[]): string[] {
+  return [...new Set(problemsByKind(sites).flatMap(([problem]) => problem?.next ?? []))];
+}
+
+/** Sites with the same kinds of problems share a line. */
+function linesOf(sites: readonly TroubledSite[]): string[] {
+  return largestFirst(sites, ({ problems }) => problems.map(({ key }) => key).join()).map(lineOf);
+}
+
+function problemsByKind(sites: readonly TroubledSite[]): TroubledSite["problems"][] {
+  const all = sites.flatMap(({ problems }) => problems);
+  return [...Map.groupBy(all, ({ key }) => key).values()];
+}
+
 /** The line gives the most common reason for each kind of problem. */
 function lineOf(sites: readonly TroubledSite[]): string {
-  const kinds = Map.groupBy(
-    sites.flatMap(({ first, others }) => [first, ...others]),
-    ({ key }) => key,
-  );
-  const reasons = [...kinds.values()].map((problems) => {
+  const reasons = problemsByKind(sites).map((problems) => {
     const [common = []] = largestFirst(problems, ({ reason }) => reason);
     return `${common[0]?.reason}${common.length < sites.length ? ` (${common.length} of them)` : ""}`;
   });

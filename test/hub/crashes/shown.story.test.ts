@@ -5,10 +5,10 @@ import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
 import { notificationOf } from "../../../hub/alerts/notification.ts";
 import { fleetView as fleetSchema, type RunView } from "../../../hub/common/contract/fleet.ts";
-import { crashCaveat } from "../../../hub/common/texts/crash-items.ts";
 import { fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
 import { bundleDetails } from "../../../hub/views/bundle-details.ts";
 import { siteList } from "../../../hub/views/site-list.ts";
+import { show } from "../../promises/terminal.ts";
 import { ALL, CANARIES, CrashLab, PAUSING } from "./crash-lab.ts";
 
 /** s-1 crashed once in the three hours of 1.0.0. With 1.1.0, each canary crashes nine times in three hours. */
@@ -53,9 +53,10 @@ test("both statuses and the alert say it once, and name the way back", async () 
 });
 
 test("the headline does not stop at saying that no site is unhealthy", async () => {
-  const { sites, crashes = [] } = (await pausedForCrashes()).lab.fleet();
-  expect(crashCaveat(fleetHealth(sites), crashes)).toBe("But pos crashes more than before.");
-  expect(crashCaveat(fleetHealth(sites), [])).toBeNull();
+  const headline = async (lab: CrashLab) => (await show(lab.hub)).fleet.split("\n")[0];
+  const well = "No site is unhealthy, and none is offline.";
+  expect(await headline(await CrashLab.counting())).toBe(well);
+  expect(await headline((await pausedForCrashes()).lab)).toBe(`${well} But pos crashes more than before.`);
 });
 
 test("the JSON, the events and the metrics have the same facts", async () => {

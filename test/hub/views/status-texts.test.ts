@@ -105,7 +105,6 @@ test("a failure is one item with the site's own cause, and hides no other proble
   const item = { key: "pos-2", reason: expect.stringContaining("s-1 reports: CrashLoopBackOff") };
   expect(attentionItems(fleetView(failed), [])).toMatchObject([item]);
   expect(attentionItems(fleetView(withFirstSite(failed, withFullDisk)), [])).toMatchObject([
-    item,
-    { key: "cause storage" },
+    { ...item, more: [expect.stringContaining("s-1: cannot write to its disk")] },
   ]);
 });
