@@ -6,7 +6,13 @@ import { type Played, play, type Sequence } from "./play.ts";
 import { RELEASED_SCENES, SCENES, type Scene } from "./scenes.ts";
 import { judgeFileNames, withVariants } from "./variants.ts";
 
-export type Result = { sequence: Sequence; played: Played; isMerged: boolean };
+export interface Result {
+  sequence: Sequence;
+  played: Played;
+  isMerged: boolean;
+  /** Says why the sequence could not be judged. */
+  skipped?: string;
+}
 
 export interface Search {
   depth: number;
@@ -167,7 +173,10 @@ export async function* sequencesWithNewFiles(first: number, count: number, lengt
     const played = await play(start, { next, ignoresBreaches: true, skipsRecovery: true });
     const sequence = { ...start, actions: [...start.actions, ...actions] };
     // The first play changes no file. If it breaks a promise, it is no model for the second one.
-    if (played.atRest !== null && played.breaches.length > 0) continue;
+    if (played.atRest !== null && played.breaches.length > 0) {
+      yield { sequence, played, isMerged: false, skipped: "it breaks a promise without a new file, too" };
+      continue;
+    }
     const breaches = played.atRest === null ? played.breaches : await judgeFileNames(sequence, played.atRest);
     yield { sequence, played: { ...played, breaches }, isMerged: false };
   }

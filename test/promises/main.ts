@@ -138,6 +138,11 @@ async function report(sources: readonly AsyncIterable<Result>[], endsFile: strin
   for (const source of sources) {
     for await (const result of source) {
       if (interrupt.signal.aborted) break;
+      if (result.skipped !== undefined) {
+        print(`skipped, because ${result.skipped}: "${formatSequence(result.sequence)}"`);
+        counts.skipped += 1;
+        continue;
+      }
       const [breach] = result.played.breaches;
       if (breach !== undefined) failures.push({ ...result, ...breach });
       if (endsFile !== undefined)

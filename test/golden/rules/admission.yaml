@@ -307,3 +307,38 @@
     - rule: A site that disconnects during a pause is offline five minutes later
       when: north names v2 one-by-one soaking, pause north, a leaves, resume north, 4m pass, 1m pass
       expect: { a is: offline }
+
+- given: a opens, b opens, north completes v1, the mirror lacks v2
+  rules:
+    - rule: A run waits while the mirror lacks its version
+      when: north names v2
+      expect: { north is blocked by: mirror, a gets: nothing }
+    - rule: No command ends that wait
+      when: north names v2, resume north
+      expect: { refusal: /waits for the hub's mirror/, a gets: nothing }
+    - rule: A version that the mirror has does not wait
+      when: north names v3
+      expect: { a gets: v3 }
+
+- given: a opens, b opens, north completes v1, north completes v2
+  rules:
+    - rule: A return does not wait for the mirror
+      when: the mirror lacks v1, north names v1
+      expect: { north is blocked by: nothing }
+    - rule: Neither does a run that only brings site records
+      when: the mirror lacks v2, a has a new secret, start north --records-only
+      expect: { north is blocked by: nothing, a gets: v2#2 }
+    - rule: A new site is behind while the mirror lacks the stable version
+      when: the mirror lacks v2, c opens
+      expect: { c gets: nothing, c is behind: mirror }
+
+- given: a opens, b opens, north completes v1, north names v2 pausing-for-crashes, a commits, the hub blames v2 for crashes
+  rules:
+    - rule: Crashes pause a run that asks for it, and count as a failure
+      expect: { north is blocked by: crashes, b gets: nothing, north has reached: /failed/ }
+    - rule: A resume ends that pause
+      when: resume north
+      expect: { north is blocked by: nothing, b gets: v2 }
+    - rule: A file that no longer asks for it ends the pause
+      when: north names v2
+      expect: { north is blocked by: nothing, b gets: v2 }

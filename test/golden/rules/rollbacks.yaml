@@ -388,3 +388,17 @@
     - rule: A site rolls back to a version without values that no run has had
       when: revert north
       expect: { a gets: v1 }
+
+- given: a opens, b opens, north completes v1, a has a new secret, north completes v2
+  rules:
+    - rule: The preview of a revert counts the sites that get older values back
+      expect: { north previews: sites=2 olderValues=1 }
+    - rule: The revert of one site warns of them
+      when: a is pinned
+      expect: { news: /may have an old password/ }
+    - rule: A new record with the same values needs no such warning
+      when: b has a new record, north completes v3
+      expect: { north previews: sites=2 }
+    - rule: Neither does a new secret that the site has not got yet
+      when: north completes v3, b has a new secret
+      expect: { north previews: sites=2 }

@@ -213,3 +213,15 @@
     - rule: A completion for other sites does not make it a return
       when: d opens in the south, south completes v1, c opens, c commits, north names v1 soaking
       expect: { north is a return: 'no' }
+
+- given: a opens, c opens in the south, d opens in the south, north completes v1, north completes v2, north completes v3, south completes v2
+  rules:
+    - rule: A site that has moved here with a version that the file passes rolls back, too
+      when: north names v4 soaking, c moves north, north names v1
+      expect: { c is in north-4: /^(?!absent)/ }
+    - rule: A site of another rollout with that version does not
+      when: north names v4 soaking, north names v1
+      expect: { d is in north-4: absent, d gets: nothing }
+    - rule: Neither does a site that has moved here with a version that is not passed
+      when: north names v4 soaking, c moves north, north names v2
+      expect: { c gets: nothing }

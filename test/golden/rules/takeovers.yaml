@@ -74,3 +74,29 @@
   rules:
     - rule: A file without the key needs no approval
       expect: { a gets: v1 }
+
+- given: a opens, b opens, north names v1 guarded, a would change 0 values, b would change 1 value
+  rules:
+    - rule: A run that is aborted asks for no approval
+      when: abort north
+      expect: { north allows: revert start }
+    - rule: Neither does a run that is reverted
+      when: revert north
+      expect: { north allows: /^(?!.*approve)/ }
+    - rule: Neither does a run that is superseded
+      when: north names v2 guarded
+      expect: { north-1 allows: /^(?!.*approve)/ }
+    - rule: A site that had begun its takeover is retried without a new dry run
+      when: a fails, retry north
+      expect: { a gets: v1 }
+    - rule: A replaced machine needs no approval for what its site ran
+      when: a commits, a loses its disk
+      expect: { a gets: v1 }
+    - rule: Another command does not count as an approval of takeovers
+      when: skip north --site a
+      expect: { a is: skipped }
+
+- given: a opens, north names v1 guarded emergency, approve north as bob, approve north as eve
+  rules:
+    - rule: An emergency run takes sites over without a dry run
+      expect: { a gets: v1 }

@@ -82,6 +82,21 @@ describe("an earlier wave with broken sites", () => {
     expect(scenario.run("step +1s")).toContain("pos-2 rolling lab");
   });
 
+  it("counts a site that had given the version up against `success`, too", () => {
+    const scenario = played(
+      `fleet; ${FIVE.map((site) => `  ${site} ring=lab runs=v1`).join("; ")};   z runs=v1`,
+      "rollout v2;   waves: [{ name: lab, sites: { ring: lab }, success: 80% }];   failure: { over: 50% }",
+      `step; report e reverted v1 failed=unhealthy; ${healthy("a", "b", "c", "d")}; step`,
+    );
+    expect(status(scenario, `${broken("a")}; ${healthy("z")}`)).toContain("1 of 5 sites has become unhealthy");
+  });
+
+  it("keeps the next wave closed even if somebody holds them", () => {
+    const scenario = afterLab();
+    status(scenario, `${broken("a")}; ${healthy("m")}`);
+    expect(status(scenario, "report a committed v2 sick=till held")).toContain("earlier wave");
+  });
+
   it("lets the run go on when a person skips them", () => {
     const scenario = afterLab();
     status(scenario, `${broken("a")}; ${healthy("m")}`);

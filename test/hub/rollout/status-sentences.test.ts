@@ -13,6 +13,12 @@ const BY_ADA: PauseReason = { kind: "person", who: "ada", reason: "lunch!" };
 const FAILURES: PauseReason = { kind: "failures", wave: "lab", failed: [], ended: 8, over: "2%" };
 const REVERTED = { kind: "reverted", why: BY_ADA, back: 2, of: 2, behind: NONE, left: [], jobs: [] } as const;
 
+const COMPLETED = { kind: "completed", healthy: 2, of: 5, behind: NONE } as const;
+const BROKEN = { ...MOVING, broken: true, waitingFor: sampleOf("verifying", "a", "b") } as const;
+const FOR_CRASHES: PauseReason = { kind: "person", who: "hub", reason: "pos 1.2.0 crashes too often", crashes: true };
+const UNSTARTED: Failure = { site: "a", outcome: "timedOut", code: "assignment" };
+const UNHEALTHY: Failure = { site: "b", outcome: "reverted", code: "unhealthy" };
+
 const one = (site: Partial<Failure>) => ({
   count: 1,
   first: [{ site: "a", outcome: "applying", code: null, ...site } as const],
@@ -38,6 +44,8 @@ describe("a person with a limited role", () => {
       { kind: "paused", why: { kind: "silent", sites: [], of: 4, atMost: "5%" } },
       /None of your sites/,
     ],
+    ["sees no numbers of an earlier wave", BROKEN, /too many sites have .* enough healthy sites again/],
+    ["is told that a completed run counts only their sites", COMPLETED, /Only your sites are counted/],
     ["is told that only their sites are counted", REVERTED, /Only your sites are counted/],
   ])("%s", (_, status, text) => {
     expect(describeStatus({ ...status, partial: true } as RunStatus)).toMatch(text);
@@ -58,6 +66,52 @@ it.each<[string, RunStatus, RegExp, StatusDetails?]>([
     { kind: "completed", healthy: 0, of: 0, behind: NONE },
     /^Completed:/,
   ],
+  ["an earlier wave counts its broken sites", BROKEN, /2 of 4 sites have become .* 3 healthy sites again/],
+  ["a wave may need a single site", { ...BROKEN, needed: 1 }, /1 healthy site again/],
+  [
+    "a broken wave names the sites that stayed unhealthy",
+    {
+      kind: "paused",
+      why: { kind: "cannotPass", wave: "lab", failed: [UNHEALTHY], counted: 2, needed: 2, broken: true },
+    },
+    /\. b stayed unhealthy\.$/,
+  ],
+  ["a pause for crashes names no person", { kind: "paused", why: FOR_CRASHES }, /^Paused because pos 1\.2\.0 crashes/],
+  [
+    "an approval of takeovers has no count",
+    { kind: "approval", wave: null, takeovers: true, given: [], needed: 1, notBy: null },
+    /^The run waits for an approval\.$/,
+  ],
+  [
+    "a completed run does not wait for an excused site",
+    { ...COMPLETED, behind: sampleOf("reverted", "a", "b"), excused: ["a"] },
+    /waits for b \(reverted\)\.$/,
+  ],
+  [
+    "it names an excused site if it would otherwise name none",
+    { ...COMPLETED, behind: { ...sampleOf("reverted", "a"), count: 3 }, excused: ["a"] },
+    /waits for a \(reverted\) and 2 more\.$/,
+  ],
+  ["a site that is offline waits for no window", { ...QUORUM, deferred: sampleOf("offline", "a") }, /too few/],
+  ["a rollback without a known version names none", REVERTED, /have rolled back\.$/],
+  [
+    "sites that never had the version have not rolled back",
+    REVERTED,
+    /2 of 2 sites are on the previous version\.$/,
+    { hasUnchangedSites: true },
+  ],
+  [
+    "the version of such sites is named",
+    REVERTED,
+    /2 of 2 sites are on 1\.1\.0\.$/,
+    { hasUnchangedSites: true, rolledBackTo: ["1.1.0"] },
+  ],
+  [
+    "that is said only when all sites have answered",
+    { ...REVERTED, of: 3, behind: sampleOf("notified", "c") },
+    /2 of 3 sites have confirmed the rollback/,
+    { hasUnchangedSites: true },
+  ],
   ["a rollback names its version", REVERTED, /have rolled back to 1\.1\.0/, { rolledBackTo: ["1.1.0"] }],
   ["a revert says if it has changed no site", { ...REVERTED, back: 0, of: 0 }, /No site has to roll back/],
   ["a revert names a Job that ran", { ...REVERTED, jobs: [{ job: "migrate", sites: 1 }] }, /undo Job migrate\.$/],
@@ -75,4 +129,14 @@ it.each([
   ["lab", "skerry rollout promote pos --wave lab --reason"],
 ])("the advice for the empty wave %s is `%s`", (wave, command) => {
   expect(stepAfterPause({ kind: "nobody", wave, sites: 1 }, "pos")).toContain(command);
+});
+
+it.each<[string, PauseReason, RegExp]>([
+  ["sites that have not started need a retry", { ...FAILURES, failed: [UNSTARTED] }, /^Remove what keeps .* retry/],
+  ["one unhealthy site among them needs a fix", { ...FAILURES, failed: [UNSTARTED, UNHEALTHY] }, /^Release a fix/],
+  ["failures that a person may not see need a fix", FAILURES, /^Release a fix/],
+  ["a resume accepts crashes", FOR_CRASHES, /^To accept the crashes so far and continue/],
+  ["a resume after a person's pause only continues", BY_ADA, /^To continue/],
+])("the advice says that %s", (_, why, advice) => {
+  expect(stepAfterPause(why, "pos")).toMatch(advice);
 });

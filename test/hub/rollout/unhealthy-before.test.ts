@@ -4,6 +4,7 @@ import { played, type Scenario } from "./scenario.ts";
 const REVERTS = "failure: { then: revertAll }";
 const sitesOf = (count: number) => Array.from({ length: count }, (_, index) => `s-${index + 1}`);
 const each = (sites: readonly string[], command: string) => sites.map((id) => command.replaceAll("ID", id)).join("; ");
+const allBut = (site: string) => `{ matchExpressions: [{ key: name, operator: NotIn, values: [${site}] }] }`;
 const SICK = "report ID committed v1 sick=till";
 const HEALTHY = "report ID committed v2 healthy=600";
 const GIVES_UP = "report ID reverting v1 failed=unhealthy sick=till";
@@ -40,6 +41,7 @@ describe("a site that was unhealthy before", () => {
     ["gives the version up", FAILS_AGAIN],
     ["gives it up at the deadline", `report ID verifying v2 sick=till; step; ${GIVES_UP}; explain ID till late`],
     ["gives it up while others start", `report ID verifying v2 sick=till down=3; step; ${FAILS_AGAIN}`],
+    ["fails, and cannot roll back", "report ID stuck v2 failed=unhealthy sick=till; explain ID till"],
     ["commits it, and crashes again", "report ID committed v2 sick=till"],
   ])("is not counted if it %s because of the same workload", (_, commands) => {
     expect(after(rollingOut(4, 1), each(["s-1"], commands))).toMatch(
@@ -57,6 +59,58 @@ describe("a site that was unhealthy before", () => {
     ["it was healthy again when it started", `report ID committed v1 healthy=5; step; ${FAILS_AGAIN}`],
   ])("is a failure if %s", (_, commands) => {
     expect(after(rollingOut(4, 1), each(["s-1"], commands))).toMatch(/pos-1 reverting/);
+  });
+
+  it.each([
+    ["another workload is unhealthy", "report ID committed v2 sick=scale"],
+    ["more objects are unhealthy", "report ID committed v2 sick=till down=2"],
+    ["it is still verifying the version", "report ID verifying v2 sick=till"],
+  ])("keeps its wave waiting if %s", (_, commands) => {
+    expect(after(rollingOut(4, 1), each(["s-1"], commands))).toMatch(/rolling .* The run waits for s-1/);
+  });
+
+  it("is excused again when the further objects have recovered", () => {
+    const scenario = rollingOut(4, 1);
+    after(scenario, "report s-1 committed v2 sick=till down=2");
+    expect(after(scenario, "report s-1 committed v2 sick=till")).toContain("excused s-1");
+  });
+
+  it.each([
+    ["another workload", "report ID committed v1 sick=scale", "report ID committed v2 sick=scale"],
+    ["more objects", "report ID committed v1 sick=till down=2", "report ID committed v2 sick=till down=2"],
+  ])("is judged by its last report before the update, which has %s", (_, before, later) => {
+    const scenario = rollingOut(4, 1);
+    after(scenario, each(["s-1"], before));
+    expect(after(scenario, each(["s-1"], later))).toContain("excused s-1");
+  });
+
+  it("is still excused if it fails again after a retry", () => {
+    const scenario = fleetOf(4, 1);
+    after(scenario, "rollout v2");
+    after(scenario, `${each(["s-1"], FAILS_AGAIN)}; ${each(["s-2"], GIVES_UP)}; ${each(["s-3", "s-4"], HEALTHY)}`);
+    after(scenario, "retry ada once more");
+    expect(after(scenario, `${each(["s-2"], HEALTHY)}; report s-1 committed v2 sick=till`)).toContain("excused s-1");
+  });
+
+  it("is still excused after it has failed, and the file was edited", () => {
+    const scenario = fleetOf(4, 1);
+    after(scenario, "rollout v2");
+    after(scenario, `${each(["s-1"], FAILS_AGAIN)}; step; report s-1 reverted v1 failed=unhealthy`);
+    after(scenario, "rollout v2 seed=b");
+    const output = after(scenario, `${each(sitesOf(4).slice(1), HEALTHY)}; report s-1 reverted v1 failed=unhealthy`);
+    expect(output).toContain("pos-2 completed");
+  });
+
+  it("is named as such in the event of its failure", () => {
+    expect(after(rollingOut(4, 1), each(["s-1"], FAILS_AGAIN))).toContain("but the same workload was unhealthy before");
+  });
+
+  it("is not excused by the explanation of another version", () => {
+    const scenario = fleetOf(4, 1);
+    after(scenario, `rollout v2; step; ${each(["s-1"], FAILS_AGAIN)}; step; report s-1 reverted v1 failed=unhealthy sick=till`);
+    after(scenario, "rollout v3");
+    const others = each(sitesOf(4).slice(1), "report ID committed v3 healthy=600");
+    expect(after(scenario, `${others}; ${each(["s-1"], GIVES_UP)}`)).toContain("The run waits for s-1");
   });
 
   it("neither passes nor fails its wave before it has said which workload has failed", () => {
@@ -84,6 +138,13 @@ describe("a site that was unhealthy before", () => {
     );
   });
 
+  it("does not close the gate of its wave when it breaks again later", () => {
+    const scenario = fleetOf(5, 1);
+    after(scenario, `rollout v2;   waves: [{ name: lab, sites: ${allBut("s-5")} }]`);
+    after(scenario, each(sitesOf(4), HEALTHY));
+    expect(after(scenario, `report s-1 committed v2 sick=till; ${each(["s-5"], HEALTHY)}`)).toContain("completed");
+  });
+
   it("does not pause the catching up", () => {
     const scenario = rollingOut(4, 1);
     expect(after(scenario, `step +5m; ${each(sitesOf(4).slice(1), HEALTHY)}`)).toContain("completed");
@@ -92,10 +153,7 @@ describe("a site that was unhealthy before", () => {
 
   it("counts again once the version has kept it healthy for the deadline", () => {
     const scenario = fleetOf(4, 1);
-    after(
-      scenario,
-      "rollout v2;   waves: [{ name: lab, take: 3, sites: { matchExpressions: [{ key: name, operator: NotIn, values: [s-4] }] } }]",
-    );
+    after(scenario, `rollout v2;   waves: [{ name: lab, take: 3, sites: ${allBut("s-4")} }]`);
     after(scenario, each(sitesOf(3), HEALTHY));
     expect(after(scenario, "step +31m; report s-1 committed v2 sick=till")).toContain('In the earlier wave "lab"');
   });
@@ -126,6 +184,13 @@ describe("a wave that lacks its quorum without such a site", () => {
     expect(scenario.hub.itemOf("s-2")?.version).not.toBe("1.2.0");
     expect(after(scenario, "promote ada wave=lab the box is broken")).toContain("rolling rest");
     expect(after(scenario, each(["s-2", "s-3"], HEALTHY))).toContain("pos-1 completed");
+  });
+
+  it("pauses the run even if it is the last wave", () => {
+    const scenario = fleetOf(2, 1);
+    after(scenario, "rollout v2;   waves: [{ name: lab, sites: { name: s-2 } }]");
+    after(scenario, each(["s-2"], HEALTHY));
+    expect(after(scenario, each(["s-1"], FAILS_AGAIN))).toMatch(/pos-1 paused .* s-1 was unhealthy before the update/);
   });
 
   it("stays a gate after the site has let it pass", () => {

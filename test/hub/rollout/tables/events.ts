@@ -94,12 +94,21 @@ const OF_SITE: Events<TableSite> = {
 };
 
 const OF_FLEET: Events<TableFleet> = {
+  "in one commit (.+)": (fleet, events) =>
+    fleet.hub.inOneCommit(() => {
+      for (const event of events.split(" and ")) dispatch(OF_FLEET, fleet, event);
+    }),
   "([a-f]) (.+)": (fleet, id, event) => dispatch(OF_SITE, fleet.site(id), event),
   "(v\\S+) (.+)": ({ hub }, name, property) => hub.publish({ ...hub.version(name), ...lookUp(PROPERTIES, property) }),
   "(\\w+) names (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
     hub.commitFile(rollout, name, settings.split(" ").slice(1)),
   "(\\w+) completes (.+)": (fleet, rollout, file) => fleet.complete(rollout, file),
   "(\\w+) loses its file": ({ hub }, rollout) => hub.deleteFile(rollout),
+  "(\\w+) gets its file back": ({ hub }, rollout) => hub.restoreFile(rollout),
+  "(\\w+) is renamed (\\w+)": ({ hub }, from, to) => hub.renameFile(from, to),
+  "the mirror lacks (\\S+)": ({ hub }, name) =>
+    Object.assign(hub.overrides, { unavailable: new Set([hub.version(name).digest]) }),
+  "the hub blames (\\S+) for crashes": ({ hub }, name) => hub.blame(name),
   "the repository is emptied": ({ hub }) => Object.assign(hub.overrides, { published: new Map() }),
   "sites follow": (fleet) => fleet.follow(),
   "(\\S+) pass": ({ hub }, duration) => {

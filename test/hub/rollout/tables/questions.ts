@@ -40,6 +40,10 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   says: ({ status }) => describeStatus(status),
   stable: ({ standing: { stable } }) =>
     words([nameOf(stable?.target), stable?.isStopped && "stopped", stable?.pausedBy && "paused"]),
+  "also has stable": ({ standing }) => words(standing.otherStables ?? []),
+  serves: ({ standing }) => words([...(standing.serves ?? [])].toSorted()),
+  plans: ({ run }) => words(run.plan.waves.flatMap(({ sites }) => sites).toSorted()),
+  "leaves out": ({ run }) => words(run.plan.left.map(({ site, why }) => `${site}: ${why}`)),
   candidate: ({ standing }) => nameOf(standing.candidate?.target),
   allows: ({ run, blockers, standing }) =>
     words(availableVerbs(run, blockers, standing).verbs.map(({ verb, blocker }) => blocker === null && verb)),
@@ -55,6 +59,13 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
 export function answer(fleet: TableFleet, question: string): string {
   const { hub } = fleet;
   if (question === "news") return words(hub.news);
+  if (question === "rollouts")
+    return words(
+      hub
+        .standings()
+        .map(({ rollout }) => rollout)
+        .toSorted(),
+    );
   if (question === "archive") return words([...hub.archive.keys()].toSorted());
   const [, subject = "", about = "", within = "north"] = /^(\S+) (.+?)(?: in (\S+))?$/.exec(question) ?? [];
   if (subject.length === 1) return lookUp(OF_SITE, about)(fleet.site(subject), within);

@@ -1,7 +1,9 @@
 import { expect } from "vitest";
 import type { Target } from "../../../../hub/common/waves/plan.ts";
+import { pauseRuns } from "../../../../hub/crashes/crash-pause.ts";
 import { type Decision, type DecisionInput, decide } from "../../../../hub/engine/decide.ts";
 import type { RolloutChange } from "../../../../hub/engine/rollout-changes.ts";
+import { versionKey } from "../../../../hub/fleet/commits.ts";
 import { applyVerb, supersededBy } from "../../../../hub/rollout/apply-verb.ts";
 import type { ArchivedRun } from "../../../../hub/rollout/archived-run.ts";
 import { resumeCatchUp } from "../../../../hub/rollout/catch-up.ts";
@@ -27,6 +29,8 @@ export class TableHub extends FakeHub {
   /** The store keeps the whole of each run that has left the hub's memory. */
   readonly #stored = new Map<string, Run>();
   readonly #starts = new Map<string, Start>();
+  /** Collects the changes of a commit that has several. */
+  #commit: RolloutChange[] | undefined;
 
   constructor() {
     super();
@@ -58,15 +62,40 @@ export class TableHub extends FakeHub {
     const spec = specOf(Object.assign(file, ...settings.map((setting) => lookUp(SETTINGS, setting))));
     const seen = { name, commit: `${this.now}`, sha256: "seed", version: target.version, refused: null };
     const start: Start = { kind: "start", seen, target, order: { spec }, wentUp: false, where: (pointer) => pointer };
-    this.#starts.set(name, start);
-    this.settle({ changes: [start] });
-    const refusal = this.files.get(name)?.refused;
-    if (refusal) throw new AppError("usage", refusal);
+    this.#changeFile(start);
   }
 
   deleteFile(name: string): void {
     const seen = { name, commit: `${this.now}`, sha256: null, version: null, refused: null };
-    this.files = new Map(this.files).set(name, seen);
+    this.#changeFile({ kind: "stopped", seen, message: "deleted", code: null });
+  }
+
+  restoreFile(name: string): void {
+    this.#changeFile({ kind: "restored", seen: (this.#starts.get(name) as Start).seen });
+  }
+
+  renameFile(from: string, name: string): void {
+    const start = this.#starts.get(from) as Start;
+    this.inOneCommit(() => {
+      this.deleteFile(from);
+      this.#changeFile({ ...start, seen: { ...start.seen, name } });
+    });
+  }
+
+  /** The hub reads all changes of files that `change` makes at once. */
+  inOneCommit(change: () => void): void {
+    const changes: RolloutChange[] = (this.#commit = []);
+    change();
+    this.#commit = undefined;
+    this.settle({ changes });
+    const refusal = changes.map(({ seen }) => this.files.get(seen.name)?.refused).find(Boolean);
+    if (refusal) throw new AppError("usage", refusal);
+  }
+
+  #changeFile(change: RolloutChange): void {
+    if (this.#commit === undefined) return this.inOneCommit(() => this.#changeFile(change));
+    if (change.kind === "start") this.#starts.set(change.seen.name, change);
+    this.#commit.push(change);
   }
 
   start(rollout: string): void {
@@ -93,6 +122,13 @@ export class TableHub extends FakeHub {
     const run = resumeCatchUp(rollout, this.facts());
     if (run === null) throw new AppError("usage", "the catching up is not paused");
     this.settle({ runs: [run] });
+  }
+
+  /** The tests in test/hub/crashes check when the hub blames a version. */
+  blame(name: string): void {
+    const blame = { isImprovement: false, wayBack: { kind: "none", code: "not-found" } } as const;
+    const entry = { version: versionKey(this.version(name)), name, since: this.now, rollouts: [], blame };
+    this.settle({ runs: pauseRuns([{ ...entry, state: "open" }], [...this.runs.values()]).runs });
   }
 
   /** Decides from what has changed, and stores the decision. */

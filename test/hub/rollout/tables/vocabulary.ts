@@ -12,6 +12,11 @@ const FIRST_WAVE = { name: "lab", sites: { id: "a" } };
 export const SETTINGS: Readonly<Record<string, object>> = {
   everywhere: { sites: {} },
   "only-a": { sites: { id: "a" } },
+  northern: { sites: { region: "north" } },
+  western: { sites: { region: "west" } },
+  "only-b": { sites: { id: "b" } },
+  "not-a": { sites: { matchExpressions: [{ key: "id", operator: "NotIn", values: ["a"] }] } },
+  exclusive: { exclusive: true },
   "only-c": { sites: { id: "c" } },
   canary: { waves: [FIRST_WAVE] },
   soaking: { waves: [{ ...FIRST_WAVE, soak: "30d" }] },
@@ -36,6 +41,7 @@ export const SETTINGS: Readonly<Record<string, object>> = {
   "after-south": { after: [{ rollout: "south" }] },
   "after-west": { after: [{ rollout: "west" }] },
   "an-hour-after-south": { after: [{ rollout: "south", soak: "1h" }] },
+  "pausing-for-crashes": { crashes: "pause" },
   emergency: { lane: "emergency" },
 };
 
