@@ -56,9 +56,9 @@
       expect: { b is: deferred, b is assigned: v2 }
     - rule: Such a site keeps its wave from passing, even if the wave has its quorum
       when: north names v2 half-present, a commits, b has a conflict
-      expect: { north is: rolling, north says: /cannot pass.*another bundle/ }
+      expect: { north is: rolling, north says: /cannot pass.*another bundle.*\bb\b/ }
     - rule: A wave that allows a failure also passes without such a site
-      when: north names v2 half-present tolerant, a commits, b has a conflict
+      when: north names v2 half-present tolerant, b has a conflict, a commits
       expect: { north is: completed }
     - rule: Such a site goes on without a person when the conflict has ended
       when: north names v2, a commits, b has a conflict, b commits

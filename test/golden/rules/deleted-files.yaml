@@ -226,3 +226,66 @@
     - rule: An inherited version above that of the file is not stable
       when: north loses its file, south loses its file, all names v2+5 everywhere soaking, all names v1 everywhere soaking
       expect: { all stable: v1, all also has stable: nothing }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: A rollout that has ended refuses the commands for a run
+      when: north is renamed east, retry north
+      expect: { refusal: "/rollout north has ended, because its file was deleted/" }
+    - rule: Its last run keeps its phase, and its end is announced only once
+      when: north is renamed east, north loses its file, c opens
+      expect: { north is: completed, news: "/^(?!.*has ended)/" }
+    - rule: A rollout without a file offers `abort` once
+      when: north names v2, north loses its file
+      expect: { north allows: "/^(?!.*abort.*abort).*abort/" }
+    - rule: A deleted file ends when a later run has begun at all its sites
+      when: c opens in the south, south completes v1, lab completes v3 only-a, lab loses its file, south names v3+5 everywhere
+      expect: { rollouts: north south }
+    - rule: It does not end while that run waits to begin
+      when: lab completes v3 only-a, lab loses its file, the fleet is paused, north names v2
+      expect: { rollouts: lab north }
+    - rule: Each of two deleted files serves its own sites
+      when: c opens in the south, south completes v1, north loses its file, south loses its file
+      expect: { north serves: a b, south serves: c }
+    - rule: A deleted file does not inherit from another deleted file
+      when: east names v2 northern soaking, in one commit east loses its file and north loses its file
+      expect: { east inherits: nothing }
+    - rule: A rollout that waited for its first run inherits without a new run
+      when: north names v2 soaking, east names v3 northern nightly, north loses its file
+      expect: { east inherits: north, rollouts: east }
+    - rule: A copy with runs of its own keeps going, whatever the old file's run did
+      when: east completes v2 northern, north names v3 soaking, pause north, east names v3 northern, north loses its file
+      expect: { east is blocked by: nothing }
+    - rule: "`start` under the new name does not take over the pause of the old one"
+      when: north names v2, pause north, east names v2 northern, abort east, north loses its file, start east
+      expect: { east is blocked by: nothing }
+    - rule: The pause of a run of site records holds under a new name
+      when: a has a new secret, start north --records-only, pause north, north is renamed east
+      expect: { east is blocked by: person }
+    - rule: A stop that a person has lifted stays lifted under a new name
+      when: north names v2 soaking, revert north, start north, north is renamed east
+      expect: { east is stopped: "no", a gets: v2 }
+    - rule: Values that were stopped only in the old rollout stay stopped under the new name
+      when: north completes v1+5, north completes v1+6, north names v1+5, sites follow, north is renamed east, a installs v1+6 by USB
+      expect: { a gets: v1+5 }
+    - rule: A rollout that waits for the new name sees what the old name has completed
+      when: in one commit north loses its file and south names v2 northern soaking, c opens in the west, west names v1 after-south
+      expect: { c gets: v1 }
+    - rule: It does not see what an unrelated rollout has completed
+      when: in one commit north loses its file and south names v2 northern soaking, c opens in the west, d opens in the west, kiosk completes v3 only-c, west names v3 after-south
+      expect: { west is blocked by: after }
+    - rule: A new name for a run that has stepped back and completed is still a return
+      when: north completes v2, north names v1, sites follow, north is renamed east
+      expect: { east is a return: "yes" }
+    - rule: One commit that renames the file and goes up is no return
+      when: north completes v3, north names v1, in one commit north loses its file and east names v2 northern
+      expect: { east is a return: "no" }
+    - rule: Merged files that were both stopped do not take over one of the stops
+      when: c opens in the south, south completes v1, north names v2, south names v2, abort north, abort south, in one commit north loses its file and south loses its file and all names v2 everywhere
+      expect: { all is: paused, all is blocked by: /stopped/ }
+    - rule: A site that has moved to a rollout which the successor does not touch rolls back with it
+      when: north completes v2, c opens in the west, west completes v1, north is renamed east, b moves west, revert east
+      expect: { b gets: v1 }
+    - rule: An inherited version above that of the successor's file is not given to a new site
+      when: north completes v3, in one commit north loses its file and east names v2 northern nightly, c opens
+      expect: { c gets: v1 }

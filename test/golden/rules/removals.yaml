@@ -88,3 +88,15 @@
     - rule: A rollout that is not exclusive loses its sites to the same run
       when: kiosk completes v1+6 only-b, c opens, north names v2
       expect: { b gets: v2, north plans: b c }
+
+- given: a opens, b opens, c opens in the west, all completes v1 everywhere, v4 removes the bundle, west completes v4 exclusive
+  rules:
+    - rule: Two exclusive rollouts follow the usual order, and the later run plans the site
+      when: all names v5 everywhere exclusive
+      expect: { all plans: a b c }
+    - rule: A site that leaves the removal gets the bundle with its newest site record
+      when: c has a new secret, c moves north
+      expect: { c gets: "v1#2" }
+    - rule: A removal without a file still removes the bundle at a site that it had planned
+      when: d opens in the south, d commits, d leaves, d moves west, west names v4 exclusive prepared, west loses its file
+      expect: { west serves: c d }

@@ -205,3 +205,36 @@
     - rule: Stopped values do not keep a file from stepping back to good values
       when: north completes v2, north names v1
       expect: { a gets: v1 }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: A version that crashes pauses its run, and `resume` ends that pause
+      when: north names v2 soaking pausing-for-crashes, the hub blames v2 for crashes, resume north
+      expect: { north is: rolling, north is blocked by: nothing }
+    - rule: Failures of late sites have another reason
+      when: b leaves, north completes v2, b returns, b fails
+      expect: { news: "/no further site catches up to 1.2.0, because too many have failed/" }
+    - rule: A retry that waits for its window keeps its wave from passing
+      when: north names v2 at-noon half-present, a commits, b fails, 3h pass, retry north
+      expect: { b is: deferred, north is: rolling }
+    - rule: New values undo the promotion of the wave that gets them, and of no earlier one
+      when: c opens, c commits, north names v2 three-waves, promote north --wave lab, b commits, b has a new secret
+      expect: { b gets: "v2#2", c gets: nothing, north says: /"early"/ }
+    - rule: A site that times out after it has committed the version has broken
+      when: c opens, c commits, north names v2 three-waves, a commits, a falls ill, b commits, 2h pass
+      expect: { c gets: nothing, north is: paused }
+    - rule: A site that a person skips no longer keeps an earlier wave closed
+      when: c opens, c commits, north names v2 three-waves, a commits, a falls ill, b commits, skip north --site a
+      expect: { c gets: v2 }
+    - rule: Neither does a site whose reports may come from a copy of its disk
+      when: c opens, c commits, north names v2 three-waves, a commits, a falls ill, b commits, a is cloned
+      expect: { c gets: v2 }
+    - rule: A broken site stays broken through a retry
+      when: c opens, c commits, north names v2 three-waves, a commits, a falls ill, 2h pass, retry north, b commits
+      expect: { c gets: nothing }
+    - rule: A promotion waives the broken sites of earlier waves
+      when: c opens, c commits, north names v2 three-waves, a commits, a falls ill, promote north --wave early
+      expect: { c gets: v2 }
+    - rule: A rollback that is under way is not repeated from the backup of a restored hub
+      when: north completes v2, revert north, a begins, the hub is restored
+      expect: { a is assigned: /ended/ }

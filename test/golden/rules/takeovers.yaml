@@ -10,6 +10,17 @@
     - rule: The run does not complete while a takeover waits
       when: a commits
       expect: { north status: approval }
+    - rule: A run names the sites that need an approval
+      expect: { north asks to approve: b }
+    - rule: A reverted run needs no approval
+      when: revert north
+      expect: { north asks to approve: nothing }
+    - rule: Neither does a run that a newer one has replaced
+      when: north names v2 guarded
+      expect: { north-1 asks to approve: nothing }
+    - rule: A site that has lost its disk is no takeover, even if a new version is under way
+      when: a commits, north names v2 guarded, a loses its disk, a would change 1 value
+      expect: { north asks to approve: nothing }
     - rule: An approval allows the takeover
       when: approve north as bob
       expect: { b gets: v1 }

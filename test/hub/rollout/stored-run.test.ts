@@ -38,6 +38,14 @@ it.each([
   "north completes v2, north names v1",
   "north names v2 prepared one-by-one nightly, abort north",
   "a has a new record, a is redeployed",
+  "north is renamed east",
+  "north names v2, revert north, north is renamed east",
+  "north names v2, abort north, north is renamed east",
+  "a has a new secret, start north --records-only",
+  "north names v2, a fails, retry north",
+  "north names v2 three-waves, a commits, a falls ill",
+  "north names v2, a has a conflict",
+  "north names v2 prepared, a is not ready",
 ])("after `%s`, storing the facts as JSON changes nothing", (events) => {
   const { hub } = fleetAfter(`a opens, b opens, north completes v1, ${events}`);
   const runs = [...hub.runs.values()].map((run) => changesToStore(run, undefined));

@@ -107,7 +107,10 @@ describe("a site that was unhealthy before", () => {
 
   it("is not excused by the explanation of another version", () => {
     const scenario = fleetOf(4, 1);
-    after(scenario, `rollout v2; step; ${each(["s-1"], FAILS_AGAIN)}; step; report s-1 reverted v1 failed=unhealthy sick=till`);
+    after(
+      scenario,
+      `rollout v2; step; ${each(["s-1"], FAILS_AGAIN)}; step; report s-1 reverted v1 failed=unhealthy sick=till`,
+    );
     after(scenario, "rollout v3");
     const others = each(sitesOf(4).slice(1), "report ID committed v3 healthy=600");
     expect(after(scenario, `${others}; ${each(["s-1"], GIVES_UP)}`)).toContain("The run waits for s-1");

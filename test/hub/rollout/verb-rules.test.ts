@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
 import { withApproval } from "../../../hub/rollout/approvals.ts";
 import type { Run } from "../../../hub/rollout/run.ts";
-import { refusalReason, type VerbCommand } from "../../../hub/rollout/verb-rules.ts";
+import { approvesTakeovers } from "../../../hub/rollout/takeover.ts";
+import { availableVerbs, refusalReason, type VerbCommand } from "../../../hub/rollout/verb-rules.ts";
 import { memberOf, runOf, specOf } from "./samples.ts";
+import { fleetAfter } from "./tables/events.ts";
 
 const spec = specOf({ lane: "emergency", waves: [{ name: "lab", take: 1 }] });
 const RUN = runOf([memberOf("a"), memberOf("b")], { spec, startedBy: "ada", author: "Bob <bob@example.com>" });
@@ -26,4 +28,23 @@ it.each<[string, Partial<VerbCommand>, RegExp | null]>([
 it("one person cannot approve twice under two names", () => {
   const once = withApproval(RUN, { who: "carol", aliases: ["c@example.com"], reason: "good" }, 0);
   expect(withApproval(once, { who: "c@example.com", reason: "good" }, 0).approvals).toHaveLength(1);
+});
+
+it.each([
+  ["with a site, approves its takeover", "guarded, a would change 1 value", { site: "a" }, true],
+  ["with a site, is about a takeover even if none waits", "guarded", { site: "a" }, true],
+  ["alone, approves the takeovers that wait", "guarded, a would change 1 value", {}, true],
+  ["alone, is about the wave if no takeover waits", "guarded", {}, false],
+  ["with a wave, approves no takeover", "guarded, a would change 1 value", { wave: "rest" }, false],
+  ["in a run that guards no takeovers, approves none", "prepared, a would change 1 value", { site: "a" }, false],
+])("`approve` %s", (_, events, options, expected) => {
+  const { hub } = fleetAfter(`a opens, north names v1 ${events}`);
+  expect(approvesTakeovers(hub.run("north"), { verb: "approve", ...options })).toBe(expected);
+});
+
+it("a completed run offers `resume` only while its version has crashes that a person can accept", () => {
+  const run = fleetAfter("a opens, north completes v1").hub.run("north");
+  const verbs = (hasCrashes: boolean) => availableVerbs(run, [], undefined, hasCrashes).verbs.map(({ verb }) => verb);
+  expect(verbs(true)).toContain("resume");
+  expect(verbs(false)).not.toContain("resume");
 });

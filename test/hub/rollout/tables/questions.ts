@@ -3,6 +3,7 @@ import { rollbackPreview } from "../../../../hub/rollout/revert.ts";
 import { describeStatus } from "../../../../hub/rollout/run-status.ts";
 import type { Standing } from "../../../../hub/rollout/standing.ts";
 import type { RunState } from "../../../../hub/rollout/step.ts";
+import { unapprovedSites } from "../../../../hub/rollout/takeover.ts";
 import { availableVerbs } from "../../../../hub/rollout/verb-rules.ts";
 import type { Assignment } from "../../../../shared/messages/assignment.ts";
 import type { TableFleet } from "./events.ts";
@@ -44,6 +45,8 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   serves: ({ standing }) => words([...(standing.serves ?? [])].toSorted()),
   plans: ({ run }) => words(run.plan.waves.flatMap(({ sites }) => sites).toSorted()),
   "leaves out": ({ run }) => words(run.plan.left.map(({ site, why }) => `${site}: ${why}`)),
+  "asks to approve": ({ run }) => words(unapprovedSites(run)),
+  inherits: ({ run }) => words(Object.keys(run.inherits ?? {}).toSorted()),
   candidate: ({ standing }) => nameOf(standing.candidate?.target),
   allows: ({ run, blockers, standing }) =>
     words(availableVerbs(run, blockers, standing).verbs.map(({ verb, blocker }) => blocker === null && verb)),
