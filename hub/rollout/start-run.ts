@@ -11,7 +11,7 @@ import { completionsOf, type History, stopsReaching } from "./history.ts";
 import { withBrokenSitesKept } from "./keep-broken-sites.ts";
 import { withInherited } from "./lineage.ts";
 import { planOwnSites } from "./planned-sites.ts";
-import { isFinal, isUnrevertedReturn, type Run, withoutPauses } from "./run.ts";
+import { isFinal, isUnrevertedReturn, isWhollyReverted, type Run, withoutPauses } from "./run.ts";
 import { nextRunId } from "./run-id.ts";
 import { itemOf, siteState } from "./sites/evidence.ts";
 import { ProgressMap } from "./sites/progress-map.ts";
@@ -56,7 +56,7 @@ export function startRun(
   const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : 0;
   const isReturn = isStepBack && (hasCompleted(past, history) || provenFrom === 0);
   const had = continued === undefined ? sitesWith(past, facts, fleet) : continued.plan.had;
-  const repeats = continued === undefined ? repeatedFor(past, history, had, members) : continued.repeats;
+  const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : continued.repeats;
   const ran = isReturn ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
   const lifts = liftsStops
     ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
@@ -158,11 +158,16 @@ function sitesWith(
 
 function repeatedFor(
   order: Pick<Run, "rollout" | "target" | "reason">,
+  last: Run | undefined,
   history: History,
   had: Plan["had"],
   members: ReadonlyMap<string, FleetMember>,
 ): Run["repeats"] {
-  if (!hasCompleted(order, history)) return undefined;
+  if (!hasCompleted(order, history)) {
+    // An automatic revert has stopped the version at the new sites, but it is still the stable one.
+    const isStillStable = last?.repeats === "sites" && !isWhollyReverted(last);
+    return isStillStable && versionKey(last.target) === versionKey(order.target) ? "sites" : undefined;
+  }
   const hasNewRecord = Object.entries(had ?? {}).some(([site, record]) => members.get(site)?.record !== record);
   // Only a run that a person began with `start` has a reason.
   return order.reason !== undefined && hasNewRecord ? "records" : "sites";

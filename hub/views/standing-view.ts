@@ -7,7 +7,7 @@ import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { isForCrashes, isStopped } from "../rollout/run.ts";
 import { runNumber } from "../rollout/run-id.ts";
-import { joinSentences } from "../rollout/sentences.ts";
+import { joinSentences, MAX_NAMES } from "../rollout/sentences.ts";
 import type { BehindReason, Standing } from "../rollout/standing.ts";
 import { command } from "./behind-reasons.ts";
 import { siteExplanation } from "./failure-reasons.ts";
@@ -17,6 +17,7 @@ type Warning = (RolloutWarning & { code: RolloutWarningCode }) | null;
 
 /** A single superseded version is an ordinary fix, so the warning needs this many in a row. */
 const OUTRUN_VERSIONS = 2;
+const MAX_SERVED_NAMES = 5;
 
 export function standingView(standing: Standing, snapshot: Snapshot): StandingView {
   // The advice of the other warnings needs a file.
@@ -56,11 +57,12 @@ export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warnin
     code: "catch-up-paused",
     title: `Catching up to ${bundle} ${version} is paused in rollout ${rollout}`,
     message: joinSentences([
-      `The stable version failed at ${listFirst(failed, 3) || "too many late sites"}`,
+      `The stable version failed at ${listFirst(failed, MAX_NAMES) || "too many late sites"}`,
       cause !== null && `${failed[0]} reports: ${cause}`,
       waitingSites(standing, "failures"),
     ]),
     next: `Release a fix, or let the other sites catch up with ${command(`rollout resume ${rollout}`)}.`,
+    sites: failed.slice(0, MAX_NAMES),
   };
 }
 
@@ -73,11 +75,12 @@ function deletedFile({ rollout, bundle, stable, serves = new Set() }: Standing):
     code: "file-deleted",
     title: `Rollout ${rollout} has no file, but still serves ${formatCount(sites.length, "site")}`,
     message: joinSentences([
-      `rollouts/${rollout}.yaml was deleted, and no other rollout has taken over ${listFirst(sites, 5) || "its sites"}`,
+      `rollouts/${rollout}.yaml was deleted, and no other rollout has taken over ${listFirst(sites, MAX_SERVED_NAMES) || "its sites"}`,
       effect,
       stable && !stable.target.removes && `A new site that the file selected still gets ${stable.target.version}`,
     ]),
     next: `Restore the file, select these sites in another file, or end the rollout with ${command(`rollout abort ${rollout}`)}.`,
+    sites: sites.slice(0, MAX_SERVED_NAMES),
   };
 }
 
@@ -100,7 +103,7 @@ function stoppedStable(standing: Standing): Warning {
 
 function waitingSites({ behind }: Standing, reason: BehindReason): string | null {
   const sites = [...behind].flatMap(([site, each]) => (each.reason === reason ? site : []));
-  return sites.length === 0 ? null : `${listFirst(sites, 3)} ${sites.length === 1 ? "stays" : "stay"} behind`;
+  return sites.length === 0 ? null : `${listFirst(sites, MAX_NAMES)} ${sites.length === 1 ? "stays" : "stay"} behind`;
 }
 
 /** Such a run is not paused, because it begins by itself if the other rollout tries again. */

@@ -81,6 +81,7 @@ it("lists the Pods of each workload, with the words of the scheduler and the kub
       return [below.length, below.filter(({ health }) => health === undefined).length];
     });
     const isScheduled = found.get(`apps/v1 Deployment ${SHOP}/nowhere`)?.[0]?.reason !== undefined;
+    const hasEnded = found.get(`batch/v1 Job ${SHOP}/once`)?.[0]?.phase === "Succeeded";
     const wanted = [
       [3, 3],
       [1, 1],
@@ -89,7 +90,7 @@ it("lists the Pods of each workload, with the words of the scheduler and the kub
       [1, 0],
       [1, 0],
     ];
-    return isScheduled && JSON.stringify(counts) === JSON.stringify(wanted) && found;
+    return isScheduled && hasEnded && JSON.stringify(counts) === JSON.stringify(wanted) && found;
   }, "the controllers, the scheduler and the nodes are done");
   const [done] = pods.get(`batch/v1 Job ${SHOP}/once`) ?? [];
   expect([done?.phase, done?.reason]).toEqual(["Succeeded", undefined]);

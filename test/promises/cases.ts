@@ -110,6 +110,17 @@ export const CASES: readonly Case[] = [
     ends: { spare: "v3 (crashed)", others: "v3" },
   },
   {
+    name: "the stable version stays stable when a second attempt fails at the new site, too",
+    sequence: "completed, revertAll: widen, start",
+    ends: { spare: "v3 (crashed)", others: "v3" },
+  },
+  {
+    name: "a site that fails to install the stable version again is named once",
+    sequence: "completed, pause: sites return, canary breaks, disks are lost",
+    ends: { others: "v3" },
+    shows: /needs you:\n.*Catching up to pos v3 is paused(?![^]*1 site unhealthy)/,
+  },
+  {
     name: "revertAll does not return to a version that the file went back from",
     sequence: "completed, revertAll: sites return, release, wait, wait, git revert, wait, wait, widen",
     ends: { spare: "v3 (crashed)", others: "v4 > v3" },

@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { count, dnsLabel, timestamp, variableValues, version } from "../../../shared/documents/schema-types.ts";
+import { count, dnsLabel, siteId, timestamp, variableValues, version } from "../../../shared/documents/schema-types.ts";
 
 /**
  * These schemas describe a rollout's stable version and candidate, and the sites that run neither
@@ -31,7 +31,17 @@ export const ROLLOUT_WARNINGS = [
   "file-deleted", // the rollout has no file any more, but still serves sites
 ] as const;
 
-const rolloutWarning = z.object({ code: z.string(), title: z.string(), message: z.string(), next: z.string() });
+const rolloutWarning = z.object({
+  code: z.string(),
+  title: z.string(),
+  message: z.string(),
+  next: z.string(),
+  /**
+   * Lists the first few sites that `message` names for another reason than being behind. Hubs
+   * before 0.7.0 leave it out.
+   */
+  sites: z.exactOptional(z.array(siteId)),
+});
 
 const versionOfRun = z.object({ run: dnsLabel, version, values: variableValues });
 

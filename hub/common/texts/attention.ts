@@ -114,9 +114,9 @@ export function pausedFleet({ paused, freezes = [] }: FleetView): AttentionItem[
 
 export function rolloutWarnings({ rollouts, sites: all }: FleetView): AttentionItem[] {
   return rollouts.flatMap(({ name, warnings = [] }) =>
-    warnings.map(({ code, title, message, next }) => {
+    warnings.map(({ code, title, message, next, sites: named = [] }) => {
       const sign = code === CATCH_UP_PAUSED ? BAD : WARN;
-      const sites = sitesBehind(all, name, BEHIND_IN_WARNING.get(code) ?? []);
+      const sites = [...new Set([...named, ...sitesBehind(all, name, BEHIND_IN_WARNING.get(code) ?? [])])];
       return {
         key: `${code} ${name}`,
         sign,
@@ -133,8 +133,11 @@ export function rolloutWarnings({ rollouts, sites: all }: FleetView): AttentionI
 
 /** Returns the sites whose failure is told by the item of a run or of a rollout. */
 function toldFailures({ runs, rollouts, sites }: FleetView): ReadonlySet<string> {
-  const paused = rollouts.filter(({ warnings }) => warnings?.some(({ code }) => code === CATCH_UP_PAUSED));
-  return new Set([...runs.flatMap(failedSites), ...paused.flatMap(({ name }) => sitesBehind(sites, name, ["failed"]))]);
+  const late = rollouts.flatMap(({ name, warnings }) => {
+    const paused = warnings?.find(({ code }) => code === CATCH_UP_PAUSED);
+    return paused === undefined ? [] : [...(paused.sites ?? []), ...sitesBehind(sites, name, ["failed"])];
+  });
+  return new Set([...runs.flatMap(failedSites), ...late]);
 }
 
 /** Returns the sites whose failures have paused the run. */

@@ -238,3 +238,15 @@
     - rule: A rollback that is under way is not repeated from the backup of a restored hub
       when: north completes v2, revert north, a begins, the hub is restored
       expect: { a is assigned: /ended/ }
+
+- given: a opens, north completes v1, north completes v2, b opens in the south, north names v2 everywhere revertAll, b fails
+  rules:
+    - rule: The stable version stays stable if it fails at a new site once more after `start`
+      when: start north, b fails, c opens
+      expect: { north stable: v2 stopped, a gets: nothing, c gets: v2 }
+    - rule: After a person's revert, `start` brings a new candidate
+      when: revert north, sites follow, start north, a commits, b fails
+      expect: { north stable: v1, a gets: v1 }
+    - rule: Another version is a new candidate, too
+      when: north names v3 everywhere revertAll, a commits, b fails
+      expect: { a gets: v2, north stable: v2 stopped }
