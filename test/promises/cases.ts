@@ -115,6 +115,11 @@ export const CASES: readonly Case[] = [
     ends: { spare: "v3 (crashed)", others: "v3" },
   },
   {
+    name: "a new hub cannot tell that an earlier name is a step back, so its stable version stays",
+    sequence: "ready, pause: release, wait, release, new hub, wait, fleet resume, wait, git revert",
+    ends: { others: "v3" },
+  },
+  {
     name: "a site that fails to install the stable version again is named once",
     sequence: "completed, pause: sites return, canary breaks, disks are lost",
     ends: { others: "v3" },

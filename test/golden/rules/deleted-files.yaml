@@ -289,3 +289,12 @@
     - rule: An inherited version above that of the successor's file is not given to a new site
       when: north completes v3, in one commit north loses its file and east names v2 northern nightly, c opens
       expect: { c gets: v1 }
+    - rule: A new name does not count as a new start among rollouts for the same sites
+      when: lab completes v1+5 only-a, north is renamed east, a loses its disk
+      expect: { a gets: v1+5, a is assigned by: /^lab/ }
+    - rule: A deleted file ends when a rollout that does not inherit from it has begun at its sites
+      when: lab completes v3 only-a, lab loses its file, v4 removes the bundle, gone names v4 only-a
+      expect: { rollouts: gone north }
+    - rule: It goes on while that rollout has not begun
+      when: lab completes v3 only-a, lab loses its file, v4 removes the bundle, the fleet is paused, gone names v4 only-a
+      expect: { lab serves: a }

@@ -210,7 +210,7 @@
   rules:
     - rule: A version that crashes pauses its run, and `resume` ends that pause
       when: north names v2 soaking pausing-for-crashes, the hub blames v2 for crashes, resume north
-      expect: { north is: rolling, north is blocked by: nothing }
+      expect: { north is: rolling, north has paused for: nothing }
     - rule: Failures of late sites have another reason
       when: b leaves, north completes v2, b returns, b fails
       expect: { news: "/no further site catches up to 1.2.0, because too many have failed/" }
@@ -219,7 +219,13 @@
       expect: { b is: deferred, north is: rolling }
     - rule: New values undo the promotion of the wave that gets them, and of no earlier one
       when: c opens, c commits, north names v2 three-waves, promote north --wave lab, b commits, b has a new secret
-      expect: { b gets: "v2#2", c gets: nothing, north says: /"early"/ }
+      expect: { b gets: "v2#2", c gets: nothing, north has promoted: lab }
+    - rule: New values for the first wave undo its promotion
+      when: north names v2 soaking, a commits, promote north --wave lab, a has a new secret
+      expect: { b gets: nothing, north has promoted: nothing }
+    - rule: A promotion waives no site of the promoted wave itself
+      when: c opens, c commits, north names v2 three-waves, a commits, a falls ill, b commits, b falls ill, promote north --wave early
+      expect: { north has waived: a }
     - rule: A site that times out after it has committed the version has broken
       when: c opens, c commits, north names v2 three-waves, a commits, a falls ill, b commits, 2h pass
       expect: { c gets: nothing, north is: paused }

@@ -73,3 +73,17 @@ it.each([
 ])("%s", (_, events, file, expected) => {
   expect(successionAfter(events, file)).toBe(expected);
 });
+
+const renamedAfter = (events: string) =>
+  fleetAfter(`a opens, b opens, north completes v1, ${events}, north is renamed east`).hub.run("east");
+
+it("a new name for a run that was not stopped has no pause and no stop", () => {
+  const run = renamedAfter("north names v2");
+  expect(["pauses", "stoppedAs", "revert", "abort"].filter((field) => field in run)).toEqual([]);
+});
+
+it("the rollback of a wave does not reach the wave of that number under a new name", () => {
+  const { revert, plan } = renamedAfter("north names v2 canary revertWave, a fails");
+  expect(plan.waves[revert?.covers as number]).toBeUndefined();
+  expect(revert).toBeDefined();
+});

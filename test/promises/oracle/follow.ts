@@ -106,12 +106,21 @@ function commit(past: Past, { rollout, file, refusal }: Commit): void {
   // Taking back values that started no run asks for nothing new.
   const isOther = replaced?.version !== file.version && !undoesRefusedCommit(past, before, file);
   const isDown = replaced !== undefined && stepsBack(past, rollout, replaced, file);
-  if (before !== undefined && isDown) goDown(past, before, file);
+  if (before !== undefined && isDown && !mayFollowHotfix(past, before, files, file)) goDown(past, before, file);
   intent.unpassed.set(rollout, [...(intent.unpassed.get(rollout) ?? []), file]);
   if (refusal !== null) {
     if (before !== undefined) before.badFile = { refused: file };
   } else if (before === undefined || isOther || !isSame(before.file, file)) ask(past, rollout, file, isDown);
   else edit(past, before, file);
+}
+
+/**
+ * With names that are no semantic versions, such as `v4`, a file never steps back from a completed
+ * version to content that is new to the rollout. To a new hub, all earlier content is new.
+ */
+function mayFollowHotfix({ intent }: Past, from: Wish, known: readonly RolloutFile[], to: RolloutFile): boolean {
+  if (to.version.includes(".") || known.some(({ version }) => version === to.version)) return false;
+  return intent.completionsOf(from.file).some(({ rollout, at }) => rollout === from.rollout && !intent.isForgotten(at));
 }
 
 /** Undoing a commit that started no run does not ask for a version that a person had reverted. */

@@ -46,6 +46,9 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   plans: ({ run }) => words(run.plan.waves.flatMap(({ sites }) => sites).toSorted()),
   "leaves out": ({ run }) => words(run.plan.left.map(({ site, why }) => `${site}: ${why}`)),
   "asks to approve": ({ run }) => words(unapprovedSites(run)),
+  "has promoted": ({ run }) => words((run.promotedWaves ?? []).map((index) => run.plan.waves[index]?.name)),
+  "has waived": ({ run }) => words([...run.sites].map(([site, { isWaived }]) => isWaived && site)),
+  "has paused for": ({ run }) => words((run.pauses ?? []).map(({ kind }) => kind)),
   inherits: ({ run }) => words(Object.keys(run.inherits ?? {}).toSorted()),
   candidate: ({ standing }) => nameOf(standing.candidate?.target),
   allows: ({ run, blockers, standing }) =>
