@@ -148,7 +148,7 @@ function failedSites(run: RunView): string[] {
   );
 }
 
-/** The item of a run is about the sites that have stopped the run, and about those that it names. */
+/** The item of a run is about the sites that have stopped it, and about those that it names. */
 function sitesOfItem(run: RunView): string[] {
   const inConflict = run.waves.flatMap(({ sites }) =>
     sites.flatMap(({ site, code }) => (code === "claimed" ? site : [])),
