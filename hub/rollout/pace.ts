@@ -36,9 +36,15 @@ export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: n
   return Math.max(0, Math.min(rampLimit - sitesOnTheirWay(own), concurrent - updating, perMinute - started));
 }
 
-/** In a reverted run, sites that are still updating take no slot from sites that roll back. */
+/**
+ * In a reverted run, sites that are still updating take no slot from sites that roll back. In a
+ * paused run, a site may stay `preparing` until a person resumes, so it takes no slot either.
+ */
 function sitesOnTheirWay({ run, counts }: CountedRun): number {
-  return counts.count(null, [...UPDATING, "preparing"], [run.revert === undefined ? "out" : "rollback"]);
+  const isPaused = (run.pauses ?? []).length > 0;
+  return counts.count(null, isPaused ? UPDATING : [...UPDATING, "preparing"], [
+    run.revert === undefined ? "out" : "rollback",
+  ]);
 }
 
 export function recordAssignments(run: Run, count: number, now: number): Run {

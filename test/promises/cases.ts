@@ -120,6 +120,16 @@ export const CASES: readonly Case[] = [
     ends: { others: "v3" },
   },
   {
+    name: "a run that is paused while sites prepare does not keep the stable version from a new site",
+    sequence: "ready, pause: with prepare, blocked at frail, with one at a time, release",
+    ends: { others: "v2" },
+  },
+  {
+    name: "a restored hub follows a file that has stepped back since the backup",
+    sequence: "completed, revertAll: git revert, fleet pause, restore, secret set",
+    ends: { late: "nothing", others: "v2" },
+  },
+  {
     name: "a site that fails to install the stable version again is named once",
     sequence: "completed, pause: sites return, canary breaks, disks are lost",
     ends: { others: "v3" },

@@ -36,8 +36,10 @@ export function readiness(before: SiteProgress, site: SiteState, context: SiteCo
   if (isReady(run, before, site)) return { outcome: "ready", code: null };
   const hasGivenUp = before.notReady === true && before.code === NO_ANSWER;
   if (context.isBlocked) {
-    // A site cannot answer for a newer record until it is asked again, with a new deadline.
-    const isAsked = (ownValue(member.prepares, run.target.bundle)?.record ?? member.record) >= member.record;
+    // A site cannot answer for a newer record, or if the pause began before its request was sent.
+    // It is asked after the pause, with a new deadline.
+    const request = ownValue(member.prepares, run.target.bundle);
+    const isAsked = request === undefined ? before.outcome !== "preparing" : request.record >= member.record;
     const isKept = isAsked && (KEPT_WHILE_PAUSED.has(before.outcome) || hasGivenUp);
     return isKept ? before : { outcome: "pending", code: null };
   }

@@ -423,3 +423,15 @@
     - rule: A late site with a USB version keeps its record until a person redeploys
       when: b is held, north completes v2, b installs v2 by USB, b has a new record, b is released
       expect: { b gets: nothing }
+
+- given: a opens, b opens, north completes v1, north names v2 prepared one-by-one
+  rules:
+    - rule: A new site waits for the slot of a site that prepares the candidate
+      when: c opens
+      expect: { c gets: nothing }
+    - rule: It gets the stable version if the run is paused meanwhile
+      when: pause north, c opens
+      expect: { c gets: v1 }
+    - rule: A site whose turn comes as the run pauses has no deadline before it is asked
+      when: a is not ready, 2h pass, skip north --site a, resume north
+      expect: { north is: preparing, b prepares: v2, b is: preparing }

@@ -170,22 +170,29 @@ function judgeWaves(past: Past, wish: Wish, step: Step): string | null {
     const signed = past.deeds("new record").find((deed) => deed.site === site && deed.number === held.record);
     if (signed !== undefined && signed.at > wish.completedAt) return "8: a new record reaches a site without a run";
   }
-  // A late site joins the next wave that has not opened, and that can be the first one.
-  const joinedAt = past.selectedSince(site);
-  const isInFirstWave = site === canaryOf(file) || (wish.plannedAt < joinedAt && joinedAt < (wish.openedAt ?? 0));
-  if (file.soakMs === undefined || isInFirstWave) return null;
+  if (file.soakMs === undefined || isInFirstWave(past, wish, site)) return null;
   if (file.needsApproval && !wish.isApproved && wish.completedAt === null)
     return "3: a wave opens without its approval";
   if (isCounted(past, wish, canaryOf(file))) {
-    if (!hasSoaked(past, wish)) return "3: a version skips the soak of its first wave";
+    // A suspended canary is not counted, so another site of its wave may prove the version.
+    const isSuspended = past.lastAt(canaryOf(file), "site suspend") >= 0;
+    const witnesses = isSuspended ? file.sites.filter((each) => isInFirstWave(past, wish, each)) : [canaryOf(file)];
+    if (!witnesses.some((each) => hasSoaked(past, wish, each))) return "3: a version skips the soak of its first wave";
     const canary = past.history(canaryOf(file), held.bundle);
     const isNew = held.secret > (from?.secret ?? 0) && wish.completedAt === null && past.lastAt(site, "lose disk") < 0;
     if (isNew && !canary.some((each) => isCommitted(each) && each.secret >= held.secret))
       return "8: new values reach a site before the first wave";
   }
-  return site === LAST && joinedAt <= wish.plannedAt && file.sites.some((each) => holdsUpLastWave(past, wish, each))
+  const isPlanned = past.selectedSince(site) <= wish.plannedAt;
+  return site === LAST && isPlanned && file.sites.some((each) => holdsUpLastWave(past, wish, each))
     ? "3: the last wave opens, and a site of the wave before is not healthy"
     : null;
+}
+
+/** A late site joins the next wave that has not opened, and that can be the first one. */
+function isInFirstWave(past: Past, { file, plannedAt, openedAt }: Wish, site: string): boolean {
+  const joinedAt = past.selectedSince(site);
+  return site === canaryOf(file) || (plannedAt < joinedAt && joinedAt < (openedAt ?? 0));
 }
 
 /** Whether the gate of its wave waits for this site. */
@@ -202,11 +209,11 @@ export function isCounted(past: Past, wish: Wish, site: string): boolean {
 }
 
 /**
- * Whether the canary has been healthy on the release for the soak, and had it when it was asked for
+ * Whether the site has been healthy on the release for the soak, and had it when it was asked for
  * or later.
  */
-function hasSoaked(past: Past, { file, askedAt }: Wish): boolean {
-  const history = past.history(canaryOf(file), file.bundle);
+function hasSoaked(past: Past, { file, askedAt }: Wish, site: string): boolean {
+  const history = past.history(site, file.bundle);
   return history.some((held, index) => {
     if (!isSame(held, file) || held.healthyAt === null) return false;
     const until = history.slice(index).find((each) => !isSame(each, file))?.at ?? past.now;

@@ -480,6 +480,8 @@ function restore(past: Past, { refusals }: Restore, backup: DatedDeed | undefine
     gaps: [...lost.gaps, { from: backup?.at ?? 0, until: now }],
   });
   intent.completions = lost.completions;
+  // Only what is in the backup waits. A file that has stepped back since is a present wish.
+  for (const each of [...intent.rollbacks, ...intent.pins.values()]) each.waitsForResume = true;
   for (const [rollout, files] of lost.files) {
     const file = files.at(-1);
     const known = intent.files.get(rollout)?.at(-1);
@@ -492,5 +494,4 @@ function restore(past: Past, { refusals }: Restore, backup: DatedDeed | undefine
     wish.pauses.add("restore");
     if (backup === undefined) wish.mayBeOfRecords = true;
   }
-  for (const each of [...intent.rollbacks, ...intent.pins.values()]) each.waitsForResume = true;
 }

@@ -78,7 +78,8 @@ function hasTrouble(past: Past, site: string, history: readonly Held[]): boolean
   if (last === undefined) return false;
   if (last.hasFailed || rollbacksOf(past, site, history).length > 0 || past.intent.pins.has(site)) return true;
   // A new agent installs the version again, and gives it up if the application is still broken.
-  if (past.lastAt(site, "lose disk") >= 0 && isBroken(last, past.now, past.now)) return true;
+  const lostAt = past.lastAt(site, "lose disk");
+  if (lostAt >= 0 && isBroken(last, past.now, lostAt)) return true;
   return [...past.intent.wishes.values()].some(({ file, end, listed }) => {
     if (file.bundle !== last.bundle || !listed.has(site) || (end === null && isSame(last, file))) return false;
     const isBarred = past.cannotRun(site, file) && past.facts.signed.get(file.version)?.notFor !== site;
