@@ -435,3 +435,6 @@
     - rule: A site whose turn comes as the run pauses has no deadline before it is asked
       when: a is not ready, 2h pass, skip north --site a, resume north
       expect: { north is: preparing, b prepares: v2, b is: preparing }
+    - rule: A site that was held before its turn is still shown as held during a pause
+      when: b is held, pause north
+      expect: { b is: held }

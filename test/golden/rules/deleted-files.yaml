@@ -298,3 +298,9 @@
     - rule: It goes on while that rollout has not begun
       when: lab completes v3 only-a, lab loses its file, v4 removes the bundle, the fleet is paused, gone names v4 only-a
       expect: { lab serves: a }
+    - rule: A new name for the stable version repeats it, so an automatic revert keeps it stable
+      when: north is renamed east
+      expect: { east repeats: sites }
+    - rule: A new name with a new version repeats nothing
+      when: north names v2 soaking, in one commit north loses its file and east names v3 northern
+      expect: { east repeats: nothing }

@@ -249,10 +249,10 @@
   rules:
     - rule: The stable version stays stable if it fails at a new site once more after `start`
       when: start north, b fails, c opens
-      expect: { north stable: v2 stopped, a gets: nothing, c gets: v2 }
+      expect: { north repeats: sites, north is: reverted, north stable: v2 stopped, a gets: nothing, c gets: v2 }
     - rule: After a person's revert, `start` brings a new candidate
       when: revert north, sites follow, start north, a commits, b fails
-      expect: { north stable: v1, a gets: v1 }
+      expect: { north repeats: nothing, north stable: v1, a gets: v1 }
     - rule: Another version is a new candidate, too
       when: north names v3 everywhere revertAll, a commits, b fails
-      expect: { a gets: v2, north stable: v2 stopped }
+      expect: { north repeats: nothing, a gets: v2, north stable: v2 stopped }

@@ -49,6 +49,7 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   "has promoted": ({ run }) => words((run.promotedWaves ?? []).map((index) => run.plan.waves[index]?.name)),
   "has waived": ({ run }) => words([...run.sites].map(([site, { isWaived }]) => isWaived && site)),
   "has paused for": ({ run }) => words((run.pauses ?? []).map(({ kind }) => kind)),
+  repeats: ({ run }) => words([run.repeats]),
   inherits: ({ run }) => words(Object.keys(run.inherits ?? {}).toSorted()),
   candidate: ({ standing }) => nameOf(standing.candidate?.target),
   allows: ({ run, blockers, standing }) =>
