@@ -35,6 +35,22 @@ export const FLEET_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "a site that has stopped a run has its other problems in the entry of that run",
+    run: async (stage) => {
+      const scene = paused(Date.now());
+      const hold = { who: "ada", reason: "stock-taking", at: Date.now() - 60_000 };
+      const members = scene.members.map((each) =>
+        each.id === "s-0005" ? { ...each, site: { ...each.site, hold } } : each,
+      );
+      stage.hub.show({ ...scene, members });
+      const page = await stage.open();
+      const entries = page.getByRole("region", { name: "Needs attention" }).locator(".need", { hasText: "s-0005" });
+      await counts(entries, 1);
+      assert.match(await entries.innerText(), /pos 1\.2\.0 is paused[\s\S]*Also at s-0005: .*held: stock-taking/);
+      await stage.shot(page, "other-problems");
+    },
+  },
+  {
     what: "a site is found by its display name, and its page has the address and the machine",
     run: async (stage) => {
       const scene = calm(Date.now());
