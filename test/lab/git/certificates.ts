@@ -9,7 +9,7 @@ export interface Authority {
   issue(hosts: readonly string[], times?: { from: Date; until: Date }): KeyAndCertificate;
 }
 
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 
 export function createAuthority(name = "Lab Authority"): Authority {
   const today = { from: new Date(Date.now() - DAY_MS), until: new Date(Date.now() + DAY_MS) };

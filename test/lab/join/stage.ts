@@ -13,7 +13,7 @@ import { type Fleet, makeFleet } from "../demo/fleet.ts";
 import { type Program, startProgram } from "../demo/program.ts";
 import { ROLLOUT } from "../demo/story.ts";
 import type { Undo } from "../demo/undo.ts";
-import { createAuthority } from "../git/certificates.ts";
+import { createAuthority, DAY_MS } from "../git/certificates.ts";
 import { createRepository } from "../git/repository.ts";
 import { askToJoin, type JoinAnswer, type Machine, newMachine } from "./machine.ts";
 
@@ -64,7 +64,9 @@ export async function joinStage(
   undo.add(() => git.stop());
   const gitUrl = `${String((await git.line((entry) => typeof entry["url"] === "string", 120_000))["url"])}/fleet.git`;
   const port = await freePort();
-  const { cert, key } = createAuthority().issue(["127.0.0.1"]);
+  // A certificate that ends soon would be a fault of the hub in every status.
+  const validity = { from: new Date(Date.now() - DAY_MS), until: new Date(Date.now() + 90 * DAY_MS) };
+  const { cert, key } = createAuthority().issue(["127.0.0.1"], validity);
   writeFileSync(join(dir, "hub.crt"), cert);
   writeFileSync(join(dir, "hub.key"), key, { mode: 0o600 });
   const fleet = await makeFleet({
