@@ -8,7 +8,7 @@ import { delaysOf, type SiteProblem, siteProblems } from "./site-problems.ts";
 
 interface TroubledSite {
   id: string;
-  /** Is the most urgent problem. A site that is only behind for now has none. */
+  /** This is the most urgent problem. It is undefined if the site has only delays. */
   first: SiteProblem | undefined;
   problems: Pick<SiteProblem, "key" | "reason" | "next">[];
 }
