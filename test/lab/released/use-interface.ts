@@ -184,8 +184,8 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
   await until(release === "0.1.0" ? "skerry rollout ls" : `skerry rollout status pos --commit ${commit}`, /pos-\d/);
   const waitEndsAt = performance.now() + RECONNECT_WAIT_MS;
   for (const what of uses) {
-    // The record of this revert has notified sites. No status of this fleet shows the hub's wait.
-    if (release === "0.4.0" && what.includes("rollout revert"))
+    // The records of these reverts have notified sites. No status there shows the hub's wait.
+    if (["0.4.0", "0.6.0"].includes(release) && what.includes("rollout revert"))
       await sleep(Math.max(0, waitEndsAt - performance.now()));
     await use(what);
   }
