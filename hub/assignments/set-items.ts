@@ -182,7 +182,7 @@ function toPrepare(
     ...itemFor(run.id, run.target, member.record, member, facts),
     mode: "prepare",
     run: name,
-    ...(mayGoDown(run, site, facts.history) && { back: true }),
+    ...(mayGoDown(run, site, facts) && { back: true }),
     ...((hadFailed || (progress.retriedAt ?? progress.askedAgain) !== undefined) && { retry: true }),
   };
   return before !== undefined && equalJson(before, next) ? before : next;

@@ -6,7 +6,7 @@ import { compareVersions } from "../common/waves/version-order.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Asked, Assigned } from "../fleet/site.ts";
 import { isStop } from "./blockers.ts";
-import { type BundleFacts, type RunFacts, targetOf } from "./bundle-facts.ts";
+import { type BundleFacts, contentOf, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { completionsOf, type History, stopsReaching } from "./history.ts";
 import { compareRunning, exclusion, isOriginOf, lacksBundle } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
@@ -174,7 +174,7 @@ function revisionFor(applicant: Applicant): Revision {
     record: begun?.record ?? recordToStartWith(applicant),
     run: run.id,
     mayStart: true,
-    mayGoDown: mayGoDown(run, site, facts.history),
+    mayGoDown: mayGoDown(run, site, facts),
     retry,
     startBefore: closesAt === null || closesAt === Number.POSITIVE_INFINITY ? undefined : closesAt,
   };
@@ -226,10 +226,15 @@ export function completedRecord(run: Run, site: SiteState, facts: BundleFacts): 
  * later. The site may have committed such a version of this rollout even if no report shows that.
  * It keeps that version if it is only to catch up, or to get a newer site record.
  */
-export function mayGoDown(run: Run, { item }: SiteState, { rollouts }: History): boolean {
+export function mayGoDown(run: Run, { member, item }: SiteState, { history, hub }: BundleFacts): boolean {
   const { rollout, target, catchUp, keepsVersions } = run;
   const isLater = (pair = target.pair) => compareVersionOrder(pair, target.pair) > 0;
-  return isLater(item?.marks?.[0]) || (!catchUp && !keepsVersions && isLater(rollouts.get(rollout)?.lastPublished));
+  if (isLater(item?.marks?.[0])) return true;
+  if (!catchUp && !keepsVersions && isLater(history.rollouts.get(rollout)?.lastPublished)) return true;
+  // An empty machine reports no marks, but its cluster still has those of a version that it left.
+  const commits = item === undefined ? commitsOf(member.site, target.bundle) : [];
+  const pairs = commits.map(({ digest }) => contentOf(digest, hub)?.pair);
+  return pairs.some(isLater) && !isLater(pairs.at(-1));
 }
 
 /**

@@ -6,6 +6,7 @@ import type { Desired } from "./desired-version.ts";
 import { stopsOf } from "./history.ts";
 import { lacksBundle, stableRunFor } from "./membership.ts";
 import { activePin } from "./pin.ts";
+import { waitsAfterRestore } from "./rollback-plan.ts";
 import { isFinal, isStopped, type Run, rulesOf } from "./run.ts";
 import { holdOfBundle, isUpdating, type SiteState } from "./sites/evidence.ts";
 import type { Behind, BehindReason, Standing } from "./standing.ts";
@@ -76,6 +77,8 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
     return { reason: "pinned" };
   if (site.item === undefined ? desired.reason === "staying" && desired.revision?.mayStart : isUpdating(site.item))
     return UPDATING;
+  if (site.item === undefined && desired.reason === "staying" && waitsAfterRestore(site, facts))
+    return { reason: "restore" };
   if (catchUp !== null && catchUp.waits?.reason !== "candidate") return behindRun(catchUp.stable, catchUp.waits, site);
   if (newest.stage.kind === "completed" && !isStopped(newest)) return behindRun(owner, desired.waits, site);
   if (newest.id === owner.run.id && !owner.blockers.some(isStop)) return behindRun(owner, desired.waits, site);

@@ -7,7 +7,7 @@ import type { ArchivedRun } from "./archived-run.ts";
 import { type Blocker, blockers } from "./blockers.ts";
 import { type History, historyOf } from "./history.ts";
 import { comesAfter, inheritsFrom } from "./lineage.ts";
-import { hasPause, isStopped, type Run, rulesOf } from "./run.ts";
+import { hasPause, isFinal, isStopped, type Run, rulesOf } from "./run.ts";
 import type { SeenRollout } from "./seen-rollout.ts";
 import { type WindowStates, windowsAt } from "./windows.ts";
 
@@ -159,7 +159,9 @@ export function runOfFile(facts: BundleFacts, rollout: string): Run | undefined 
  */
 export function isFromBackup(term: number, rollout: string, facts: BundleFacts): boolean {
   if (term >= facts.hub.term) return false;
-  return facts.hub.restored !== null || hasPause(lastRunOf(facts, rollout) ?? {}, "restore");
+  const last = lastRunOf(facts, rollout);
+  // Nobody can resume a run that was aborted.
+  return facts.hub.restored !== null || (last !== undefined && !isFinal(last) && hasPause(last, "restore"));
 }
 
 /**

@@ -5,7 +5,7 @@ import { isSettled, type ReportItem } from "../../shared/messages/report.ts";
 import { ineligibleReason } from "../common/waves/eligibility.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
-import { versionKey } from "../fleet/commits.ts";
+import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { Commit } from "../fleet/site.ts";
 import type { AnyRun } from "./archived-run.ts";
 import { type BundleFacts, contentOf, type RunFacts, runOfFile } from "./bundle-facts.ts";
@@ -116,11 +116,13 @@ export function exclusion(
 function isAhead(run: Run, site: SiteState, facts: BundleFacts): boolean {
   const { rollout, target } = run;
   if (compareRunning(site, target, facts) <= 0) return false;
-  const [own, version] = [facts.history.rollouts.get(rollout), versionKey(site.item as ReportItem)];
-  const { sent } = site;
+  const [{ member, sent }, item] = [site, site.item as ReportItem];
+  const [own, version] = [facts.history.rollouts.get(rollout), versionKey(item)];
   if (sent && !isServedBy(run, site, facts) && !isOriginOf(run, originOf(version, sent), site, facts)) return true;
-  if (facts.history.lastRuns.has(version)) return own?.versions.has(version) !== true;
-  return compareRunning(site, own?.highest ?? target, facts) > 0;
+  if (!facts.history.lastRuns.has(version)) return compareRunning(site, own?.highest ?? target, facts) > 0;
+  // A rollback may have left the site on this rollout's content, with the values of another one.
+  const alike = commitsOf(member.site, target.bundle).filter(({ digest }) => digest === item.digest);
+  return ![item, ...alike].some((each) => own?.versions.has(versionKey(each)));
 }
 
 /** Most sites run the same few versions, so each pair of version numbers is parsed only once. */

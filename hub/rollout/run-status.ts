@@ -65,7 +65,8 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   queued: ({ run, rollout, site, sites, partial }) => [
     partial
       ? `The run waits for ${run === rollout ? "another run" : run}, which updates some of the same sites`
-      : `The run waits for ${run} of rollout ${rollout}, which updates the same sites (${firstOf([site], sites)})`,
+      : `The run waits for ${run} of rollout ${rollout}, which updates the same sites`,
+    !partial && { text: `They share ${firstOf([site], sites)}`, sites: [site] },
   ],
   paused: ({ why, also = [], finishing, keeping, partial }, { version }) => [
     `Paused ${describePause(why, { version, partial })}`,

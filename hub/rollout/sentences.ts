@@ -7,9 +7,13 @@ export type Sentence = string | SentenceView | null | false | undefined;
 export const MAX_NAMES = 3;
 
 /** Returns a sentence that names the first of these sites, or null if there are none. */
-export function aboutSites(sites: readonly string[], describe: (names: string) => string): SentenceView | null {
+export function aboutSites(
+  sites: readonly string[],
+  describe: (names: string) => string,
+  max: number = MAX_NAMES,
+): SentenceView | null {
   if (sites.length === 0) return null;
-  return { text: describe(listFirst(sites, MAX_NAMES)), sites: sites.slice(0, MAX_NAMES) };
+  return { text: describe(listFirst(sites, max)), sites: sites.slice(0, max) };
 }
 
 /** Ends each sentence with a full stop, unless a reason that a person wrote already ends it. */

@@ -5,10 +5,10 @@ import { ineligibleReason } from "../common/waves/eligibility.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Commit } from "../fleet/site.ts";
 import { isOfFleet } from "./blockers.ts";
-import { type BundleFacts, contentOf, isFromBackup, type RunFacts, targetOf } from "./bundle-facts.ts";
+import { type BundleFacts, contentOf, type RunFacts, targetOf } from "./bundle-facts.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import type { Revision } from "./revision.ts";
-import { lastGoodCommit } from "./rollback-plan.ts";
+import { lastGoodCommit, waitsAfterRestore } from "./rollback-plan.ts";
 import { isStopped, type Run } from "./run.ts";
 import { rolloutOf } from "./run-id.ts";
 import { holdOfBundle, isUpdating, originOf, requestFor, type SiteState } from "./sites/evidence.ts";
@@ -72,7 +72,7 @@ function forEmptyMachine(site: SiteState, facts: BundleFacts): Revision | null {
   const commit = (isTooOld ? commitsOf(member.site, bundle).at(-1) : undefined) ?? good;
   const target = targetOf(commit, sent, facts);
   const isRefused = target === undefined || ineligibleReason(member, target) !== null;
-  const isHeld = holdOfBundle(member.site, bundle) !== null || isFromBackup(0, rolloutOf(sent.run), facts);
+  const isHeld = holdOfBundle(member.site, bundle) !== null || waitsAfterRestore(site, facts);
   return knownRevision(commit, { record: member.record, mayStart: !isRefused && !isHeld }, site, facts);
 }
 

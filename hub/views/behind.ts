@@ -5,7 +5,7 @@ import { NOT_MISSING } from "../common/texts/site-reason.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { itemOf } from "../rollout/sites/evidence.ts";
+import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
 import type { Behind, BehindReason, Standing } from "../rollout/standing.ts";
 import { BEHIND_TEXT } from "./behind-reasons.ts";
 import { siteExplanation } from "./failure-reasons.ts";
@@ -48,11 +48,22 @@ export function behindViews(member: FleetMember, rollouts: readonly LaggingRollo
   return views;
 }
 
+/**
+ * Returns the bundles that are assigned to the site. The hub also names the last known good version
+ * of an empty machine that may not start it, and that counts only during a hold, which explains it.
+ */
+export function assignedBundles({ site, assigned }: FleetMember): string[] {
+  return Object.keys(assigned).filter(
+    (bundle) =>
+      assigned[bundle]?.ended === undefined || itemOf(site, bundle) !== undefined || holdReason(site) !== null,
+  );
+}
+
 /** Explains that the site neither runs nor has been assigned a bundle that has a stable version. */
 export function missingBundle(member: FleetMember, rollout: LaggingRollout): BehindView | null {
   const behind = rollout.stable === null ? undefined : rollout.behind.get(member.id);
   if (behind === undefined || NOT_MISSING.has(behind.reason)) return null;
-  const hasIt = Object.hasOwn(member.assigned, rollout.bundle) || itemOf(member.site, rollout.bundle) !== undefined;
+  const hasIt = assignedBundles(member).includes(rollout.bundle) || itemOf(member.site, rollout.bundle) !== undefined;
   return hasIt ? null : behindView(member, behind, rollout);
 }
 

@@ -96,7 +96,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   return {
     health,
     words: joinSentences(sentences),
-    ...(sentences.some(({ sites }) => sites !== undefined) && { sentences }),
+    sentences,
     ...(unapproved.length > 0 && { unapproved }),
     ...(opensAt !== null && { opensAt }),
     ...(crashes.length > 0 && { crashes }),

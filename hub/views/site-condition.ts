@@ -11,7 +11,7 @@ import type { Assigned, FleetMember, Site } from "../fleet/site.ts";
 import { isFinal, type Run } from "../rollout/run.ts";
 import { connectionOf, reportValidMs } from "../rollout/sites/connection.ts";
 import { failureOf, holdReason, itemOf } from "../rollout/sites/evidence.ts";
-import { type LaggingRollout, laggingRollouts, missingBundle } from "./behind.ts";
+import { assignedBundles, type LaggingRollout, laggingRollouts, missingBundle } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { nodeProblem } from "./site-facts.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
@@ -200,8 +200,8 @@ function noFreshReport({ member: { site }, connection, isStale }: Facts): Findin
 function unfinishedUpdates({ member, items, failed }: Facts): Finding[] {
   const { site, assigned } = member;
   const bundles = items.filter(isMoving).map(({ bundle }) => bundle);
-  for (const [bundle, wanted] of Object.entries(assigned)) {
-    const item = itemOf(site, bundle);
+  for (const bundle of assignedBundles(member)) {
+    const [item, wanted] = [itemOf(site, bundle), assigned[bundle] as Assigned];
     const hasBegun = item !== undefined && (isReportOf(item, wanted) || isMoving(item));
     if (!hasBegun && !isDelayed(site, bundle, wanted)) bundles.push(bundle);
   }

@@ -6,7 +6,7 @@ import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import { reconnectSeconds } from "../fleet/reconnects.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
-import { behindViews } from "./behind.ts";
+import { assignedBundles, behindViews } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { withEarlierTrouble } from "./gate-advice.ts";
 import { knownVersions } from "./known-versions.ts";
@@ -86,7 +86,7 @@ function bundlesOf(member: FleetMember, context: SiteContext): BundleView[] {
     ...(body?.items ?? []).map((item) => item.bundle),
     ...wantedRefusals(member).map((entry) => entry.bundle),
     ...(body?.images ?? []).map((entry) => entry.bundle),
-    ...Object.keys(member.assigned),
+    ...assignedBundles(member),
   ];
   const present = [...new Set(names)].filter((bundle) => !hasRemoved(member, bundle, context.removals));
   return present.toSorted().map((bundle) => bundleView(bundle, member, context));

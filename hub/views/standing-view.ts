@@ -1,5 +1,4 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import { listFirst } from "../../shared/list-first.ts";
 import type { RolloutView } from "../common/contract/fleet.ts";
 import type { RolloutWarning, RolloutWarningCode, StandingView } from "../common/contract/standing.ts";
 import { formatCount } from "../common/texts/labels.ts";
@@ -7,7 +6,7 @@ import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/archived-run.ts";
 import { isForCrashes, isStopped } from "../rollout/run.ts";
 import { runNumber } from "../rollout/run-id.ts";
-import { joinSentences, MAX_NAMES } from "../rollout/sentences.ts";
+import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/sentences.ts";
 import type { BehindReason, Standing } from "../rollout/standing.ts";
 import { command } from "./behind-reasons.ts";
 import { siteExplanation } from "./failure-reasons.ts";
@@ -56,13 +55,13 @@ export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warnin
   return {
     code: "catch-up-paused",
     title: `Catching up to ${bundle} ${version} is paused in rollout ${rollout}`,
-    message: joinSentences([
-      `The stable version failed at ${listFirst(failed, MAX_NAMES) || "too many late sites"}`,
-      cause !== null && `${failed[0]} reports: ${cause}`,
+    ...messageOf([
+      aboutSites(failed, (names) => `The stable version failed at ${names}`) ??
+        "The stable version failed at too many late sites",
+      cause !== null && aboutSites(failed.slice(0, 1), (name) => `${name} reports: ${cause}`),
       waitingSites(standing, "failures"),
     ]),
     next: `Release a fix, or let the other sites catch up with ${command(`rollout resume ${rollout}`)}.`,
-    sites: failed.slice(0, MAX_NAMES),
   };
 }
 
@@ -70,17 +69,17 @@ function deletedFile({ rollout, bundle, stable, serves = new Set() }: Standing):
   const sites = [...serves].toSorted();
   const effect = stable?.target.removes
     ? `It keeps other rollouts from installing ${bundle} there`
-    : `${sites.length === 1 ? "It gets" : "They get"} no updates of ${bundle}`;
+    : `They get no updates of ${bundle}`;
   return {
     code: "file-deleted",
     title: `Rollout ${rollout} has no file, but still serves ${formatCount(sites.length, "site")}`,
-    message: joinSentences([
-      `rollouts/${rollout}.yaml was deleted, and no other rollout has taken over ${listFirst(sites, MAX_SERVED_NAMES) || "its sites"}`,
+    ...messageOf([
+      `rollouts/${rollout}.yaml was deleted, and no other rollout has taken over its sites`,
       effect,
+      aboutSites(sites, (names) => `This concerns ${names}`, MAX_SERVED_NAMES),
       stable && !stable.target.removes && `A new site that the file selected still gets ${stable.target.version}`,
     ]),
     next: `Restore the file, select these sites in another file, or end the rollout with ${command(`rollout abort ${rollout}`)}.`,
-    sites: sites.slice(0, MAX_SERVED_NAMES),
   };
 }
 
@@ -92,7 +91,7 @@ function stoppedStable(standing: Standing): Warning {
   return {
     code: "stable-stopped",
     title: `The stable version of rollout ${rollout} is stopped`,
-    message: joinSentences([
+    ...messageOf([
       `${bundle} ${stable.target.version} was reverted or aborted`,
       "Sites that run it keep it, and new sites get it, but no other site catches up to it",
       waitingSites(standing, "stopped"),
@@ -101,9 +100,17 @@ function stoppedStable(standing: Standing): Warning {
   };
 }
 
-function waitingSites({ behind }: Standing, reason: BehindReason): string | null {
+function waitingSites({ behind }: Standing, reason: BehindReason): Sentence {
   const sites = [...behind].flatMap(([site, each]) => (each.reason === reason ? site : []));
-  return sites.length === 0 ? null : `${listFirst(sites, MAX_NAMES)} ${sites.length === 1 ? "stays" : "stay"} behind`;
+  return aboutSites(sites, (names) => `${names} ${sites.length === 1 ? "stays" : "stay"} behind`);
+}
+
+function messageOf(parts: readonly Sentence[]): Pick<RolloutWarning, "message" | "sentences"> {
+  const sentences = finishSentences(parts);
+  return {
+    message: joinSentences(sentences),
+    ...(sentences.some(({ sites }) => sites !== undefined) && { sentences }),
+  };
 }
 
 /** Such a run is not paused, because it begins by itself if the other rollout tries again. */

@@ -10,6 +10,11 @@ function linesWith(site: string, text: string): string[] {
   return text.split("\n").filter((line) => line.includes(site));
 }
 
+/** An entry is a line together with the lines that are indented under it. */
+function entriesWith(site: string, text: string): string[] {
+  return text.split(/\n(?! {4})/).filter((entry) => entry.includes(site));
+}
+
 test("the headline does not call a fleet well whose sites cannot roll back", async () => {
   const lab = await ShopLab.running();
   await lab.ask("revert", "pos-1");
@@ -89,5 +94,45 @@ test("two rollouts of one bundle can be told apart", async () => {
   expect(linesWith("is paused", await status(lab))).toEqual([
     "  pos 1.1.0 is paused in rollout lab",
     "  pos 1.1.0 is paused in rollout shops",
+  ]);
+});
+
+test("the warning about a deleted file does not name the site that has paused its run again", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.release("1.1.0", SOAKING);
+  await lab.push({});
+  const text = await status(lab);
+  expect(text).toContain("Rollout pos has no file, but still serves 4 sites");
+  expect(entriesWith("s-1", text)).toEqual([expect.stringMatching(/^ {2}pos 1.1.0 is paused/)]);
+});
+
+test("a restored hub gives its reason once, however many rollouts it has paused", async () => {
+  const lab = await ShopLab.open();
+  await lab.push({
+    lab: { version: "1.0.0", sites: { ring: "lab" } },
+    shops: { version: "1.0.0", sites: { ring: "shop" } },
+  });
+  await lab.kill();
+  await lab.copyStore()(true);
+  await lab.start();
+  await lab.pass(8);
+  const text = await status(lab);
+  expect(linesWith("may have been lost", text)).toHaveLength(1);
+  expect(linesWith("Paused after the restore of the hub.", text)).toHaveLength(2);
+});
+
+test("a site that has paused the runs of two bundles is in one item, with both failures", async () => {
+  const lab = await ShopLab.open();
+  for (const seq of [1, 2])
+    lab.repository.commit("bundles/pos-menu", lab.bundleFiles(seq, { name: "pos-menu" }), `menu ${seq}`);
+  const files = (version: string) => ({ pos: { version }, menu: { bundle: "pos-menu", version } });
+  await lab.push(files("1.0.0"));
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.push(files("1.1.0"));
+  const text = await status(lab);
+  expect(linesWith("is paused", text)).toHaveLength(2);
+  expect(entriesWith("s-1", text.replaceAll(/To see the logs.*/g, ""))).toEqual([
+    expect.stringMatching(/^ {2}pos-menu 1.1.0 is paused\n.*At s-1.*\n {4}Also at s-1: pos failed with 1.1.0/),
   ]);
 });

@@ -403,5 +403,34 @@ export const CASES: readonly Case[] = [
     sequence: "completed, pause: sites return, secret set, new hub, fleet resume, wait, wait, revert",
     ends: { others: "v3 > v3@2 > v3" },
   },
+  {
+    name: "a revert on a restored hub also reaches a machine that has lost its disk",
+    sequence: "completed, pause: release, restore, revert, disks are lost",
+    ends: { canary: "v4 > v3", late: "nothing", others: "v3" },
+  },
+  {
+    name: "an empty machine says that it waits for a restored hub",
+    sequence: "ready, pause: release, slow loses its disk, restore, abort",
+    ends: { canary: "v3", late: "nothing", others: "v2" },
+    shows: /slow +unhealthy +- +lacks the bundle pos v2, because the hub was restored/,
+  },
+  {
+    name: "a new hub gives an empty machine the version to which its site had gone back",
+    sequence: "completed, revertAll: git revert, new hub, disks are lost, fleet resume",
+    ends: { offline: "v3", held: "v3", others: "v2" },
+    shows: /canary +healthy +pos v2/,
+  },
+  {
+    name: "an automatic revert leaves a site on a version that has migrated its data twice",
+    sequence: "ready, revertAll: crashing at frail, with noReturn, release, restart canary, revert canary, values",
+    ends: { last: "v2", late: "v2", frail: "v3+1 (crashed)", others: "v3+1" },
+  },
+  {
+    name: "a run pauses after a freeze if its only canary is pinned",
+    sequence:
+      "completed, revertAll: hold frail, short freeze, disks are lost, minSample 9, revert canary, release holds",
+    ends: { canary: "v2", others: "v3" },
+    shows: /Paused because no site can show that the version works/,
+  },
   ...REGION_CASES,
 ];

@@ -390,6 +390,13 @@ export const REGION_CASES: readonly Case[] = [
     ends: { n1: "v1.2.0", n2: "v1.2.0", n3: "v1.1.0@2", others: "v1.1.0" },
   },
   {
+    name: "a shop that has rolled back to the values of its earlier region goes on to the version of the file",
+    sequence:
+      "regions, pause: south raises a value, wait, south releases, wait, north follows, wait, s3 moves, " +
+      "fleet pause, north goes back, fleet resume",
+    ends: { s1: "v1.2.0+1", s2: "v1.2.0+1", s3: "v1.2.0+1 > v1.1.0@2", others: "v1.1.0" },
+  },
+  {
     name: "shops open, move and return while releases soak, fail and are reverted, and none is left behind",
     sequence:
       "regions, pause: s3 leaves, north releases, n4 opens, wait, south follows, wait, north releases bad, wait, " +

@@ -312,8 +312,9 @@ export class World {
       runs: new Map(),
       committed: (_: string, { runs = [] }: Batch) => {
         for (const { run } of runs) {
-          this.hasNewPhase ||= this.phases.get(run.id) !== run.phase.kind;
-          this.phases.set(run.id, run.phase.kind);
+          const phase = `${run.phase.kind} ${"because" in run.phase ? run.phase.because.kind : ""}`;
+          this.hasNewPhase ||= this.phases.get(run.id) !== phase;
+          this.phases.set(run.id, phase);
           this.noteOpening(run);
         }
       },

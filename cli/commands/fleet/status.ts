@@ -9,8 +9,10 @@ import {
   type SiteView,
 } from "../../../hub/common/contract/fleet.ts";
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
+import type { SentenceView } from "../../../hub/common/contract/run-status.ts";
 import type { BehindView } from "../../../hub/common/contract/standing.ts";
 import { attentionItems, hasSeveralRollouts } from "../../../hub/common/texts/attention.ts";
+import { withoutRepeats } from "../../../hub/common/texts/attention-item.ts";
 import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
 import { crashCaveat } from "../../../hub/common/texts/crash-items.ts";
 import { needsPerson, stateText, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
@@ -244,11 +246,18 @@ interface Above {
   sites: ReadonlySet<string>;
 }
 
-function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView, above: Above): Cell[][] {
+const SEE_ABOVE: SentenceView[] = [{ text: "See above." }];
+
+function rolloutRows({ rollouts }: FleetStatus, { runs, rollouts: files }: FleetView, above: Above): Cell[][] {
   const runOf = ({ run }: FleetStatus["rollouts"][number]) => runs.find(({ id }) => id === run);
+  const named = new Set(above.sites);
   const rows = failedFirst(rollouts, runOf).map((rollout): Cell[] => {
-    const { name, version, done, of, status } = rollout;
+    const { name, version, done, of } = rollout;
     const run = runOf(rollout);
+    const isRefused = files.some((file) => file.name === name && file.refused !== null);
+    const sentences = isRefused ? SEE_ABOVE : statusSentences(rollout.status, run, above);
+    const status = withoutRepeats(sentences, (site) => named.has(site));
+    for (const site of status.flatMap(({ sites = [] }) => sites)) named.add(site);
     const phase = run ? toned(run.phase, phaseLabel(run).tone) : "-";
     return [
       name,
@@ -256,15 +265,18 @@ function rolloutRows({ rollouts }: FleetStatus, { runs }: FleetView, above: Abov
       phase,
       `${done} of ${of}`,
       ...standingCells(rollout),
-      status === run?.words ? statusBelow(run, above) : status,
+      status.map(({ text }) => text).join(" "),
     ];
   });
   return [["ROLLOUT", "VERSION", "PHASE", "SITES", ...STANDING_TITLES, "STATUS"], ...rows];
 }
 
-/** Leaves out what stands above the table: the item of the run, or what is wrong at its sites. */
-function statusBelow({ id, words, sentences = [{ text: words }] }: RunView, above: Above): string {
-  if (above.keys.has(id)) return "See above.";
-  const news = sentences.filter(({ sites = [] }) => !sites.some((site) => above.sites.has(site)));
-  return news.map(({ text }) => text).join(" ");
+/** A row repeats neither the item of its run, nor that of a restored hub. */
+function statusSentences(status: string, run: RunView | undefined, above: Above): SentenceView[] {
+  if (status !== run?.words) return [{ text: status }];
+  if (above.keys.has(run.id)) return SEE_ABOVE;
+  const sentences = run.sentences ?? [{ text: status }];
+  const isRestored =
+    above.keys.has("restored") && run.because.kind === "paused" && run.blockers?.[0]?.kind === "restore";
+  return isRestored ? sentences.with(0, { text: "Paused after the restore of the hub." }) : sentences;
 }

@@ -355,7 +355,7 @@ export const runView = z.object({
   words: z.string(),
   /**
    * Holds the same text sentence by sentence, so that a client can leave out what it has already
-   * said about a site. It is left out if no sentence is about sites, and by hubs before 0.7.0.
+   * said. It is left out for an archived run, and by hubs before 0.7.0.
    */
   sentences: z.exactOptional(z.array(sentenceView)),
   /**

@@ -1,5 +1,6 @@
 import * as z from "zod/mini";
-import { count, dnsLabel, siteId, timestamp, variableValues, version } from "../../../shared/documents/schema-types.ts";
+import { count, dnsLabel, timestamp, variableValues, version } from "../../../shared/documents/schema-types.ts";
+import { sentenceView } from "./run-status.ts";
 
 /**
  * These schemas describe a rollout's stable version and candidate, and the sites that run neither
@@ -37,10 +38,10 @@ const rolloutWarning = z.object({
   message: z.string(),
   next: z.string(),
   /**
-   * Lists the first few sites that `message` names for another reason than being behind. Hubs
-   * before 0.7.0 leave it out.
+   * Holds `message` sentence by sentence, as a run does with its `words`. It is left out if no
+   * sentence is about sites, and by hubs before 0.7.0.
    */
-  sites: z.exactOptional(z.array(siteId)),
+  sentences: z.exactOptional(z.array(sentenceView)),
 });
 
 const versionOfRun = z.object({ run: dnsLabel, version, values: variableValues });

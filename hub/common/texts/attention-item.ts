@@ -1,3 +1,4 @@
+import type { SentenceView } from "../contract/run-status.ts";
 import type { Label } from "./labels.ts";
 
 /** Describes one thing that needs a person, for `skerry fleet status` and the web UI. */
@@ -14,4 +15,25 @@ export interface AttentionItem {
   next?: string | undefined;
   since: string | null;
   href: string;
+}
+
+/** Describes an item about a run or a rollout, before the sites are shared out among the items. */
+export interface DraftItem extends AttentionItem {
+  /** Holds `reason` sentence by sentence. */
+  sentences?: readonly SentenceView[] | undefined;
+  /** Says by site what these sentences report. */
+  told?: ReadonlyMap<string, Told>;
+}
+
+/** Says what an item has reported about one of its sites. */
+export interface Told {
+  /** The update of this bundle has failed there. */
+  failed?: string | undefined;
+  /** The site stays behind in this rollout. */
+  behindIn?: string;
+}
+
+/** Returns the sentences that name no site which another part of the output has named. */
+export function withoutRepeats(sentences: readonly SentenceView[], isNamed: (site: string) => boolean): SentenceView[] {
+  return sentences.filter(({ sites = [] }) => !sites.some(isNamed));
 }

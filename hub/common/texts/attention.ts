@@ -1,9 +1,11 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { DependencyView } from "../contract/dependencies.ts";
-import type { FleetView, RunView, SiteView } from "../contract/fleet.ts";
+import type { FleetView, RunView } from "../contract/fleet.ts";
+import type { SentenceView } from "../contract/run-status.ts";
 import type { RolloutWarningCode } from "../contract/standing.ts";
-import type { AttentionItem } from "./attention-item.ts";
+import type { AttentionItem, DraftItem, Told } from "./attention-item.ts";
+import { sitesBehind } from "./behind-groups.ts";
 import { crashItems, isToldByCrashes } from "./crash-items.ts";
 import { dependencyText, needsPerson, usedDependencies } from "./dependency-text.ts";
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "./freeze-text.ts";
@@ -14,10 +16,10 @@ import { blockersOf, judgeRun, verdictOf } from "./verdict.ts";
 import type { WaitingMachine } from "./waiting-machines.ts";
 
 const CATCH_UP_PAUSED: RolloutWarningCode = "catch-up-paused";
-/** The warning with this code names the sites that are behind for these reasons. */
-const BEHIND_IN_WARNING: ReadonlyMap<string, readonly string[]> = new Map<RolloutWarningCode, string[]>([
-  [CATCH_UP_PAUSED, ["failed", "failures"]],
-  ["stable-stopped", ["stopped"]],
+/** The warning with this code names the sites that are behind for this reason. */
+const BEHIND_IN_WARNING: ReadonlyMap<string, string> = new Map<RolloutWarningCode, string>([
+  [CATCH_UP_PAUSED, "failures"],
+  ["stable-stopped", "stopped"],
 ]);
 const FILE_DELETED: RolloutWarningCode = "file-deleted";
 const FAILED_OUTCOMES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
@@ -48,7 +50,7 @@ export function attentionItems(fleet: FleetView, machines: readonly WaitingMachi
     ...pausedFleet(fleet),
     ...refusedRollouts(fleet),
   ];
-  return [...withSiteProblems(items, fleet.sites, toldFailures(fleet)), ...joinItem(machines)];
+  return [...withSiteProblems(items, fleet.sites), ...joinItem(machines)];
 }
 
 function dependencyItem({ name, state, message }: DependencyView): AttentionItem {
@@ -112,18 +114,19 @@ export function pausedFleet({ paused, freezes = [] }: FleetView): AttentionItem[
   ];
 }
 
-export function rolloutWarnings({ rollouts, sites: all }: FleetView): AttentionItem[] {
-  return rollouts.flatMap(({ name, warnings = [] }) =>
-    warnings.map(({ code, title, message, next, sites: named = [] }) => {
-      const sign = code === CATCH_UP_PAUSED ? BAD : WARN;
-      const sites = [...new Set([...named, ...sitesBehind(all, name, BEHIND_IN_WARNING.get(code) ?? [])])];
+export function rolloutWarnings(fleet: FleetView): DraftItem[] {
+  return fleet.rollouts.flatMap(({ name, warnings = [] }) =>
+    warnings.map(({ code, title, message, sentences, next }) => {
+      const told = toldByWarning(code, name, namedIn(sentences), fleet);
       return {
         key: `${code} ${name}`,
-        sign,
+        sign: code === CATCH_UP_PAUSED ? BAD : WARN,
         title,
         reason: message,
+        sentences,
+        told,
         next,
-        sites,
+        sites: [...new Set([...namedIn(sentences), ...told.keys()])],
         since: null,
         href: rolloutHref(name),
       };
@@ -131,13 +134,18 @@ export function rolloutWarnings({ rollouts, sites: all }: FleetView): AttentionI
   );
 }
 
-/** Returns the sites whose failure is told by the item of a run or of a rollout. */
-function toldFailures({ runs, rollouts, sites }: FleetView): ReadonlySet<string> {
-  const late = rollouts.flatMap(({ name, warnings }) => {
-    const paused = warnings?.find(({ code }) => code === CATCH_UP_PAUSED);
-    return paused === undefined ? [] : [...(paused.sites ?? []), ...sitesBehind(sites, name, ["failed"])];
-  });
-  return new Set([...runs.flatMap(failedSites), ...late]);
+/** The sites that a paused catching up names have either failed, or stay behind. */
+function toldByWarning(code: string, rollout: string, named: string[], { runs, sites }: FleetView): Map<string, Told> {
+  const bundle = runs.findLast((run) => run.rollout === rollout)?.bundle;
+  const failed = code === CATCH_UP_PAUSED ? [...named, ...sitesBehind(sites, rollout, "failed")] : [];
+  return new Map<string, Told>([
+    ...failed.map((id) => [id, { failed: bundle }] as const),
+    ...sitesBehind(sites, rollout, BEHIND_IN_WARNING.get(code)).map((id) => [id, { behindIn: rollout }] as const),
+  ]);
+}
+
+function namedIn(sentences: readonly SentenceView[] = []): string[] {
+  return sentences.flatMap(({ sites = [] }) => sites);
 }
 
 /** Returns the sites whose failures have paused the run. */
@@ -149,18 +157,11 @@ function failedSites(run: RunView): string[] {
 }
 
 /** The item of a run is about the sites that have stopped it, and about those that it names. */
-function sitesOfItem(run: RunView): string[] {
+function sitesOfItem(run: RunView, sentences: readonly SentenceView[]): string[] {
   const inConflict = run.waves.flatMap(({ sites }) =>
     sites.flatMap(({ site, code }) => (code === "claimed" ? site : [])),
   );
-  const named = (run.sentences ?? []).flatMap(({ sites = [] }) => sites);
-  return [...new Set([...failedSites(run), ...("conflict" in run.because ? inConflict : []), ...named])];
-}
-
-function sitesBehind(sites: readonly SiteView[], name: string, reasons: readonly string[]): string[] {
-  return sites.flatMap(({ id, behind = [] }) =>
-    behind.some(({ rollout, reason }) => rollout === name && reasons.includes(reason)) ? id : [],
-  );
+  return [...new Set([...failedSites(run), ...("conflict" in run.because ? inConflict : []), ...namedIn(sentences)])];
 }
 
 /** Returns an item for each rollout file that the hub has refused. */
@@ -173,16 +174,26 @@ export function refusedRollouts({ rollouts }: FleetView): AttentionItem[] {
 }
 
 /** The item of a failed run quotes the most common cause that its sites have reported. */
-function runItem(run: RunView, { runs }: FleetView): AttentionItem {
+function runItem(run: RunView, { runs }: FleetView): DraftItem {
   const { id, rollout, bundle, version, recordsOnly, because, words, next, since } = run;
+  const [cause] = hasFailed(run) ? run.reasons : [];
+  const quote = cause && { text: `${cause.first[0]} reports: ${cause.words}`, sites: cause.first.slice(0, 1) };
+  const sentences = [...(run.sentences ?? [{ text: words }]), ...(quote ? [quote] : [])];
   const subject = recordsOnly ? `The run with new site records for ${bundle}` : `${bundle} ${version}`;
   const where = hasSeveralRollouts(bundle, runs) ? ` in rollout ${rollout}` : "";
-  const item = { key: id, reason: words, next, sites: sitesOfItem(run), since, href: runHref(run) };
+  const item = {
+    key: id,
+    reason: quote ? `${words} ${quote.text}` : words,
+    sentences,
+    told: new Map(failedSites(run).map((site) => [site, { failed: bundle }])),
+    next,
+    sites: sitesOfItem(run, sentences),
+    since,
+    href: runHref(run),
+  };
   if (because.kind === "approval") return { ...item, sign: WAITING, title: `${subject} needs an approval${where}` };
   const title = `${subject} ${"conflict" in because ? "conflicts with another bundle" : "is paused"}${where}`;
-  if (!hasFailed(run)) return { ...item, sign: phaseLabel(run), title };
-  const [cause] = run.reasons;
-  return { ...item, sign: BAD, title, reason: cause ? `${words} ${cause.first[0]} reports: ${cause.words}` : words };
+  return { ...item, sign: hasFailed(run) ? BAD : phaseLabel(run), title };
 }
 
 export function hasSeveralRollouts(bundle: string, runs: readonly RunView[]): boolean {

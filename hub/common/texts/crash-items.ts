@@ -1,6 +1,7 @@
 import type { CrashesView } from "../contract/crashes.ts";
 import type { FleetView, HealthCounts, RunView } from "../contract/fleet.ts";
-import type { AttentionItem } from "./attention-item.ts";
+import type { DraftItem } from "./attention-item.ts";
+import { sitesBehind } from "./behind-groups.ts";
 import { bundleHref, rolloutHref } from "./links.ts";
 
 /** Says what has happened, in the order in which the sentences are shown. */
@@ -9,16 +10,21 @@ export function crashDetails({ words, inCommon }: CrashesView): string {
 }
 
 /** Returns an item of the list of what needs attention for each version that crashes. */
-export function crashItems({ crashes = [] }: Pick<FleetView, "crashes">): AttentionItem[] {
+export function crashItems({ crashes = [], sites = [] }: Partial<Pick<FleetView, "crashes" | "sites">>): DraftItem[] {
   return crashes.map((view) => {
     const { bundle, digest, values, verdict, title, next, listedAt, rollouts, pausedRuns } = view;
     const rollout = rollouts.find((name) => pausedRuns.some((id) => id.startsWith(`${name}-`))) ?? rollouts[0];
+    const told = new Map(
+      rollouts.flatMap((name) => sitesBehind(sites, name, "failures").map((id) => [id, { behindIn: name }] as const)),
+    );
     return {
       key: `crashes ${digest} ${values}`,
       sign: { icon: "bang", tone: verdict === "watched" ? "warn" : "bad" },
       title: pausedRuns.length === 0 ? title : `${title}, so its rollout is paused`,
       reason: crashDetails(view),
       next,
+      told,
+      sites: [...told.keys()],
       since: listedAt,
       href: rollout === undefined ? bundleHref(bundle) : rolloutHref(rollout),
     };

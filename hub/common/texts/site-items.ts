@@ -1,7 +1,7 @@
 /** This file turns the problems of all sites into items, so that each site is named only once. */
 import { listFirst } from "../../../shared/list-first.ts";
 import type { SiteView } from "../contract/fleet.ts";
-import type { AttentionItem } from "./attention-item.ts";
+import { type AttentionItem, type DraftItem, withoutRepeats } from "./attention-item.ts";
 import { formatCount, SITE_STATE } from "./labels.ts";
 import { siteHref, sitesHref } from "./links.ts";
 import { delaysOf, type SiteProblem, siteProblems } from "./site-problems.ts";
@@ -16,30 +16,42 @@ interface TroubledSite {
 /**
  * Adds the problems of sites to the items of runs and rollouts. A site stays in the first item that
  * is about it. Every other site is in the item of its most urgent problem. In both cases, its line
- * has all its problems. `told` holds the sites whose failed update one of the items reports.
+ * has all its problems that the item does not report.
  */
-export function withSiteProblems(
-  items: readonly AttentionItem[],
-  sites: readonly SiteView[],
-  told: ReadonlySet<string>,
-): AttentionItem[] {
+export function withSiteProblems(drafts: readonly DraftItem[], sites: readonly SiteView[]): AttentionItem[] {
+  const itemOfSite = new Map<string, DraftItem>();
+  const items = drafts.map((draft) => {
+    const item = withoutSites(draft, (id) => itemOfSite.has(id));
+    for (const id of item.sites ?? []) itemOfSite.set(id, item);
+    return item;
+  });
   const troubled = sites.flatMap((site): TroubledSite[] => {
-    const own = siteProblems(site, told.has(site.id));
+    const own = siteProblems(site, itemOfSite.get(site.id)?.told?.get(site.id));
     const delays = delaysOf(site).map(({ rollout, reason, message }) => ({
       key: `behind ${rollout} ${reason}`,
       reason: message,
     }));
     return own.length + delays.length === 0 ? [] : [{ id: site.id, first: own[0], problems: [...own, ...delays] }];
   });
-  const itemOfSite = new Map(items.toReversed().flatMap((item) => (item.sites ?? []).map((id) => [id, item] as const)));
   const byItem = Map.groupBy(troubled, ({ id }) => itemOfSite.get(id));
   return [...items.map((item) => withProblemsOf(byItem.get(item), item)), ...ownItems(byItem.get(undefined) ?? [])];
 }
 
-function withProblemsOf(sites: readonly TroubledSite[] | undefined, item: AttentionItem): AttentionItem {
-  if (sites === undefined) return item;
+/** A sentence that is left out may be about other sites too, so their lines then say everything. */
+function withoutSites(draft: DraftItem, isNamed: (site: string) => boolean): DraftItem {
+  const { sentences = [], told: _, ...item } = draft;
+  const sites = (item.sites ?? []).filter((id) => !isNamed(id));
+  const news = withoutRepeats(sentences, isNamed);
+  if (news.length === sentences.length) return { ...draft, sites };
+  return { ...item, sites, reason: news.map(({ text }) => text).join(" ") || "Its sites are named above." };
+}
+
+function withProblemsOf(sites: readonly TroubledSite[] = [], draft: DraftItem): AttentionItem {
+  const { sentences: _, told: __, ...item } = draft;
+  if (sites.length === 0) return item;
+  const advice = [item.next ?? [], adviceFor(sites)].flat();
   const more = linesOf(sites).map((line) => `Also at ${line}`);
-  return { ...item, more, next: [item.next ?? [], adviceFor(sites)].flat().join(" ") };
+  return { ...item, more, ...(advice.length > 0 && { next: advice.join(" ") }) };
 }
 
 function ownItems(sites: readonly TroubledSite[]): AttentionItem[] {

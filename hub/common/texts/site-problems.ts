@@ -1,6 +1,7 @@
 /** This file lists what is wrong at one site, with one entry for each cause. */
 import type { SiteCause, SiteView } from "../contract/fleet.ts";
 import type { BehindView } from "../contract/standing.ts";
+import type { Told } from "./attention-item.ts";
 import { SITE_STATE, type SiteState } from "./labels.ts";
 import { type NetworkProblem, networkProblems } from "./network-problems.ts";
 import { RECONNECT_ADVICE } from "./network-text.ts";
@@ -52,18 +53,16 @@ const STATE_TITLES: ReadonlyMap<SiteState, string> = new Map<SiteState, string>(
 
 const RANKS: readonly string[] = [...CAUSE_TITLES.keys(), ...STATE_TITLES.keys(), "network", "behind"];
 
-/**
- * Returns the problems that need a person, most urgent first. `isFailureTold` is true if the item
- * of a run or of a rollout already reports the site's failed update.
- */
-export function siteProblems(site: SiteView, isFailureTold: boolean): SiteProblem[] {
+/** Returns the problems that need a person and are not `told` yet, most urgent first. */
+export function siteProblems(site: SiteView, told: Told = {}): SiteProblem[] {
+  const isFailureTold = told.failed !== undefined;
   const states = [shownCondition(site), ...warningsOf(site)].filter(
     (state) => STATE_TITLES.has(state) && !isSaidByCause(site, state) && !(isFailureTold && isSaidByRun(site, state)),
   );
-  const behind = (site.behind ?? []).filter((entry) => entry.needsPerson && !hasOtherCause(site, entry, isFailureTold));
+  const behind = (site.behind ?? []).filter((entry) => entry.needsPerson && !hasOtherCause(site, entry, told));
   return [
     ...causeProblem(site),
-    ...states.map((state) => stateProblem(site, state)),
+    ...states.map((state) => stateProblem(site, state, told)),
     ...(warningsOf(site).includes("network") ? networkProblems(site).map(networkProblem) : []),
     ...behind.map(behindProblem),
   ].toSorted((a, b) => a.rank - b.rank);
@@ -83,9 +82,13 @@ function causeProblem(site: SiteView): SiteProblem[] {
   return [{ key: `cause ${code}`, rank: RANKS.indexOf(code), state: shownCondition(site), title, reason, next }];
 }
 
-function stateProblem(site: SiteView, state: SiteState): SiteProblem {
+function stateProblem(site: SiteView, state: SiteState, told: Told): SiteProblem {
   const reasons = reasonsOf(site);
-  const own = reasons.find(({ warning }) => warning === state) ?? reasons.find(({ isCause }) => !isCause) ?? reasons[0];
+  const own =
+    reasons.find(({ warning }) => warning === state) ??
+    reasons.find(({ bundle }) => bundle !== undefined && bundle !== told.failed) ??
+    reasons.find(({ isCause }) => !isCause) ??
+    reasons[0];
   return {
     key: state,
     rank: RANKS.indexOf(state),
@@ -127,16 +130,15 @@ function isSaidByRun(site: SiteView, state: SiteState): boolean {
 }
 
 /** Returns true if the site is behind because of something that is reported in its own right. */
-function hasOtherCause(site: SiteView, entry: BehindView, isFailureTold: boolean): boolean {
+function hasOtherCause(site: SiteView, entry: BehindView, told: Told): boolean {
   if (isMissingBundle(site, entry)) return true;
   switch (entry.reason) {
-    // The rollout has a warning for each of these two reasons.
     case "failures":
     case "stopped":
-      return true;
+      return told.behindIn === entry.rollout;
     case "failed":
     case "no-rollback":
-      return site.condition === "failed" || isFailureTold;
+      return site.condition === "failed" || told.failed === entry.bundle;
     case "held":
       return site.heldSince != null || site.suspended !== undefined;
     case "ahead":

@@ -35,6 +35,8 @@ export interface Reason {
   warning: SiteWarning | null;
   /** Is set if the text is the message of a cause that nothing else in the site's view shows. */
   isCause?: true;
+  /** Names the bundle whose update or objects the reason is about. */
+  bundle?: string;
 }
 
 /** The site's bundles, connection or machine facts already explain these causes. */
@@ -79,10 +81,11 @@ export function reasonsOf(site: SiteView): Reason[] {
     const { bundle: name, objects, since, waitingOn, failed: last } = bundle;
     const isSuspended = bundle.blocked?.reason === "held" && suspensionsOf(site, name).length > 0;
     const subject = bundle.state === "stuck" ? `${name} is stuck after it` : name;
-    if (last !== null && isStillFailed(bundle)) add(`${subject} ${failedWith(nameOf(last), causeOf(last))}`, { since });
-    for (const text of bundleProblems(bundle, isSuspended)) add(`${name}: ${text}`, { since });
+    const details = { since, bundle: name };
+    if (last !== null && isStillFailed(bundle)) add(`${subject} ${failedWith(nameOf(last), causeOf(last))}`, details);
+    for (const text of bundleProblems(bundle, isSuspended)) add(`${name}: ${text}`, details);
     if (objects !== null && objects.healthy < objects.total && waitingOn === null)
-      add(`${name}: ${notHealthy(bundle)}`, { since });
+      add(`${name}: ${notHealthy(bundle)}`, details);
   }
   const ofMachine = site.facts?.warnings ?? [];
   for (const { code, message } of ofMachine)

@@ -156,6 +156,24 @@
     - rule: A restored hub gives a replaced machine nothing
       when: the hub is restored, a loses its disk
       expect: { a gets: nothing, a is behind: restore }
+    - rule: That machine waits even if a candidate is under way
+      when: north names v2 canary, the hub is restored, b loses its disk
+      expect: { b gets: nothing, b is behind: restore }
+    - rule: It waits until its own rollout is resumed
+      when: the hub is restored, the restore ends, a loses its disk
+      expect: { a gets: nothing, a is behind: restore }
+    - rule: It needs no such resume if the last run was aborted
+      when: north names v2 canary, the hub is restored, abort north, the restore ends, b loses its disk
+      expect: { b gets: v1, b is behind: updating }
+    - rule: It needs no resume at all if a person has since reverted what its site ran
+      when: north completes v2, the hub is restored, revert north, a loses its disk
+      expect: { a gets: v1 }
+    - rule: A revert from before the restore does not end its wait
+      when: north completes v2, revert north, the hub is restored, a loses its disk
+      expect: { a gets: nothing }
+    - rule: A new site is not such a machine
+      when: north names v2 canary, the hub is restored, abort north, the restore ends, c opens
+      expect: { c gets: v1 }
     - rule: A restored hub does not judge failures
       when: north names v2 revertAll, a begins, the hub is restored, a fails
       expect: { north is blocked by: restore }
@@ -331,6 +349,18 @@
     - rule: A new site is behind while the mirror lacks the stable version
       when: the mirror lacks v2, c opens
       expect: { c gets: nothing, c is behind: mirror }
+
+- given: a opens, b opens, a installs v3 by USB, a installs v1 by USB
+  rules:
+    - rule: An empty machine may go below the marks of a version that its site had left
+      when: a loses its disk, north names v2
+      expect: { a is assigned: v2 back, b is assigned: v2 }
+    - rule: It may not go below the version that its site ran last
+      when: a installs v4 by USB, a loses its disk, north names v2
+      expect: { a is assigned: v2 }
+    - rule: It needs no such permission above these marks
+      when: a loses its disk, north names v4
+      expect: { a is assigned: v4 }
 
 - given: a opens, b opens, north completes v1, north names v2 pausing-for-crashes, a commits, the hub blames v2 for crashes
   rules:

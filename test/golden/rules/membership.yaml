@@ -100,6 +100,14 @@
       when: south completes v1+5, south names v1+6, north completes v1+6, south completes v2, b moves south, b commits,
         revert south, sites follow
       expect: { b runs: v1+5 }
+    - rule: A step back reaches a site that has rolled back to the values of its earlier rollout
+      when: north completes v2+5, south completes v2, b moves south, b commits, the fleet is paused, south names v1,
+        sites follow, the fleet resumes, sites follow
+      expect: { b runs: v1 }
+    - rule: A site stays ahead if it has rolled back to other content of its earlier rollout
+      when: north completes v2+5, south completes v3, b moves south, b commits, the fleet is paused, south names v1,
+        sites follow, the fleet resumes, sites follow
+      expect: { b runs: v2+5, b is behind: ahead }
     - rule: A site that moves back is no longer ahead
       when: north completes v2, b moves south, b moves north
       expect: { b gets: nothing, b is behind: 'no', b is: succeeded }
@@ -183,7 +191,7 @@
       expect: { a gets: v3 }
     - rule: A second run for the same sites waits for the first
       when: north names v2, kiosk names v3 only-a
-      expect: { kiosk is blocked by: queued, a gets: v2, kiosk says: /same sites .a.\.$/ }
+      expect: { kiosk is blocked by: queued, a gets: v2, kiosk says: /same sites\. They share a\.$/ }
     - rule: A run that prepares makes the second run wait, too
       when: north names v2 prepared, kiosk names v3 only-a
       expect: { kiosk is blocked by: queued }

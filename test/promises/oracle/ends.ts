@@ -34,6 +34,7 @@ function* judgeRollback(past: Past, site: string, history: readonly Held[]): Gen
   const { shown } = past.facts;
   const from = history.at(-1);
   if (from === undefined || (from.bundle === "pos" && past.intent.pins.has(site))) return;
+  if (isEmptyAtNewHub(past, site, from)) return;
   const detail = `${site} stays on ${name(from)}`;
   const rollbacks = rollbacksOf(past, site, history);
   const owed = rollbacks.filter(({ force, waitsForResume }) => force === "owed" && !waitsForResume);
@@ -65,13 +66,18 @@ function* judgePin(past: Past, site: string, history: readonly Held[]): Generato
 /** Nothing manages what a cluster holds until its new machine has a version again. */
 function* judgeLostDisk(past: Past, site: string, history: readonly Held[]): Generator<Breach> {
   const last = history.at(-1);
-  const isRestored = [...past.intent.wishes.values()].some(({ pauses }) => pauses.has("restore"));
-  if (last === undefined || past.lastAt(site, "lose disk") < 0 || isRestored) return;
-  // A new hub gives a site only what one of its runs admits it to.
-  if (past.deeds("new hub").some(({ at }) => at > last.at)) return;
+  const { isRestored, wishes } = past.intent;
+  if (isRestored || [...wishes.values()].some(({ pauses }) => pauses.has("restore"))) return;
+  if (last === undefined || past.lastAt(site, "lose disk") < 0 || isEmptyAtNewHub(past, site, last)) return;
   const { text, versions } = siteRow(past.facts.shown, site);
   if (!versions.has(last.bundle) && wayBack(past, site, history, { isByPerson: false, from: undefined }).isSure)
     yield { kind: "4: a site that has lost its disk gets no version", detail: text };
+}
+
+/** A new hub gives an empty machine only what one of its runs admits it to. */
+function isEmptyAtNewHub(past: Past, site: string, last: Held): boolean {
+  const isEmpty = past.lastAt(site, "lose disk") >= 0 && !siteRow(past.facts.shown, site).versions.has(last.bundle);
+  return isEmpty && past.deeds("new hub").some(({ at }) => at > last.at);
 }
 
 /** Every run ends, or says what it waits for. */

@@ -67,8 +67,13 @@ export function wayBack(
     const later = history.slice(history.indexOf(held) + 1);
     const crossesMigration = later.some((each) => each.hasMigrated && isOlder(held.version, each.version));
     hasMetFloor ||= past.isBelowFloor(history, held);
-    if (past.cannotRun(site, held, history) || (crossesMigration && !isByPerson)) continue;
+    if (past.cannotRun(site, held, history)) continue;
     const reverts = revertsOf(past, site, history, held);
+    if (crossesMigration && !isByPerson) {
+      // The site stays if an automatic rollback would take it across a migration.
+      if (reverts.length === 0) break;
+      continue;
+    }
     if (reverts.some(({ force }) => force !== "allowed")) {
       if (from === undefined || isEarlier(held, from)) reverted.push(held);
       continue;

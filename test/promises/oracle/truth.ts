@@ -12,11 +12,31 @@ export function* judgeTexts(past: Past): Generator<Breach> {
     if (as !== null)
       yield { kind: `6: a site is shown ${as}, and that is not true`, detail: siteRow(shown, site).text };
   }
+  yield* judgeRepeats(past);
   for (const wish of past.intent.wishes.values()) yield* judgeCounts(past, wish);
   // A freeze may have begun or ended at this very moment.
   const truths = [past.now, past.now - IN_FLIGHT_MS].map((time) => past.intent.fleetPausesAt(time).length > 0);
   if (!truths.includes(/^paused /m.test(shown.fleet)))
     yield { kind: "6: the pause of the fleet is shown wrongly", detail: "" };
+}
+
+/**
+ * An entry of `fleet status` is a line with those indented under it. A command may name any site,
+ * and so may the evidence of a restore, and the error of a file that starts no run.
+ */
+function* judgeRepeats({ facts: { clusters, shown } }: Past): Generator<Breach> {
+  const entries = shown.fleet.replaceAll(/(To see [^`]*)?`skerry [^`]*`|\w+ has assignment/g, "").split(/\n(?! {4})/);
+  for (const site of clusters.get("pos")?.keys() ?? []) {
+    const naming = entries.filter((entry) => nameOfSite(site).test(entry) && !entry.includes("starts no run\n"));
+    if (naming.length > 1) yield { kind: "6: fleet status names a site twice", detail: naming.join("\n") };
+  }
+}
+
+/** Some sites have the name of a word that the output uses too, as in "is held" or "the last". */
+function nameOfSite(site: string): RegExp {
+  return new RegExp(
+    `(?<!\\b(is|are|was|were|\\d+|the|its|hub's|their|a|many|as|joined|of them) |[("])\\b${site}\\b(?! from the hub)`,
+  );
 }
 
 function* judgeCounts(past: Past, { rollout, file, listed, beneath }: Wish): Generator<Breach> {
