@@ -37,8 +37,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        leg: [mutants, sim, promises, deep-first, deep-second, stories, production, field, fleet, network, node, k8s,
-              k8s-versions, install]
+        leg: [mutants, sim, promises, deep-half-way, deep-failed, deep-completed, stories, production, field, fleet,
+              network, node, k8s, k8s-versions, install]
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false }

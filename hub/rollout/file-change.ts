@@ -3,6 +3,7 @@ import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
 import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
+import type { AnyRun } from "./archived-run.ts";
 import type { BundleFacts } from "./bundle-facts.ts";
 import { completedAt, completionsOf, type History, type RolloutHistory, stopsOf, stopsReaching } from "./history.ts";
 import { comesAfter } from "./lineage.ts";
@@ -31,7 +32,7 @@ export function stepsBack(last: Run, target: Target, history: History): boolean 
 }
 
 /** Returns true for a lower version, and for values that the file has had before the last run's. */
-export function isEarlier(last: Run, target: Target, history: History): boolean {
+export function isEarlier(last: AnyRun, target: Target, history: History): boolean {
   const [version, lastVersion] = [versionKey(target), versionKey(last.target)];
   if (last.target.bundle !== target.bundle || version === lastVersion) return false;
   if (last.target.digest !== target.digest) return compareVersions(target, last.target) < 0;
@@ -98,7 +99,9 @@ function passedVersions(last: Run, target: Target, history: History): NonNullabl
     if (id === last.id || (reverted.has(version) && !widens)) return [];
     if (other.digest !== target.digest)
       return compareVersions(other, target) > 0 && compareVersions(other, last.target) <= 0 ? [{ target: other }] : [];
-    return own !== undefined && comesAfter(run, own.id) ? [{ target: other, isLocal: true }] : [];
+    // The rollout may have gone back from the target to these values, and then they are not passed.
+    const isPassed = own !== undefined && comesAfter(run, own.id) && isEarlier(run, target, history);
+    return isPassed ? [{ target: other, isLocal: true }] : [];
   });
 }
 

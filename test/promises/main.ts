@@ -24,6 +24,8 @@ import { playWithVariants } from "./variants.ts";
 
 /** Further sequences that are listed for each kind of failure. */
 const LISTED = 4;
+/** A search of depth 4 takes up to an hour, so it says every few minutes how far it has come. */
+const PROGRESS_EVERY = 2_000;
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
@@ -149,6 +151,9 @@ async function report(sources: readonly AsyncIterable<Result>[], endsFile: strin
         ends.push(`${[formatSequence(result.sequence), ...endOf(result.played)].join("\t")}\n`);
       if (result.isMerged) merged += 1;
       else counts[breach === undefined ? "passed" : "failed"] += 1;
+      const played = merged + counts.passed + counts.failed;
+      if (played % PROGRESS_EVERY === 0)
+        print(`${played} played, ${failures.length} failed, now at "${formatSequence(result.sequence)}"`);
     }
   }
   if (endsFile !== undefined) writeFileSync(endsFile, ends.join(""));

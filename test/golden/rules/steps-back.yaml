@@ -54,6 +54,9 @@
     - rule: A step back reverts the later values of the content to which it goes
       when: north completes v2+5, north completes v3, the fleet is paused, north names v2
       expect: { a gets: v2 }
+    - rule: A step back to stopped values keeps the values to which the file had gone back from them
+      when: north completes v2+5, north completes v2, north completes v3, north names v2+5
+      expect: { refusal: /starts no run/, a gets: v2, north stable: v2 }
     - rule: A step back does not revert earlier values of that content
       when: north completes v2+5, north completes v3, north completes v2+5, north names v2
       expect: { north is a return: 'yes' }
