@@ -287,14 +287,17 @@ export class HubSession {
       return;
     }
     const { term, number } = opened.set;
-    const isNews = changesWork(this.assignment?.set, opened.set);
+    const before = this.assignment?.set;
+    const isNews = changesWork(before, opened.set);
     const message = `assignment ${term}.${number}`;
     store.transaction("assignment.take", () => {
       store.saveAssignment({ term, number, key: opened.key, frame });
       if (isNews) store.addEvents([{ at: formatTimestamp(clock.now()), kind: "assigned", words: message }]);
     });
-    if (!isNews && this.lastReport !== null)
-      this.lastReport.report = { ...this.lastReport.report, assignment: [term, number] };
+    const last = this.lastReport;
+    // The hub still waits for the confirmation of an earlier set, unless the last report had it.
+    if (!isNews && last !== null && equalJson(last.report.assignment, [before?.term, before?.number]))
+      last.report = { ...last.report, assignment: [term, number] };
     log.info({ term, number }, "assigned");
     this.pendingAssignment = null;
     this.assignment = opened;

@@ -64,8 +64,8 @@ function toRun(
   const { member, sent } = site;
   const { record, mayStart, startBefore } = revision;
   const isKept = before !== undefined && sent !== undefined && isIntroduced(desired, revision, before, site);
-  const { item, assigned } = isKept ? { item: before, assigned: sent } : introduce(desired, revision, site, facts, set);
-  const run = facts.runs.get(assigned.run)?.run;
+  const next = isKept ? { item: before, assigned: sent } : introduce(desired, revision, site, facts, set);
+  const run = facts.runs.get(next.assigned.run)?.run;
   // Released agents refuse a set with a field that they do not know.
   const knows = (release: string) => isAtLeast(member.site.agent ?? "", release);
   const changing = {
@@ -75,14 +75,14 @@ function toRun(
     emergency: run && rulesOf(run).lane === "emergency" && knows("0.3.0") ? true : undefined,
     notAfter: startBefore !== undefined && knows("0.5.0") ? formatTimestamp(startBefore) : undefined,
   } satisfies Record<string, Assignment[keyof Assignment]>;
-  if (CHANGING.every((key) => item[key] === changing[key])) return { item, assigned };
-  const { ended = set, ...rest } = assigned;
-  return {
-    item: Object.fromEntries(
-      Object.entries({ ...item, ...changing }).filter(([, value]) => value !== undefined),
-    ) as Assignment,
-    assigned: { ...rest, record, ...(!mayStart && { ended }) },
-  };
+  if (isKept && CHANGING.every((key) => before[key] === changing[key])) return next;
+  const item = Object.fromEntries(
+    Object.entries({ ...next.item, ...changing }).filter(([, value]) => value !== undefined),
+  ) as Assignment;
+  const { ended = set, ...rest } = next.assigned;
+  // An agent does not acknowledge an item that it already has, so the hub must not wait for that.
+  const { introduced } = sent !== undefined && equalJson(item, before, ["reportEvery"]) ? sent : rest;
+  return { item, assigned: { ...rest, introduced, record, ...(!mayStart && { ended }) } };
 }
 
 const CHANGING = ["record", "ended", "reportEvery", "emergency", "notAfter"] as const;

@@ -432,5 +432,11 @@ export const CASES: readonly Case[] = [
     ends: { canary: "v2", others: "v3" },
     shows: /Paused because no site can show that the version works/,
   },
+  {
+    name: "a restored hub does not take sites for offline that already have the assignment of a return",
+    sequence: "completed, revertAll: git revert, restore, fleet resume",
+    ends: { others: "v2" },
+    shows: /pos v2 completed: No site is unhealthy, and none is offline/,
+  },
   ...REGION_CASES,
 ];

@@ -361,6 +361,12 @@ describe("an assignment set", () => {
     await site.talk.sendReport(reportWith({ assignment: [1, 5] }), HOUR);
     expect(site.said().map(({ kind }) => kind)).toContain("up/report");
     expect(site.cache.nextEventBatch(9).map(({ words }) => words)).toEqual(["assignment 1.3", "assignment 1.5"]);
+
+    // Such a set does not cancel the confirmation of the set that came just before it.
+    site.hear("down/assign", assignmentSet({ number: 6, items }));
+    site.hear("down/assign", assignmentSet({ number: 7, items: slower }));
+    await site.talk.sendReport(reportWith({ assignment: [1, 7] }), HOUR);
+    expect(site.said().map(({ kind }) => kind)).toContain("up/report");
   });
 
   it("that arrives again changes nothing", () => {

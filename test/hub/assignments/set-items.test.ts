@@ -23,7 +23,8 @@ it.each<[string, Desired["reason"], Partial<Revision>, boolean]>([
   ["they keep counting when the assignment ends", "staying", { mayStart: false }, false],
   ["a site must acknowledge an older record first", "staying", { record: 1 }, true],
   ["a site must acknowledge a retry first", "staying", { retry: 5 }, true],
-  ["a site must acknowledge a pin first, even to the version that it has", "pinned", {}, true],
+  ["a site must acknowledge a pin first, even to the version that it has", "pinned", { mayGoDown: true }, true],
+  ["it need not acknowledge an item that has not changed, because no agent would", "pinned", {}, false],
   ["a site must acknowledge the record to which it catches up first", "catching-up", { record: 3 }, true],
 ])("%s", (_, reason, change, isIntroduced) => {
   expect(setAfter(reason, change).assigned["pos"]?.introduced === NEW_SET).toBe(isIntroduced);
