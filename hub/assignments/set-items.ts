@@ -5,14 +5,14 @@ import { isAtLeast } from "../../shared/semver.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
-import { mayGoDown } from "../rollout/admission.ts";
+import { mayGoDown, retryByStart } from "../rollout/admission.ts";
 import type { BundleFacts } from "../rollout/bundle-facts.ts";
 import { type Desired, preparingRun } from "../rollout/desired-version.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
 import type { Revision } from "../rollout/revision.ts";
 import { isUnderWay, openWave, type Run, rulesOf } from "../rollout/run.ts";
 import { rolloutOf } from "../rollout/run-id.ts";
-import { failureOf, isSent, originOf, type SiteState, siteState } from "../rollout/sites/evidence.ts";
+import { isSent, originOf, type SiteState, siteState } from "../rollout/sites/evidence.ts";
 import { preparation, retryName } from "../rollout/sites/readiness.ts";
 
 /**
@@ -164,7 +164,7 @@ function toPrepare(
   site: SiteState,
   facts: BundleFacts,
 ): Assignment | undefined {
-  const { member, item } = site;
+  const { member } = site;
   const owner = preparingRun(desired);
   const progress = owner && rulesOf(owner.run).prepare && facts.runs.get(owner.run.id)?.run.sites.get(member.id);
   if (owner === undefined || progress === undefined) return undefined;
@@ -177,13 +177,12 @@ function toPrepare(
   const hasOldAnswer = member.site.report?.body.prepared?.some(({ bundle }) => bundle === facts.bundle) === true;
   const isRetry = name !== run.id && before?.run !== name;
   if (isRetry && hasOldAnswer && !isAtLeast(member.site.agent ?? "", "0.5.0")) return undefined;
-  const hadFailed = run.reason !== undefined && failureOf(item, { ...run.target, record: member.record }) !== null;
   const next: Assignment = {
     ...itemFor(run.id, run.target, member.record, member, facts),
     mode: "prepare",
     run: name,
     ...(mayGoDown(run, site, facts) && { back: true }),
-    ...((hadFailed || (progress.retriedAt ?? progress.askedAgain) !== undefined) && { retry: true }),
+    ...((progress.retriedAt ?? progress.askedAgain ?? retryByStart(run, site)) !== undefined && { retry: true }),
   };
   return before !== undefined && equalJson(before, next) ? before : next;
 }

@@ -267,9 +267,14 @@ export function hasProved(
   );
 }
 
-/** The `start` command asks the sites at which the version had failed to try it once more. */
-function retryByStart({ reason, target, startedAt }: Run, { item, member }: SiteState): number | undefined {
-  return reason !== undefined && failureOf(item, { ...target, record: member.record }) !== null ? startedAt : undefined;
+/**
+ * The `start` command asks the sites at which the version had failed to try it once more. A report
+ * names only the last failure, so a site that lacks the version may have failed with it earlier.
+ */
+export function retryByStart({ reason, target, startedAt }: Run, { item, member }: SiteState): number | undefined {
+  if (reason === undefined || item?.failed === undefined) return undefined;
+  const mayHaveFailed = !isSameVersion(item, target) || failureOf(item, { ...target, record: member.record }) !== null;
+  return mayHaveFailed ? startedAt : undefined;
 }
 
 function lastOf(a: number | undefined, b: number | undefined, c: number | undefined): number | undefined {

@@ -438,5 +438,15 @@ export const CASES: readonly Case[] = [
     ends: { others: "v2" },
     shows: /pos v2 completed: No site is unhealthy, and none is offline/,
   },
+  {
+    name: "ending a rollout does not bring back a revert that it had lifted",
+    sequence: "completed, pause: git revert, git revert, delete file, abort",
+    ends: { canary: "v3 > v2 > v3", offline: "v3", held: "v3", late: "nothing", others: "v2" },
+  },
+  {
+    name: "start tries a version again at a site where another version has failed since",
+    sequence: "failed, revertAll: release bad, wait, git revert, repair, wait, start",
+    ends: { others: "v3" },
+  },
   ...REGION_CASES,
 ];

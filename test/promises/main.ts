@@ -24,7 +24,7 @@ import { playWithVariants } from "./variants.ts";
 
 /** Further sequences that are listed for each kind of failure. */
 const LISTED = 4;
-/** A search of depth 4 takes up to an hour, so it says every few minutes how far it has come. */
+/** A search of depth 4 takes about an hour, so it says every few minutes how far it has come. */
 const PROGRESS_EVERY = 2_000;
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
@@ -146,7 +146,11 @@ async function report(sources: readonly AsyncIterable<Result>[], endsFile: strin
         continue;
       }
       const [breach] = result.played.breaches;
-      if (breach !== undefined) failures.push({ ...result, ...breach });
+      if (breach !== undefined) {
+        if (!failures.some(({ kind }) => kind === breach.kind))
+          print(`"${formatSequence(result.sequence)}" breaks promise ${breach.kind}`);
+        failures.push({ ...result, ...breach });
+      }
       if (endsFile !== undefined)
         ends.push(`${[formatSequence(result.sequence), ...endOf(result.played)].join("\t")}\n`);
       if (result.isMerged) merged += 1;

@@ -82,6 +82,9 @@
 
 - given: a opens, b opens, north completes v1, north completes v2
   rules:
+    - rule: The end of a rollout does not bring back a revert that it had lifted
+      when: revert north, sites follow, start north, a commits, north loses its file, abort north
+      expect: { a runs: v2, a gets: nothing }
     - rule: A revert under the new name takes the version back
       when: north is renamed east, revert east
       expect: { a gets: v1, b gets: v1, east stable: v1 }

@@ -160,6 +160,12 @@
     - rule: Other values do not lift the stop of content that has never completed
       when: north names v2+5
       expect: { refusal: /was reverted/ }
+    - rule: Start also asks a site to try again at which another version has failed since
+      when: north names v3, b fails, revert north, north names v2, start north
+      expect: { refusal: /starts no run/, a is assigned: v2, b is assigned: v2 retry }
+    - rule: Start asks for no retry at a site that runs the version
+      when: north completes v3, start north
+      expect: { b is assigned: v3 }
     - rule: Start lifts the stop, and a site at which the version had failed tries once more
       when: start north
       expect: { a is assigned: v2, b is assigned: v2 retry }
