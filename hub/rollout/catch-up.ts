@@ -71,13 +71,14 @@ function hasCandidate({ stage, revert, abort }: Run): boolean {
  * rollout of that run selects the site.
  */
 function hasLaterVersion(stable: Run, owner: Run, site: SiteState, facts: BundleFacts): boolean {
-  const { sent } = site;
+  const { item, sent } = site;
   const order = compareRunning(site, stable.target, facts);
   if (order > 0 || sent === undefined) return order > 0;
   const rollout = originOf(versionKey(sent), sent);
   const { rollouts } = facts.history;
   if (isOriginOf(owner, rollout, site, facts)) {
-    const givenBy = rollouts.get(owner.rollout)?.versions.get(versionKey(sent)) ?? stable;
+    // The site may have taken later values without a report, after which it was sent the old ones.
+    const givenBy = rollouts.get(owner.rollout)?.versions.get(versionKey(item ?? sent)) ?? stable;
     return order === 0 && givenBy.target.values !== stable.target.values && comesAfter(givenBy, stable.id);
   }
   const other = lastRunOf(facts, rollout);

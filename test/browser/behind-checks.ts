@@ -68,7 +68,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(withLateShops({}, null, new Set(["s-0010", "s-0011"])));
       const page = await stage.open();
-      await page.getByText("no other rollout has taken over s-0010, s-0011").waitFor();
+      await page.getByText("This concerns s-0010, s-0011").waitFor();
       await lookAt(stage, page, "deleted-fleet");
       await page.getByRole("link", { name: "Rollout pos has no file, but still serves 2 sites" }).click();
       await page.getByText("More actions", { exact: true }).click();

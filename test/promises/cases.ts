@@ -448,5 +448,10 @@ export const CASES: readonly Case[] = [
     sequence: "failed, revertAll: release bad, wait, git revert, repair, wait, start",
     ends: { others: "v3" },
   },
+  {
+    name: "a site that took later values without a report keeps them, as the other sites do",
+    sequence: "completed, pause: values, wait, release, revert",
+    ends: { canary: "v3+1", frail: "v3+1", slow: "v3+1", mute: "v3 > v3+1", others: "v3" },
+  },
   ...REGION_CASES,
 ];

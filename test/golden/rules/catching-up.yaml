@@ -101,6 +101,9 @@
     - rule: A site keeps the values of a later run
       when: north names v2+5, c returns, c commits, north names v3 soaking, revert north
       expect: { c gets: nothing, c is behind: ahead }
+    - rule: It also keeps them if it took them without a report
+      when: north names v2+5, b leaves, b commits, north names v3 soaking, revert north, b returns
+      expect: { b gets: nothing, b is behind: ahead }
     - rule: A site catches up to values that it has missed
       when: c returns, c commits, c leaves, north completes v2+5, north names v3, revert north, c returns
       expect: { c gets: v2+5 }

@@ -162,7 +162,7 @@
       expect: { refusal: /was reverted/ }
     - rule: Start also asks a site to try again at which another version has failed since
       when: north names v3, b fails, revert north, north names v2, start north
-      expect: { refusal: /starts no run/, a is assigned: v2, b is assigned: v2 retry }
+      expect: { refusal: /starts no run/, a is assigned: v2 back, b is assigned: v2 back retry }
     - rule: Start asks for no retry at a site that runs the version
       when: north completes v3, start north
       expect: { b is assigned: v3 }
