@@ -453,5 +453,10 @@ export const CASES: readonly Case[] = [
     sequence: "completed, pause: values, wait, release, revert",
     ends: { canary: "v3+1", frail: "v3+1", slow: "v3+1", mute: "v3 > v3+1", others: "v3" },
   },
+  {
+    name: "a step back ends a person's pause even if the file starts no run",
+    sequence: "failed, revertAll: release, pause, git revert, git revert",
+    ends: { others: "v4" },
+  },
   ...REGION_CASES,
 ];

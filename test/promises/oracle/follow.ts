@@ -143,6 +143,8 @@ function goDown(past: Past, wish: Wish, file: RolloutFile): void {
     stepsBack(past, rollout, each, file) ? "passed" : "kept",
   );
   past.intent.unpassed.set(rollout, kept);
+  // Another version in the file ends these pauses, even if it starts no run.
+  if (file.version !== wish.file.version) for (const pause of ["person", "failure"] as const) wish.pauses.delete(pause);
   // Steps back add up, so the stops of a content's other values now reach as far as its own stop.
   const contents = new Set(passed.flatMap(({ version }) => (version === file.version ? [] : version)));
   for (const each of past.intent.stops.filter(
