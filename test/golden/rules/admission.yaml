@@ -171,6 +171,9 @@
     - rule: A revert from before the restore does not end its wait
       when: north completes v2, revert north, the hub is restored, a loses its disk
       expect: { a gets: nothing }
+    - rule: A site that still has its disk is behind for its own reason
+      when: b leaves, north completes v2, north names v3 soaking, b returns, the hub is restored
+      expect: { b is behind: candidate }
     - rule: A new site is not such a machine
       when: north names v2 canary, the hub is restored, abort north, the restore ends, c opens
       expect: { c gets: v1 }

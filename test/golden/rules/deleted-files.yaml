@@ -83,8 +83,12 @@
 - given: a opens, b opens, north completes v1, north completes v2
   rules:
     - rule: The end of a rollout does not bring back a revert that it had lifted
-      when: revert north, sites follow, start north, a commits, north loses its file, abort north
-      expect: { a runs: v2, a gets: nothing }
+      when: c opens in the south, south completes v1, revert north, sites follow, start north, a commits, a moves west,
+        b moves west, north loses its file
+      expect: { rollouts: south, a runs: v2, a gets: nothing }
+    - rule: A rollout that goes on lifts its revert only for the sites that it still has
+      when: b moves west, b is held, revert north, start north, b is released
+      expect: { b gets: v1 }
     - rule: A revert under the new name takes the version back
       when: north is renamed east, revert east
       expect: { a gets: v1, b gets: v1, east stable: v1 }

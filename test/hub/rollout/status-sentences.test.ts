@@ -35,7 +35,7 @@ describe("a person with a limited role", () => {
     ["sees no count for a wave without their sites", { ...MOVING, healthy: 0, of: 0 }, /^In wave [^.]*\.$/],
     ["sees no numbers of the quorum", QUORUM, /too few sites are available\.$/],
     ["does not see who is missing after a restart", { ...QUORUM, returning: true, offline: one({}) }, /before\.$/],
-    ["sees the run that goes first, but not its sites", QUEUED, /kiosk-1, which updates some of the same sites/],
+    ["sees the run that goes first, but not its sites", QUEUED, /kiosk-1, which updates some of the same sites\.$/],
     ["does not see a run that is hidden", { ...QUEUED, run: "kiosk" }, /waits for another run/],
     ["learns that the failures are elsewhere", { kind: "paused", why: FAILURES }, /too many .* None of your sites/],
     ["sees the failures of their own sites", { kind: "paused", why: { ...FAILURES, failed: one({}).first } }, /At a,/],
