@@ -107,6 +107,11 @@ export class LocalState {
     return this.missing.filter(({ isOfImage }) => !isOfImage).length;
   }
 
+  /** Returns true if `takeCopies` has nothing left to take. */
+  isComplete(): boolean {
+    return this.missing.length === 0;
+  }
+
   private files(...more: string[]): Record<string, string> {
     const files: Record<string, string> = {};
     for (const name of [...FILES, "hold", ...more]) {

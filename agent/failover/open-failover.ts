@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
+import { watchFolder } from "../../shared/files/watch-folder.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { FAILOVER_LEASE } from "../../shared/kubernetes/agent-failover.ts";
 import { objectAt } from "../../shared/kubernetes/kube-object.ts";
@@ -90,6 +91,13 @@ export async function openFailover(
       await sleep(clock, 1_000);
     }
   }
+  // Each commit to the database changes a file of this folder, too.
+  const stopWatching = watchFolder(
+    dataDir,
+    () => true,
+    clock,
+    () => keeper.onChange(),
+  );
   for (let seconds = 0; keeper.takeCopies() > 0 && seconds < COPY_SECONDS; seconds += 1) await sleep(clock, 1_000);
   if (predecessor !== null && predecessor !== own) {
     const message = `the agent moved from node ${nodeOf(predecessor)} to node ${node}`;
@@ -104,6 +112,7 @@ export async function openFailover(
       listener = next;
     },
     release: async () => {
+      stopWatching();
       await keeper.stop();
       await lease.release();
       for (const part of [leaseKube, kube, database]) part.close();

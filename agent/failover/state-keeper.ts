@@ -8,7 +8,10 @@ import { nodeOf } from "./lease-rules.ts";
 import type { LocalState } from "./local-state.ts";
 import { type SiteState, stateOf, stateSecret, writerOf } from "./state-secret.ts";
 
+/** The interval of the comparisons while something is left to store or to copy. */
 const TICK_MS = 2_000;
+/** At rest, the comparisons only have to find a change that nobody has reported. */
+const REST_MS = 60_000;
 /**
  * Records are stored at most this often, because they change with each object of an update, and
  * small disks wear out.
@@ -40,6 +43,9 @@ export class StateKeeper {
   private leftOut = "";
   private readonly failedCopies = new Set<string>();
   private writing: Promise<void> | null = null;
+  /** This is true until all that has changed in the data folder is known to be in the Secret. */
+  private hasChanged = true;
+  private isAtRest = false;
   private cancelTick = (): void => {};
   private isStopped = false;
 
@@ -103,6 +109,12 @@ export class StateKeeper {
     });
   }
 
+  /** Call this when the data folder has changed. */
+  onChange(): void {
+    this.hasChanged = true;
+    if (this.isAtRest && !this.isStopped) void this.tick();
+  }
+
   /** Writes the state one last time. */
   async stop(): Promise<void> {
     this.isStopped = true;
@@ -119,14 +131,18 @@ export class StateKeeper {
   }
 
   private async tick(): Promise<void> {
-    const { clock, lease } = this.deps;
+    const { clock, lease, local } = this.deps;
+    this.cancelTick();
+    this.isAtRest = false;
     try {
       this.takeCopies();
       if (lease.isHeld()) await this.storeWhatIsDue();
     } catch (error) {
+      this.hasChanged = true;
       if (!this.isStopped) this.warn(error);
     }
-    if (!this.isStopped) this.cancelTick = clock.after(TICK_MS, () => void this.tick());
+    this.isAtRest = !this.hasChanged && local.isComplete();
+    if (!this.isStopped) this.cancelTick = clock.after(this.isAtRest ? REST_MS : TICK_MS, () => void this.tick());
   }
 
   private async storeWhatIsDue(): Promise<void> {
@@ -135,6 +151,7 @@ export class StateKeeper {
     const now = clock.monotonic();
     if (now - this.comparedAt >= RECORDS_EVERY_MS) {
       this.comparedAt = now;
+      this.hasChanged = false;
       if (this.stored.records !== local.recordsHash()) await this.store();
     }
     if (now - this.checkedAt >= CHECK_EVERY_MS) {

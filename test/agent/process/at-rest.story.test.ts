@@ -6,12 +6,17 @@ import { text } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { readConfig } from "../../../agent/config.ts";
+import { openFailover } from "../../../agent/failover/open-failover.ts";
+import { stateOf } from "../../../agent/failover/state-secret.ts";
+import { connect } from "../../../agent/kube/connect.ts";
 import { runAgent } from "../../../agent/main.ts";
 import { writeLocalRequest } from "../../../agent/operations/operation-files.ts";
 import { socketPath } from "../../../agent/status/client.ts";
+import { STATE_SECRET } from "../../../shared/kubernetes/agent-failover.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { type Clock, noJournal } from "../../../shared/ports.ts";
 import { soloSite } from "../../bench/solo-site.ts";
-import type { Cluster } from "../../lab/demo/cluster.ts";
+import { ask, type Cluster } from "../../lab/demo/cluster.ts";
 import { labClusters } from "../../lab/demo/clusters.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { JumpingClock } from "../../support/clock.ts";
@@ -23,7 +28,7 @@ import { waitFor } from "../../support/wait.ts";
 const SHOP = { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } };
 
 /** A whole agent that has installed one bundle, and polls each minute. */
-async function restingAgent() {
+async function restingAgent({ hasFailover = false } = {}) {
   const undo = new Undo();
   onTestFinished(() => undo.all());
   const [cluster] = (await labClusters(1, undo)) as [Cluster];
@@ -43,7 +48,20 @@ async function restingAgent() {
       }),
   };
   const deps = { clock, journal: noJournal, log: quiet, random: () => 0.5, gitChild: GIT_CHILD };
-  const agent = await runAgent(readConfig(site.config), { ...deps, kernelSaysSynced: async () => true });
+  const config = readConfig(site.config);
+  await ask(
+    cluster,
+    "POST",
+    "/api/v1/namespaces",
+    { ...SHOP, metadata: { name: STATE_SECRET.namespace } },
+    "application/json",
+  );
+  // The agent takes a new Lease only after it has seen no other holder for a while.
+  const onWait = async () => time.jump(60_000);
+  const onLost = (reason: string) => expect.unreachable(reason);
+  const failover = hasFailover ? await openFailover(config, { ...deps, node: "box1", onWait, onLost }) : null;
+  undo.add(() => failover?.release());
+  const agent = await runAgent(config, { ...deps, failover, kernelSaysSynced: async () => true });
   undo.add(() => agent.stop());
   await waitFor(() => expect(site.item()?.state).toBe("committed"));
   const cycles = () => cyclesOf(site.dataDir);
@@ -52,9 +70,11 @@ async function restingAgent() {
     for (let second = 0; second < seconds; second += 1) {
       time.jump(1_000);
       await setTimeout(3);
+      // On a busy machine, this keeps the clock from outrunning the renewal of the Lease.
+      if (hasFailover) await ask(cluster, "GET", "/version");
     }
   };
-  return { site, agent, timers, cycles, pass };
+  return { site, config, agent, timers, cycles, pass };
 }
 
 async function cyclesOf(dataDir: string): Promise<number> {
@@ -62,17 +82,23 @@ async function cyclesOf(dataDir: string): Promise<number> {
   return Number(/^skerry_agent_cycles_total (\d+)$/m.exec(await text(response))?.[1]);
 }
 
-test("at rest, timers fire at most once in five seconds, and a poll without news runs no cycle", async () => {
-  const { agent, timers, cycles, pass } = await restingAgent();
-  // The first attempts can still see the end of the install, such as an acknowledgement of the hub.
-  await waitFor(async () => {
-    const before = { fired: timers.fired, cycles: await cycles(), polledAt: agent.status().sourcedAt };
-    await pass(70);
-    expect(agent.status().sourcedAt).not.toBe(before.polledAt);
-    expect((await cycles()) - before.cycles).toBe(0);
-    expect(timers.fired - before.fired).toBeLessThanOrEqual(70 / 5);
-  });
-});
+test.each([
+  ["one node", false],
+  ["failover", true],
+])(
+  "at rest with %s, timers fire at most once in five seconds, and a poll without news runs no cycle",
+  async (_title, hasFailover) => {
+    const { agent, timers, cycles, pass } = await restingAgent({ hasFailover });
+    // The first attempts can still see the end of the install, such as an acknowledgement of the hub.
+    await waitFor(async () => {
+      const before = { fired: timers.fired, cycles: await cycles(), polledAt: agent.status().sourcedAt };
+      await pass(70);
+      expect(agent.status().sourcedAt).not.toBe(before.polledAt);
+      expect((await cycles()) - before.cycles).toBe(0);
+      expect(timers.fired - before.fired).toBeLessThanOrEqual(70 / 5);
+    });
+  },
+);
 
 test("holds and suspensions are reported without a timer of more than a second", async () => {
   const { site, timers } = await restingAgent();
@@ -86,4 +112,18 @@ test("holds and suspensions are reported without a timer of more than a second",
   await waitFor(() => expect(site.events.at(-1)).toMatchObject({ kind: "held", bundle: "pos" }));
   writeLocalRequest(site.dataDir, { bundle: "pos", forMs: 0, note: "" }, 2);
   await waitFor(() => expect(site.events.at(-1)).toMatchObject({ kind: "released", bundle: "pos" }));
+});
+
+test("a new hold reaches the state in the cluster although the agent is at rest", async () => {
+  const { site, config, timers, pass } = await restingAgent({ hasFailover: true });
+  const kube = await connect(config.kube);
+  onTestFinished(() => kube.close());
+  await pass(30);
+  // The comparison at rest has a longer timer than this, and the renewal of the Lease has not.
+  timers.longestMs = 10_000;
+  writeFileSync(join(site.dataDir, "hold"), "stock-taking\n");
+  await waitFor(async () => {
+    const { files } = stateOf((await kube.get(STATE_SECRET)) as KubeObject);
+    expect(files["hold"]).toBe("stock-taking\n");
+  });
 });
