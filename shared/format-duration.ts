@@ -8,8 +8,9 @@ export function formatDuration(seconds: number): string {
   return minutes > 0 ? `${minutes} min` : `${Math.floor(seconds)} s`;
 }
 
-/** Formats a duration that a person has chosen, without rounding it: `100 s`, `5 min` or `2 h`. */
+/** Formats a duration that a person has chosen, without rounding it: `100 s`, `2 h` or `7 d`. */
 export function formatExactDuration(seconds: number): string {
   if (seconds === 0 || seconds % 60 !== 0) return `${seconds} s`;
+  if (seconds > 86_400 && seconds % 86_400 === 0) return `${seconds / 86_400} d`;
   return seconds % 3600 === 0 ? `${seconds / 3600} h` : `${seconds / 60} min`;
 }

@@ -23,6 +23,8 @@ export default defineConfig({
   test: {
     root: join(import.meta.dirname, ".."),
     globalSetup: "test/support/templates.ts",
+    // Commands print times in the zone of the machine.
+    env: { TZ: "UTC" },
     // Only failures and the totals are printed.
     reporters: ["minimal"],
     // Most tests wait for processes and sockets, not for the processor.
