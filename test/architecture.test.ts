@@ -34,7 +34,9 @@ describe("the tree", () => {
 
 /** One violation of each rule. */
 const VIOLATIONS: Readonly<Record<keyof typeof WHY, Source[]>> = {
-  "two-programs": [{ path: "agent/plan/plan.ts", text: 'import type { Run } from "../../hub/rollout/run.ts";\n' }],
+  "two-programs": [
+    { path: "agent/plan/plan.ts", text: 'import type { Run } from "../../hub/rollout/model/run.ts";\n' },
+  ],
   "hub-never-signs": [{ path: "hub/main.ts", text: 'import { signFile } from "../cli/sign/sign-file.ts";\n' }],
   "common-only": [{ path: "cli/program.ts", text: 'import type { Store } from "../hub/store/store.ts";\n' }],
   "shared-alone": [

@@ -20,7 +20,7 @@ import { LiveState } from "../observe/live-state.ts";
 import type { ApplyPlan } from "../plan/apply-plan.ts";
 import { type CommittedObjects, committedObjects } from "../plan/committed-objects.ts";
 import { withReruns } from "../plan/job-reruns.ts";
-import { findMoves, movesAfterStart } from "../plan/moves.ts";
+import { findMoves, movesAfterStart } from "../plan/owner-of-moving-object.ts";
 import {
   type BundleOwnership,
   type HeldObjects,

@@ -7,7 +7,7 @@ import type { PlanInput } from "../plan/apply-plan.ts";
 import { immutableRemedy } from "../plan/committed-objects.ts";
 import { isJobDue } from "../plan/job-reruns.ts";
 import { isJobOfVersion } from "../plan/jobs.ts";
-import { type Moves, NO_MOVES, ownedPart } from "../plan/moves.ts";
+import { type Moves, NO_MOVES, ownedPart } from "../plan/owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { prune } from "../plan/prune.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";

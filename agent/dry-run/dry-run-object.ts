@@ -24,7 +24,7 @@ import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
 import { withUnpinnedImages } from "../apply/unpinned-images.ts";
 import { type Applied, type Kube, KubeError } from "../kube/kube.ts";
-import type { Moves } from "../plan/moves.ts";
+import type { Moves } from "../plan/owner-of-moving-object.ts";
 import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { type BundleProvides, isCheckedBy } from "./bundle-provides.ts";

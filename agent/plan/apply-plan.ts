@@ -9,7 +9,7 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { CaBundles } from "../observe/ca-bundles.ts";
 import type { InventoryRow, JobRecord } from "../store/store.ts";
 import type { CommittedObjects } from "./committed-objects.ts";
-import type { Moves } from "./moves.ts";
+import type { Moves } from "./owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "./ownership.ts";
 
 /**

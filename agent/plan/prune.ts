@@ -13,7 +13,7 @@ import { isProtected, mayDelete } from "../../shared/render/data-protection.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
-import { countLeftToOthers } from "./moves.ts";
+import { countLeftToOthers } from "./owner-of-moving-object.ts";
 import { owningBundle, pendingBundle } from "./ownership.ts";
 import { isCustomResource, isUsedByPods, stageOf } from "./stages.ts";
 

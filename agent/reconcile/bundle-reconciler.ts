@@ -8,7 +8,7 @@ import type { BundleReportInput } from "../hub-link/report.ts";
 import { waitingReason } from "../hub-link/waiting-on.ts";
 import { isKept } from "../plan/apply-plan.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
-import { findMoves, type Moves } from "../plan/moves.ts";
+import { findMoves, type Moves } from "../plan/owner-of-moving-object.ts";
 import { heldObjects } from "../plan/ownership.ts";
 import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";

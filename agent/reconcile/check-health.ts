@@ -4,7 +4,7 @@ import { formatRef, type LiveView, type ObjectRef, objectAt } from "../../shared
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import { summariseHealth } from "../observe/observe-object.ts";
 import type { Suspect } from "../observe/pod-health.ts";
-import type { Moves } from "../plan/moves.ts";
+import type { Moves } from "../plan/owner-of-moving-object.ts";
 import type { Evaluation } from "./evaluate.ts";
 
 interface CheckContext {

@@ -10,7 +10,7 @@ import { type HealthSummary, healthOfObjects, summariseHealth } from "../observe
 import { type PodHealth, withPodHealth } from "../observe/pod-health.ts";
 import { type ApplyPlan, type PlanInput } from "../plan/apply-plan.ts";
 import { withReruns } from "../plan/job-reruns.ts";
-import { type Moves, ownedPart } from "../plan/moves.ts";
+import { type Moves, ownedPart } from "../plan/owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { plan } from "../plan/plan.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";

@@ -16,7 +16,7 @@ import { type Kube, KubeError } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
 import { withReruns } from "../plan/job-reruns.ts";
-import { movesAfterStart } from "../plan/moves.ts";
+import { movesAfterStart } from "../plan/owner-of-moving-object.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";

@@ -8,7 +8,8 @@ import { type Blocked, blocked } from "./blocked.ts";
 import { type GiveUpReason, isSameRevision } from "./bundle-state.ts";
 import type { DesiredState } from "./desired-state.ts";
 import { isUpgrade } from "./job-records.ts";
-import { firstBlocker, forbiddenRollback, isBeforeUpgrade, type Start, type StartContext } from "./start-checks.ts";
+import { forbiddenRollback, isBeforeUpgrade } from "./refuse-downgrade.ts";
+import { firstBlocker, type Start, type StartContext } from "./start-checks.ts";
 
 /** The next step for one bundle. */
 export type Decision =

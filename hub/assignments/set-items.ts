@@ -5,15 +5,15 @@ import { isAtLeast } from "../../shared/semver.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
-import { mayGoDown, retryByStart } from "../rollout/admission.ts";
-import type { BundleFacts } from "../rollout/bundle-facts.ts";
-import { type Desired, preparingRun } from "../rollout/desired-version.ts";
+import { mayGoDown, retryByStart } from "../rollout/desired/admission.ts";
+import { type Desired, preparingRun } from "../rollout/desired/desired-version.ts";
+import type { Revision } from "../rollout/desired/revision.ts";
+import type { BundleFacts } from "../rollout/facts/bundle-facts.ts";
+import { isSent, originOf, type SiteState, siteState } from "../rollout/facts/evidence.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
-import type { Revision } from "../rollout/revision.ts";
-import { isUnderWay, openWave, type Run, rulesOf } from "../rollout/run.ts";
-import { rolloutOf } from "../rollout/run-id.ts";
-import { isSent, originOf, type SiteState, siteState } from "../rollout/sites/evidence.ts";
-import { preparation, retryName } from "../rollout/sites/readiness.ts";
+import { isUnderWay, openWave, type Run, rulesOf } from "../rollout/model/run.ts";
+import { rolloutOf } from "../rollout/model/run-id.ts";
+import { preparation, retryName } from "../rollout/progress/readiness.ts";
 
 /**
  * This file compares a site's desired version with what the hub last sent to the site, and writes

@@ -1,8 +1,8 @@
 import { assertNever } from "../../shared/errors.ts";
 import { describeHealth, NONE_UNHEALTHY } from "../common/texts/site-health.ts";
 import { isFailing, judgeRun } from "../common/texts/verdict.ts";
-import { describePause, describeRevert } from "../rollout/pause-text.ts";
-import { joinSentences } from "../rollout/sentences.ts";
+import { describePause, describeRevert } from "../rollout/status/pause-text.ts";
+import { joinSentences } from "../rollout/status/sentences.ts";
 import type { CommitStatus } from "../store/store.ts";
 import { type FleetFacts, fleetFacts, nextStep, runHealth } from "../views/run-summary.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";

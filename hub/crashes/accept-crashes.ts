@@ -1,5 +1,5 @@
-import type { BundleFacts } from "../rollout/bundle-facts.ts";
-import type { Run } from "../rollout/run.ts";
+import type { BundleFacts } from "../rollout/facts/bundle-facts.ts";
+import type { Run } from "../rollout/model/run.ts";
 import { sitesByVersion } from "./counting-sites.ts";
 import { type CrashEntry, ended, isListed } from "./crash-entry.ts";
 import { DAY } from "./rules.ts";

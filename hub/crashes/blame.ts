@@ -1,7 +1,7 @@
 import { versionKey } from "../fleet/commits.ts";
-import { type BundleFacts, targetOf } from "../rollout/bundle-facts.ts";
-import { lastKnownGood } from "../rollout/rollback-plan.ts";
-import { siteState } from "../rollout/sites/evidence.ts";
+import { lastKnownGood } from "../rollout/desired/revert-destination.ts";
+import { type BundleFacts, targetOf } from "../rollout/facts/bundle-facts.ts";
+import { siteState } from "../rollout/facts/evidence.ts";
 import { type CountingSite, predecessorsAt, type SitesOfVersion } from "./counting-sites.ts";
 import type { Blame, CrashEntry, WayBack } from "./crash-entry.ts";
 import { crashesMoreThanBefore, DAY, HOUR } from "./rules.ts";

@@ -4,7 +4,7 @@ import { ownValue } from "../../shared/own-value.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import { type EarlierCrashes, earlierCrashesOf, secondsWithoutCrash } from "../fleet/earlier-crashes.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
-import { itemOf } from "../rollout/sites/evidence.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
 import type { Acceptance, CrashEntry } from "./crash-entry.ts";
 import { type Comparison, DAY, HOUR } from "./rules.ts";
 

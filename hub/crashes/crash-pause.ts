@@ -1,6 +1,6 @@
 import type { PauseReason } from "../common/contract/run-status.ts";
 import { versionKey } from "../fleet/commits.ts";
-import { hasPause, isFinal, isForCrashes, type Run, withPause } from "../rollout/run.ts";
+import { hasPause, isFinal, isForCrashes, type Run, withPause } from "../rollout/model/run.ts";
 import type { CrashEntry } from "./crash-entry.ts";
 
 export interface PausedRuns {

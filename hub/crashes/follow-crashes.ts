@@ -2,7 +2,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { crashSentences, crashTitle } from "../common/texts/crash-text.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
-import { factsOfBundle, type HubFacts } from "../rollout/bundle-facts.ts";
+import { factsOfBundle, type HubFacts } from "../rollout/facts/bundle-facts.ts";
 import { crashCounts, sitesOfEntry } from "./crash-counts.ts";
 import { type CrashEntry, isListed, verdictOf } from "./crash-entry.ts";
 import { pauseRuns } from "./crash-pause.ts";

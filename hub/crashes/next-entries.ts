@@ -1,5 +1,5 @@
 import { versionKey } from "../fleet/commits.ts";
-import { type BundleFacts, contentOf } from "../rollout/bundle-facts.ts";
+import { type BundleFacts, contentOf } from "../rollout/facts/bundle-facts.ts";
 import { blameOf } from "./blame.ts";
 import {
   type CountingSite,

@@ -9,7 +9,7 @@ import { recordEntry, rootEntry } from "../audit/document-entries.ts";
 import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../common/audit/entry.ts";
 import type { LogCommand, OperationCommand } from "../people/commands.ts";
 import type { AcceptedRecord } from "../repository/repository-state.ts";
-import type { Run } from "../rollout/run.ts";
+import type { Run } from "../rollout/model/run.ts";
 import type { RolloutChange } from "./rollout-changes.ts";
 
 /** Describes what a person asked the hub to do. */

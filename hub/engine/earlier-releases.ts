@@ -7,13 +7,13 @@ import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts"
 import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Asked, Assigned, Site } from "../fleet/site.ts";
-import type { ArchivedRun } from "../rollout/archived-run.ts";
-import { pausesOfFleet } from "../rollout/blockers.ts";
-import { stopId } from "../rollout/history.ts";
-import { isAutomatic, type Pause, type Phase, type Revert, type Run, type Stage } from "../rollout/run.ts";
-import { runNumber } from "../rollout/run-id.ts";
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
-import type { StoredRun } from "../rollout/stored-run.ts";
+import { pausesOfFleet } from "../rollout/facts/blockers.ts";
+import { stopId } from "../rollout/facts/history.ts";
+import type { ArchivedRun } from "../rollout/model/archived-run.ts";
+import { isAutomatic, type Pause, type Phase, type Revert, type Run, type Stage } from "../rollout/model/run.ts";
+import { runNumber } from "../rollout/model/run-id.ts";
+import type { SiteProgress } from "../rollout/model/site-progress.ts";
+import type { StoredRun } from "../rollout/model/stored-run.ts";
 import type { Meta, SiteAssignment, StoredState } from "../store/store.ts";
 
 interface OldRollback {

@@ -15,10 +15,10 @@ import type { FleetCommand, FleetCommandResult, Repeatable, RunCommand, SiteComm
 import { forbidden, whyNotDuringPause } from "../people/limit-pause.ts";
 import { type PolledRepository, RepositoryPoller } from "../repository/repository-poller.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
-import type { ArchivedRun } from "../rollout/archived-run.ts";
-import type { RollbackPreview } from "../rollout/revert.ts";
-import { isFinal, type Run } from "../rollout/run.ts";
-import { connectionOf } from "../rollout/sites/connection.ts";
+import type { ArchivedRun } from "../rollout/model/archived-run.ts";
+import { isFinal, type Run } from "../rollout/model/run.ts";
+import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
+import { connectionOf } from "../rollout/status/connection.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, ExpiredRows, Notice, Store, Writer } from "../store/store.ts";
 import type { HubPort, Snapshot } from "../views/snapshot.ts";

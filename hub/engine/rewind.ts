@@ -6,8 +6,8 @@
  */
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Site } from "../fleet/site.ts";
-import type { Run } from "../rollout/run.ts";
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
+import type { Run } from "../rollout/model/run.ts";
+import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import type { Meta, SiteAssignment } from "../store/store.ts";
 
 export interface TimedState {

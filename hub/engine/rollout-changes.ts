@@ -9,9 +9,9 @@ import { checkHubValues } from "../common/waves/hub-values.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { compareVersions } from "../common/waves/version-order.ts";
 import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
-import { comesAfter } from "../rollout/lineage.ts";
-import type { Run } from "../rollout/run.ts";
-import type { SeenRollout } from "../rollout/seen-rollout.ts";
+import { comesAfter } from "../rollout/facts/lineage.ts";
+import type { Run } from "../rollout/model/run.ts";
+import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import type { Person } from "../store/store.ts";
 
 /**

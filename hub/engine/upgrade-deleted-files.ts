@@ -3,12 +3,13 @@
  * rollout, and took a removal for a high version. This file applies the present rules to what they
  * stored.
  */
-import { type BundleFacts, bundleFacts, type HubFacts } from "../rollout/bundle-facts.ts";
-import { needsDeletedFile, withEndOfRollout } from "../rollout/deleted-files.ts";
-import { ownerOf } from "../rollout/membership.ts";
-import type { Run } from "../rollout/run.ts";
-import { siteState } from "../rollout/sites/evidence.ts";
-import { earlierSuccessors } from "../rollout/succession.ts";
+
+import { ownerOf } from "../rollout/desired/membership.ts";
+import { type BundleFacts, bundleFacts, type HubFacts } from "../rollout/facts/bundle-facts.ts";
+import { siteState } from "../rollout/facts/evidence.ts";
+import type { Run } from "../rollout/model/run.ts";
+import { needsDeletedFile, withEndOfRollout } from "../rollout/requests/deleted-files.ts";
+import { earlierSuccessors } from "../rollout/requests/succession.ts";
 
 /**
  * Returns the runs of the bundle that change, because they inherit or because their rollout ends.

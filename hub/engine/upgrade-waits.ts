@@ -7,8 +7,12 @@ import type { SiteChange } from "../common/contract/verb.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Site } from "../fleet/site.ts";
-import { runsNothing } from "../rollout/admission.ts";
-import { isStop } from "../rollout/blockers.ts";
+import { runsNothing } from "../rollout/desired/admission.ts";
+import { followFile, missedRun, whyNoCatchUp } from "../rollout/desired/catch-up.ts";
+import { type Desired, desiredVersion } from "../rollout/desired/desired-version.ts";
+import { exclusion, ownerOf } from "../rollout/desired/membership.ts";
+import { activePin } from "../rollout/desired/pin.ts";
+import { isStop } from "../rollout/facts/blockers.ts";
 import {
   type BundleFacts,
   bundleFacts,
@@ -16,14 +20,10 @@ import {
   type HubFacts,
   type RunFacts,
   targetOf,
-} from "../rollout/bundle-facts.ts";
-import { followFile, missedRun, whyNoCatchUp } from "../rollout/catch-up.ts";
-import { type Desired, desiredVersion } from "../rollout/desired-version.ts";
-import { exclusion, ownerOf } from "../rollout/membership.ts";
-import { activePin } from "../rollout/pin.ts";
-import { rulesOf } from "../rollout/run.ts";
-import { rolloutOf } from "../rollout/run-id.ts";
-import { isSentBy, type SiteState, siteState, waitsAfterUpgrade } from "../rollout/sites/evidence.ts";
+} from "../rollout/facts/bundle-facts.ts";
+import { isSentBy, type SiteState, siteState, waitsAfterUpgrade } from "../rollout/facts/evidence.ts";
+import { rulesOf } from "../rollout/model/run.ts";
+import { rolloutOf } from "../rollout/model/run-id.ts";
 
 /** A run gives a site this target, now or when a pause, a hold or another wait has ended. */
 interface Move {

@@ -4,10 +4,10 @@ import { covers, coversLabels, type Grant, grantsFor, isLimited } from "../commo
 import type { FleetMember } from "../fleet/site.ts";
 import { type Preview, previewOf } from "../preview/preview.ts";
 import { SiteGroups } from "../preview/site-groups.ts";
-import type { Blocker } from "../rollout/blockers.ts";
-import type { Run } from "../rollout/run.ts";
-import { ProgressMap } from "../rollout/sites/progress-map.ts";
-import type { AvailableVerbs } from "../rollout/verb-rules.ts";
+import type { Blocker } from "../rollout/facts/blockers.ts";
+import { ProgressMap } from "../rollout/model/progress-map.ts";
+import type { Run } from "../rollout/model/run.ts";
+import type { AvailableVerbs } from "../rollout/requests/verb-rules.ts";
 import { type FleetStop, whyNotDuringPause } from "./limit-pause.ts";
 import { limitStatus, withoutOtherRollouts } from "./limit-status.ts";
 

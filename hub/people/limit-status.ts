@@ -8,10 +8,10 @@ import {
   type RunStatus,
   type SiteSample,
 } from "../common/contract/run-status.ts";
-import type { Blocker } from "../rollout/blockers.ts";
+import type { Blocker } from "../rollout/facts/blockers.ts";
 import { UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
-import type { Run } from "../rollout/run.ts";
-import { FAILURES, NEVER_COUNTED, type SiteProgress } from "../rollout/sites/site-progress.ts";
+import type { Run } from "../rollout/model/run.ts";
+import { FAILURES, NEVER_COUNTED, type SiteProgress } from "../rollout/model/site-progress.ts";
 
 const SAMPLE_SIZE = 10;
 /** Replaces the name of a rollout, run or site that the person may not see. */

@@ -8,7 +8,7 @@ import { type RepositoryMirror, withMirror } from "../mirror/repository-mirror.t
 import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import { namedVersions } from "../repository/repository-state.ts";
-import { isFinal, isStopped } from "../rollout/run.ts";
+import { isFinal, isStopped } from "../rollout/model/run.ts";
 import { Retention } from "./retention.ts";
 
 interface MirrorParts {

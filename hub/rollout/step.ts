@@ -1,20 +1,20 @@
 import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { standingsOf } from "./behind.ts";
-import { type Blocker, restorePause, withoutEndedPasses } from "./blockers.ts";
-import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./bundle-facts.ts";
-import { followFile, judgeLateSites, rolloutWithStable } from "./catch-up.ts";
-import { statusAfterEnd, withEndOfRollout } from "./deleted-files.ts";
-import type { Desired } from "./desired-version.ts";
-import { begin, type GateContext, passGate, type Transition } from "./pass-gates.ts";
-import { finalStatus, withPhase } from "./phase.ts";
-import type { ReconnectStatus } from "./reconnect-status.ts";
-import { hasPause, isFinal, openWave, type Run, withPause } from "./run.ts";
-import { SiteEvaluator, type Tallies } from "./site-evaluator.ts";
-import { siteState, valuesSince } from "./sites/evidence.ts";
-import type { SiteCounts } from "./sites/site-counts.ts";
-import { pendingProgress, type SiteProgress } from "./sites/site-progress.ts";
-import type { Standing } from "./standing.ts";
+import { followFile, judgeLateSites, rolloutWithStable } from "./desired/catch-up.ts";
+import type { Desired } from "./desired/desired-version.ts";
+import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
+import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./facts/bundle-facts.ts";
+import { siteState, valuesSince } from "./facts/evidence.ts";
+import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
+import { finalStatus, withPhase } from "./gates/phase.ts";
+import type { ReconnectStatus } from "./gates/reconnect-status.ts";
+import { hasPause, isFinal, openWave, type Run, withPause } from "./model/run.ts";
+import { pendingProgress, type SiteProgress } from "./model/site-progress.ts";
+import type { SiteCounts } from "./progress/site-counts.ts";
+import { SiteEvaluator, type Tallies } from "./progress/site-evaluator.ts";
+import { statusAfterEnd, withEndOfRollout } from "./requests/deleted-files.ts";
+import { standingsOf } from "./status/behind.ts";
+import type { Standing } from "./status/standing.ts";
 
 export interface StepInput {
   bundle: string;

@@ -10,11 +10,11 @@ import type { PastRequest } from "../fleet/requests.ts";
 import type { Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
-import type { ArchivedRun } from "../rollout/archived-run.ts";
-import type { Run } from "../rollout/run.ts";
-import type { SeenRollout } from "../rollout/seen-rollout.ts";
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
-import type { StoredRun } from "../rollout/stored-run.ts";
+import type { ArchivedRun } from "../rollout/model/archived-run.ts";
+import type { Run } from "../rollout/model/run.ts";
+import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
+import type { SiteProgress } from "../rollout/model/site-progress.ts";
+import type { StoredRun } from "../rollout/model/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
 import { STORED_BEFORE } from "./schema.ts";
 import {

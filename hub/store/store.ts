@@ -12,9 +12,9 @@ import type { PastRequest } from "../fleet/requests.ts";
 import type { Assigned, Site } from "../fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
-import type { ArchivedRun } from "../rollout/archived-run.ts";
-import type { SeenRollout } from "../rollout/seen-rollout.ts";
-import type { StoredRun } from "../rollout/stored-run.ts";
+import type { ArchivedRun } from "../rollout/model/archived-run.ts";
+import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
+import type { StoredRun } from "../rollout/model/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
 
 /**

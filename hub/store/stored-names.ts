@@ -1,4 +1,4 @@
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
+import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import type { SiteAssignment } from "./store.ts";
 
 /**

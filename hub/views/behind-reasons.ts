@@ -1,4 +1,4 @@
-import type { BehindReason } from "../rollout/standing.ts";
+import type { BehindReason } from "../rollout/status/standing.ts";
 
 export interface BehindFacts {
   site: string;

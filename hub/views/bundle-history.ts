@@ -3,8 +3,8 @@ import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-ty
 import type { EventKind } from "../../shared/messages/event.ts";
 import type { BundleDetails } from "../common/contract/bundle.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { AnyRun } from "../rollout/archived-run.ts";
-import { itemOf } from "../rollout/sites/evidence.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
+import type { AnyRun } from "../rollout/model/archived-run.ts";
 import type { HubPort } from "./snapshot.ts";
 
 /** A chart cannot show more points in time than this. */

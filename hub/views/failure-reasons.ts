@@ -3,9 +3,9 @@ import type { ErrorCode } from "../../shared/errors.ts";
 import { isHealthy, isSettled, type ReportItem } from "../../shared/messages/report.ts";
 import type { ReasonView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { Run } from "../rollout/run.ts";
-import { itemOf } from "../rollout/sites/evidence.ts";
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
+import type { Run } from "../rollout/model/run.ts";
+import type { SiteProgress } from "../rollout/model/site-progress.ts";
 
 const MAX_REASONS = 5;
 const FIRST_SITES = 3;

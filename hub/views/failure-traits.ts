@@ -1,8 +1,8 @@
 import type { NodeFacts } from "../../shared/messages/facts.ts";
 import type { CommonTraitView } from "../common/contract/crashes.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { Run } from "../rollout/run.ts";
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
+import type { Run } from "../rollout/model/run.ts";
+import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import { type CommonTrait, commonTraits, type SiteResult, type Trait } from "./common-traits.ts";
 import { diskProblem, nodeProblem } from "./site-facts.ts";
 

@@ -5,8 +5,8 @@ import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "..
 import { dependencyText } from "../common/texts/dependency-text.ts";
 import { healthOf } from "../common/texts/site-health.ts";
 import type { JoinPort } from "../joins/join-port.ts";
-import type { AnyRun } from "../rollout/archived-run.ts";
-import { hasEnded, isFinal } from "../rollout/run.ts";
+import type { AnyRun } from "../rollout/model/archived-run.ts";
+import { hasEnded, isFinal } from "../rollout/model/run.ts";
 import type { StoredEvent } from "../store/store.ts";
 import { crashViews } from "./crash-views.ts";
 import { fleetPauseView } from "./fleet-pause.ts";

@@ -2,9 +2,9 @@ import { ownValue } from "../../shared/own-value.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
 import { isOrAre } from "../common/texts/site-health.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { openWave, type Run } from "../rollout/run.ts";
-import { aboutSites, type Sentence } from "../rollout/sentences.ts";
-import type { EarlierTrouble } from "../rollout/sites/site-progress.ts";
+import { openWave, type Run } from "../rollout/model/run.ts";
+import type { EarlierTrouble } from "../rollout/model/site-progress.ts";
+import { aboutSites, type Sentence } from "../rollout/status/sentences.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 
 /** These sentences explain sites that have broken, or that were unhealthy before their update. */

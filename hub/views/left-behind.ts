@@ -4,7 +4,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { hasEnded } from "../rollout/run.ts";
+import { hasEnded } from "../rollout/model/run.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /**

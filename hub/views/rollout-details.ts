@@ -2,7 +2,7 @@ import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { RolloutView, RunView } from "../common/contract/fleet.ts";
 import type { RolloutDetails, RunDetails, RunSummary } from "../common/contract/rollout.ts";
-import type { AnyRun } from "../rollout/archived-run.ts";
+import type { AnyRun } from "../rollout/model/archived-run.ts";
 
 /** `runs` holds the runs of this rollout with their views, oldest first. */
 export function rolloutDetails(

@@ -4,12 +4,12 @@ import type { PreviewView, RunView, WaveView } from "../common/contract/fleet.ts
 import { judgeRun } from "../common/texts/verdict.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { Preview } from "../preview/preview.ts";
-import { approvalsFor } from "../rollout/approvals.ts";
-import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/archived-run.ts";
-import { finalStatus, phaseSince } from "../rollout/phase.ts";
-import { isFinal, type Run } from "../rollout/run.ts";
-import { describeStatus } from "../rollout/run-status.ts";
-import { siteState, valuesSince } from "../rollout/sites/evidence.ts";
+import { siteState, valuesSince } from "../rollout/facts/evidence.ts";
+import { finalStatus, phaseSince } from "../rollout/gates/phase.ts";
+import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/model/archived-run.ts";
+import { isFinal, type Run } from "../rollout/model/run.ts";
+import { approvalsFor } from "../rollout/requests/approvals.ts";
+import { describeStatus } from "../rollout/status/run-status.ts";
 import { failureReasons } from "./failure-reasons.ts";
 import { failureTraits } from "./failure-traits.ts";
 import { describeSuperseded, type FleetFacts, runSummary } from "./run-summary.ts";

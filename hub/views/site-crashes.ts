@@ -6,7 +6,7 @@ import { DAY } from "../crashes/rules.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { earlierCrashesOf } from "../fleet/earlier-crashes.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
-import { itemOf } from "../rollout/sites/evidence.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
 
 /** `versions` maps short digests to names. Returns null if the site does not count crashes. */
 export function siteCrashesView(

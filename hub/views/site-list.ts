@@ -7,7 +7,7 @@ import type { SiteList, SiteRow } from "../common/contract/site.ts";
 import type { BehindView } from "../common/contract/standing.ts";
 import { reasonByAssignment } from "../common/texts/site-reason.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { BehindReason } from "../rollout/standing.ts";
+import type { BehindReason } from "../rollout/status/standing.ts";
 import { knownVersions } from "./known-versions.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";

@@ -2,7 +2,7 @@ import { isHealthy, isSettled } from "../../shared/messages/report.ts";
 import { suspensionsOf } from "../../shared/messages/suspension.ts";
 import type { Failure, RunStatus, SiteNote, SiteSample } from "../common/contract/run-status.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
+import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
 
 /** Returns details about a site in a run that people need to know, but that no gate depends on. */
 export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote; node?: string };

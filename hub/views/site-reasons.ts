@@ -13,12 +13,12 @@ import {
 } from "../common/texts/site-reason.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { historyOf, stopsOf } from "../rollout/history.ts";
-import { describePause } from "../rollout/pause-text.ts";
-import type { Run } from "../rollout/run.ts";
-import { rolloutOf } from "../rollout/run-id.ts";
-import { describeStatus } from "../rollout/run-status.ts";
-import type { SiteProgress } from "../rollout/sites/site-progress.ts";
+import { historyOf, stopsOf } from "../rollout/facts/history.ts";
+import type { Run } from "../rollout/model/run.ts";
+import { rolloutOf } from "../rollout/model/run-id.ts";
+import type { SiteProgress } from "../rollout/model/site-progress.ts";
+import { describePause } from "../rollout/status/pause-text.ts";
+import { describeStatus } from "../rollout/status/run-status.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import type { ConditionContext } from "./site-condition.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";

@@ -5,7 +5,7 @@ import type { SiteConnection } from "../broker/bus.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import { reconnectSeconds } from "../fleet/reconnects.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { holdReason, itemOf } from "../rollout/sites/evidence.ts";
+import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
 import { assignedBundles, behindViews } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { withEarlierTrouble } from "./gate-advice.ts";

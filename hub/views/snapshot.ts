@@ -18,13 +18,13 @@ import type {
 } from "../people/commands.ts";
 import type { Preview } from "../preview/preview.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
-import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/archived-run.ts";
-import type { Blocker } from "../rollout/blockers.ts";
-import type { RollbackPreview } from "../rollout/revert.ts";
-import type { Run } from "../rollout/run.ts";
-import type { SeenRollout } from "../rollout/seen-rollout.ts";
-import type { Standing } from "../rollout/standing.ts";
-import type { AvailableVerbs } from "../rollout/verb-rules.ts";
+import type { Blocker } from "../rollout/facts/blockers.ts";
+import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/model/archived-run.ts";
+import type { Run } from "../rollout/model/run.ts";
+import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
+import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
+import type { AvailableVerbs } from "../rollout/requests/verb-rules.ts";
+import type { Standing } from "../rollout/status/standing.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
 import type { Dependency } from "./dependency.ts";
 

@@ -5,8 +5,8 @@ import { type LabelSelector, shortenDigest } from "../../shared/documents/schema
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { hasEnded, hasPause, type Run } from "../rollout/run.ts";
-import { itemOf } from "../rollout/sites/evidence.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
+import { hasEnded, hasPause, type Run } from "../rollout/model/run.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** Returns the short digests of the published versions that have this trait. */

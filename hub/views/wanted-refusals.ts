@@ -2,7 +2,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { Report } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { itemOf } from "../rollout/sites/evidence.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
 
 type Refused = NonNullable<Report["refused"]>[number];
 

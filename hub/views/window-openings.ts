@@ -3,9 +3,9 @@ import type { Rollout } from "../../shared/documents/rollout.ts";
 import { formatTimestamp, type Labels } from "../../shared/documents/schema-types.ts";
 import { timeZoneOf, ZONE_LABEL } from "../common/waves/time-zone.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { isFinal, type Run } from "../rollout/run.ts";
-import { waitsForWindow } from "../rollout/run-status.ts";
-import { validCron } from "../rollout/windows.ts";
+import { validCron } from "../rollout/facts/windows.ts";
+import { isFinal, type Run } from "../rollout/model/run.ts";
+import { waitsForWindow } from "../rollout/status/run-status.ts";
 
 /** Returns the timestamp at which the next window opens for a site, or null if none ever does. */
 export type OpensAt = (labels: Labels) => string | null;

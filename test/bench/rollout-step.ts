@@ -1,9 +1,9 @@
 import { parseArgs } from "node:util";
 import { type DecisionCache, decide, type SinceLastDecision } from "../../hub/engine/decide.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
-import type { Run } from "../../hub/rollout/run.ts";
+import type { Run } from "../../hub/rollout/model/run.ts";
+import { changesToStore } from "../../hub/rollout/model/stored-run.ts";
 import { step } from "../../hub/rollout/step.ts";
-import { changesToStore } from "../../hub/rollout/stored-run.ts";
 import type { SiteAssignment } from "../../hub/store/store.ts";
 import { digestOf, memberOf, NO_FACTS, reportOf, runOf, specOf, withReport } from "../hub/rollout/samples.ts";
 import { type BenchResult, type Figure, figureOf, machine } from "./figures.ts";

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { lostDecisions } from "../../hub/fleet/lost-decisions.ts";
-import type { BehindReason, StableVersion, Standing } from "../../hub/rollout/standing.ts";
-import { availableVerbs } from "../../hub/rollout/verb-rules.ts";
+import { availableVerbs } from "../../hub/rollout/requests/verb-rules.ts";
+import type { BehindReason, StableVersion, Standing } from "../../hub/rollout/status/standing.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { sampleOf, specOf } from "../hub/rollout/samples.ts";
 import { type Check, counts } from "./check.ts";

@@ -1,9 +1,9 @@
 import { followCrashes } from "../../hub/crashes/follow-crashes.ts";
 import { applyMessage } from "../../hub/fleet/apply-message.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
-import type { Run } from "../../hub/rollout/run.ts";
-import { ProgressMap } from "../../hub/rollout/sites/progress-map.ts";
-import { pendingProgress } from "../../hub/rollout/sites/site-progress.ts";
+import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
+import type { Run } from "../../hub/rollout/model/run.ts";
+import { pendingProgress } from "../../hub/rollout/model/site-progress.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { CrashDiary, DAY_MS, HOUR_MS, MINUTE_MS } from "../hub/crashes/crash-diary.ts";

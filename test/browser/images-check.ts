@@ -1,4 +1,4 @@
-import { ProgressMap } from "../../hub/rollout/sites/progress-map.ts";
+import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
 import { DOWNLOADING } from "../../shared/documents/rollout.ts";
 import type { ReportedImages } from "../../shared/messages/report.ts";
 import type { Check } from "./check.ts";

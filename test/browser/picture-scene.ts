@@ -1,7 +1,7 @@
 import type { RunStatus } from "../../hub/common/contract/run-status.ts";
 import type { BundleVersion } from "../../hub/repository/repository-state.ts";
-import { ProgressMap } from "../../hub/rollout/sites/progress-map.ts";
-import type { SiteProgress } from "../../hub/rollout/sites/site-progress.ts";
+import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
+import type { SiteProgress } from "../../hub/rollout/model/site-progress.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { ALL_COUNTED, sampleOf, targetOf } from "../hub/rollout/samples.ts";

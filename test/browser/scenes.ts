@@ -1,8 +1,8 @@
 import type { RunStatus } from "../../hub/common/contract/run-status.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
-import type { Run } from "../../hub/rollout/run.ts";
-import { ProgressMap } from "../../hub/rollout/sites/progress-map.ts";
-import type { SiteProgress } from "../../hub/rollout/sites/site-progress.ts";
+import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
+import type { Run } from "../../hub/rollout/model/run.ts";
+import type { SiteProgress } from "../../hub/rollout/model/site-progress.ts";
 import type { StoredEvent } from "../../hub/store/store.ts";
 import type { RunSnapshot, Snapshot } from "../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";

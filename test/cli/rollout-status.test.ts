@@ -8,7 +8,7 @@ import { runSkerry } from "../../cli/program.ts";
 import { type Api, apiServer } from "../../hub/http/server.ts";
 import { deliveryMetrics } from "../../hub/metrics/delivery-metrics.ts";
 import type { RolloutFile } from "../../hub/repository/repository-state.ts";
-import type { Phase } from "../../hub/rollout/run.ts";
+import type { Phase } from "../../hub/rollout/model/run.ts";
 import { AppError } from "../../shared/errors.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { rollingHub, type ScriptedHub } from "../hub/http/hub.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import Sqlite from "better-sqlite3";
-import type { Run } from "../../hub/rollout/run.ts";
+import type { Run } from "../../hub/rollout/model/run.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
 import type { SignedDocument } from "../../shared/ports.ts";

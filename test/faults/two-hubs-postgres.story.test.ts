@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { Run } from "../../hub/rollout/run.ts";
+import type { Run } from "../../hub/rollout/model/run.ts";
 import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { freePort } from "../support/free-port.ts";
 import { HubSite } from "./hub-site.ts";

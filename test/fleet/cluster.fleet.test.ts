@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
-import type { Run } from "../../hub/rollout/run.ts";
+import type { Run } from "../../hub/rollout/model/run.ts";
 import type { SiteEvent } from "../../shared/messages/event.ts";
 import { cable } from "../contract/bus/cable.ts";
 import { hasPostgres, PostgresServer } from "../contract/store/postgres-server.ts";

@@ -3,17 +3,17 @@ import type * as desiredOf from "../../agent/target/desired-state.ts";
 import type * as orderOf from "../../hub/common/waves/version-order.ts";
 import type * as blockedOf from "../../hub/fleet/blocked.ts";
 import type * as commitOf from "../../hub/fleet/commits.ts";
-import type * as admissionOf from "../../hub/rollout/admission.ts";
-import type * as blockerOf from "../../hub/rollout/blockers.ts";
-import type * as factsOf from "../../hub/rollout/bundle-facts.ts";
-import type * as changeOf from "../../hub/rollout/file-change.ts";
+import type * as admissionOf from "../../hub/rollout/desired/admission.ts";
+import type * as membershipOf from "../../hub/rollout/desired/membership.ts";
+import type * as wayOf from "../../hub/rollout/desired/revert-destination.ts";
+import type * as blockerOf from "../../hub/rollout/facts/blockers.ts";
+import type * as factsOf from "../../hub/rollout/facts/bundle-facts.ts";
+import type * as historyOf from "../../hub/rollout/facts/history.ts";
 import type * as gateOf from "../../hub/rollout/gates/passed-gate.ts";
-import type * as historyOf from "../../hub/rollout/history.ts";
-import type * as membershipOf from "../../hub/rollout/membership.ts";
-import type * as wayOf from "../../hub/rollout/rollback-plan.ts";
-import type * as startOf from "../../hub/rollout/start-run.ts";
-import type * as successionOf from "../../hub/rollout/succession.ts";
-import type * as verbOf from "../../hub/rollout/verb-rules.ts";
+import type * as changeOf from "../../hub/rollout/requests/file-change.ts";
+import type * as startOf from "../../hub/rollout/requests/start-run.ts";
+import type * as successionOf from "../../hub/rollout/requests/succession.ts";
+import type * as verbOf from "../../hub/rollout/requests/verb-rules.ts";
 import type * as conditionOf from "../../hub/views/site-condition.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
 import type { PROPERTIES } from "./oracle/properties.ts";
@@ -32,11 +32,11 @@ function replacing<F>(key: string, by: (real: F) => F): PlantedBug["functions"] 
   return { [key]: by };
 }
 
-const START = "hub/rollout/start-run.ts startRun";
-const ADMISSION = "hub/rollout/admission.ts admission";
-const BLOCKERS = "hub/rollout/blockers.ts blockers";
-const STEP_BACK = "hub/rollout/file-change.ts revertedByFile";
-const WAY_BACK = "hub/rollout/rollback-plan.ts rollbackPlan";
+const START = "hub/rollout/requests/start-run.ts startRun";
+const ADMISSION = "hub/rollout/desired/admission.ts admission";
+const BLOCKERS = "hub/rollout/facts/blockers.ts blockers";
+const STEP_BACK = "hub/rollout/requests/file-change.ts revertedByFile";
+const WAY_BACK = "hub/rollout/desired/revert-destination.ts rollbackPlan";
 
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
@@ -104,14 +104,17 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "the hub does not know of phases with noReturn",
     promise: 1,
     sequence: "completed, revertAll: release bad with noReturn",
-    functions: replacing<typeof factsOf.contentOf>("hub/rollout/bundle-facts.ts contentOf", () => () => undefined),
+    functions: replacing<typeof factsOf.contentOf>(
+      "hub/rollout/facts/bundle-facts.ts contentOf",
+      () => () => undefined,
+    ),
   },
   {
     name: "a run takes no site down from a version of an earlier run",
     promise: 5,
     sequence: "completed, pause: sites return, name v1",
     functions: replacing<typeof membershipOf.exclusion>(
-      "hub/rollout/membership.ts exclusion",
+      "hub/rollout/desired/membership.ts exclusion",
       (real) => (run, site, facts) =>
         (site.item?.marks?.[0][1] ?? 0) > run.target.pair[1] ? { reason: "ahead" } : real(run, site, facts),
     ),
@@ -129,7 +132,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a file that goes down to a reverted version starts it",
     promise: 3,
     sequence: "completed, pause: sites return, release, revert, release, git revert",
-    functions: replacing<typeof historyOf.stopsOf>("hub/rollout/history.ts stopsOf", () => () => []),
+    functions: replacing<typeof historyOf.stopsOf>("hub/rollout/facts/history.ts stopsOf", () => () => []),
   },
   {
     name: "a stop holds only in its own rollout",
@@ -192,7 +195,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     promise: 5,
     sequence: "failed, pause: retry",
     functions: replacing<typeof verbOf.canRetry>(
-      "hub/rollout/verb-rules.ts canRetry",
+      "hub/rollout/requests/verb-rules.ts canRetry",
       (real) => (progress) => progress.retriedAt === undefined && real(progress),
     ),
   },
@@ -234,10 +237,13 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a site that has moved belongs to no rollout",
     promise: "twins agree",
     sequence: "regions, pause: south releases, wait, n3 moves",
-    functions: replacing<typeof membershipOf.ownerOf>("hub/rollout/membership.ts ownerOf", (real) => (site, facts) => {
-      const owner = real(site, facts);
-      return site.sent?.run.startsWith(`${owner?.run.rollout}-`) === false ? undefined : owner;
-    }),
+    functions: replacing<typeof membershipOf.ownerOf>(
+      "hub/rollout/desired/membership.ts ownerOf",
+      (real) => (site, facts) => {
+        const owner = real(site, facts);
+        return site.sent?.run.startsWith(`${owner?.run.rollout}-`) === false ? undefined : owner;
+      },
+    ),
   },
   {
     name: "a step back to other values stops them in all rollouts",
@@ -273,7 +279,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     promise: "file names do not matter",
     sequence: "regions, pause: north releases, wait, north is renamed, wait, north reverts, n4 opens",
     functions: replacing<typeof successionOf.withSuccession>(
-      "hub/rollout/succession.ts withSuccession",
+      "hub/rollout/requests/succession.ts withSuccession",
       () => (run) => run,
     ),
   },

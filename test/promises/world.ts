@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { AgentStore } from "../../agent/store/store.ts";
 import type { Engine } from "../../hub/engine/engine.ts";
-import type { StoredRun } from "../../hub/rollout/stored-run.ts";
+import type { StoredRun } from "../../hub/rollout/model/stored-run.ts";
 import type { Batch } from "../../hub/store/store.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";

@@ -10,7 +10,7 @@ import {
   siteList as listSchema,
   siteObjectList as objectsSchema,
 } from "../../common/contract/site.ts";
-import { isFinal } from "../../rollout/run.ts";
+import { isFinal } from "../../rollout/model/run.ts";
 import { knownVersions } from "../../views/known-versions.ts";
 import { siteDetails } from "../../views/site-details.ts";
 import { siteList, siteRows } from "../../views/site-list.ts";

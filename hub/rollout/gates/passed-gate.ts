@@ -1,8 +1,8 @@
 import { minCount } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
-import type { Run } from "../run.ts";
-import { SAMPLE_SIZE, type SiteCounts } from "../sites/site-counts.ts";
-import { FAILURES } from "../sites/site-progress.ts";
+import type { Run } from "../model/run.ts";
+import { FAILURES } from "../model/site-progress.ts";
+import { SAMPLE_SIZE, type SiteCounts } from "../progress/site-counts.ts";
 import { type GateVerdict, notCounted, quorumOf, tooFewWitnesses } from "./wave-gate.ts";
 import { waveSites } from "./wave-sites.ts";
 

@@ -1,9 +1,9 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts";
 import { minCount } from "../../common/waves/percent.ts";
-import type { Run } from "../run.ts";
-import type { SiteCounts } from "../sites/site-counts.ts";
-import { NEVER_COUNTED } from "../sites/site-progress.ts";
+import type { Run } from "../model/run.ts";
+import { NEVER_COUNTED } from "../model/site-progress.ts";
+import type { SiteCounts } from "../progress/site-counts.ts";
 import { notCounted, UNAVAILABLE } from "./wave-gate.ts";
 
 const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing"];

@@ -3,7 +3,7 @@ import { covers, coversBundle, type Grant } from "../../common/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun, type RunLimits } from "../../people/limit-run.ts";
-import type { Standing } from "../../rollout/standing.ts";
+import type { Standing } from "../../rollout/status/standing.ts";
 import type { Dependency } from "../dependency.ts";
 import type { Snapshot } from "../snapshot.ts";
 

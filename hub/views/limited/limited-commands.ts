@@ -12,7 +12,7 @@ import {
 } from "../../people/commands.ts";
 import { forbidden } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
-import { itemOf } from "../../rollout/sites/evidence.ts";
+import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { HubPort, Snapshot } from "../snapshot.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { findMoves, ownedPart } from "../../../agent/plan/moves.ts";
+import { findMoves, ownedPart } from "../../../agent/plan/owner-of-moving-object.ts";
 import { type BundleOwnership, findOwnershipConflict, without } from "../../../agent/plan/ownership.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle } from "../../../shared/render/render.ts";

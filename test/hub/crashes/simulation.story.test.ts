@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { nextEntries } from "../../../hub/crashes/next-entries.ts";
-import { factsOfBundle } from "../../../hub/rollout/bundle-facts.ts";
+import { factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
 import { NO_FACTS } from "../rollout/samples.ts";
 import { HOUR_MS } from "./crash-diary.ts";
 import { type FleetOptions, SimulatedFleet, UPDATE_AT } from "./simulated-fleet.ts";

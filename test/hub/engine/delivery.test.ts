@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { deliveryOf } from "../../../hub/rollout/delivery.ts";
+import { deliveryOf } from "../../../hub/rollout/status/delivery.ts";
 import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;

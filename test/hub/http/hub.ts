@@ -6,8 +6,8 @@ import type {
   RunCommand,
   SiteCommand,
 } from "../../../hub/people/commands.ts";
-import type { RollbackPreview } from "../../../hub/rollout/revert.ts";
-import { refusalReason } from "../../../hub/rollout/verb-rules.ts";
+import type { RollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
+import { refusalReason } from "../../../hub/rollout/requests/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
 import type { HubPort, ObjectsAnswer, Snapshot } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";

@@ -6,7 +6,7 @@ import { runChanges } from "../../../hub/common/contract/rollout.ts";
 import { siteDetails } from "../../../hub/common/contract/site.ts";
 import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
 import type { Person } from "../../../hub/store/store.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { noJournal } from "../../../shared/ports.ts";

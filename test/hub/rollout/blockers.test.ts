@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
+import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
 import { played, type Scenario } from "./scenario.ts";
 
 const FLEET_PAUSE = { who: "bob", reason: "audit" };

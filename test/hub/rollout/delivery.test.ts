@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { deliveryOf } from "../../../hub/rollout/delivery.ts";
-import type { Milestones, Phase } from "../../../hub/rollout/run.ts";
+import type { Milestones, Phase } from "../../../hub/rollout/model/run.ts";
+import { deliveryOf } from "../../../hub/rollout/status/delivery.ts";
 
 const HOUR = 3_600_000;
 

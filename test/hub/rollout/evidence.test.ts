@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import type { Assigned, Site } from "../../../hub/fleet/site.ts";
-import { connectionOf } from "../../../hub/rollout/sites/connection.ts";
 import {
   failureOf,
   holdReason,
@@ -9,9 +8,10 @@ import {
   refusalCode,
   requestFor,
   siteState,
-} from "../../../hub/rollout/sites/evidence.ts";
-import { isReady } from "../../../hub/rollout/sites/readiness.ts";
-import { pendingProgress, type SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
+} from "../../../hub/rollout/facts/evidence.ts";
+import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import { isReady } from "../../../hub/rollout/progress/readiness.ts";
+import { connectionOf } from "../../../hub/rollout/status/connection.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { digestOf, memberOf, reportOf, runOf, targetOf, withReport } from "./samples.ts";

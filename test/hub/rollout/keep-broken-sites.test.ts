@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { withBrokenSitesKept } from "../../../hub/rollout/keep-broken-sites.ts";
-import { pendingProgress, type SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
+import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import { withBrokenSitesKept } from "../../../hub/rollout/requests/keep-broken-sites.ts";
 import { memberOf, runOf, specOf } from "./samples.ts";
 
 function runWithCanary(canary: string, sites: string) {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { comesAfter, inheritsFrom, withInherited } from "../../../hub/rollout/lineage.ts";
+import { comesAfter, inheritsFrom, withInherited } from "../../../hub/rollout/facts/lineage.ts";
 
 const EAST = { id: "east-2", rollout: "east", inherits: { north: 3 } };
 

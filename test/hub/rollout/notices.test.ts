@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { noticesOf } from "../../../hub/rollout/notices.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
+import { noticesOf } from "../../../hub/rollout/status/notices.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 const STABLE = "a opens, b opens, north completes v1";

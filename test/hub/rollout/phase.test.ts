@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { noticesOf } from "../../../hub/rollout/notices.ts";
-import { phaseSince } from "../../../hub/rollout/phase.ts";
+import { phaseSince } from "../../../hub/rollout/gates/phase.ts";
+import { noticesOf } from "../../../hub/rollout/status/notices.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 const SOAKING = "a opens, b opens, north names v1 soaking, a commits";

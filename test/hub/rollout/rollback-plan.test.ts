@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { rollbackPreview } from "../../../hub/rollout/revert.ts";
+import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { played, type Scenario } from "./scenario.ts";
 import { fleetAfter } from "./tables/events.ts";
 

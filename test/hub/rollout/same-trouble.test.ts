@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import type { Assigned } from "../../../hub/fleet/site.ts";
-import { siteState } from "../../../hub/rollout/sites/evidence.ts";
-import type { SiteVerdict } from "../../../hub/rollout/sites/site-progress.ts";
-import { isSameTrouble } from "../../../hub/rollout/sites/unhealthy-before.ts";
+import { siteState } from "../../../hub/rollout/facts/evidence.ts";
+import type { SiteVerdict } from "../../../hub/rollout/model/site-progress.ts";
+import { isSameTrouble } from "../../../hub/rollout/progress/unhealthy-before.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";

@@ -1,8 +1,8 @@
 import type { ChangedSet } from "../../../hub/assignments/assignment-sets.ts";
 import type { Plan } from "../../../hub/common/waves/plan.ts";
-import { noticesOf } from "../../../hub/rollout/notices.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
-import { describeStatus } from "../../../hub/rollout/run-status.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
+import { noticesOf } from "../../../hub/rollout/status/notices.ts";
+import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
 import type { SetChange } from "./fake-hub.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { untouchedBundles } from "../../../hub/rollout/settled-sites.ts";
+import { untouchedBundles } from "../../../hub/rollout/progress/settled-sites.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { runsToArchive } from "../../../hub/rollout/archived-run.ts";
-import { factsOfBundle } from "../../../hub/rollout/bundle-facts.ts";
-import { stepsBack } from "../../../hub/rollout/file-change.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import { factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
+import { runsToArchive } from "../../../hub/rollout/model/archived-run.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
+import { stepsBack } from "../../../hub/rollout/requests/file-change.ts";
 import { memberOf, runOf, targetOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

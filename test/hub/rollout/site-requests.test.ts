@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { siteState } from "../../../hub/rollout/sites/evidence.ts";
-import { askAgain } from "../../../hub/rollout/sites/site-requests.ts";
+import { siteState } from "../../../hub/rollout/facts/evidence.ts";
+import { askAgain } from "../../../hub/rollout/requests/site-requests.ts";
 import { played, type Scenario } from "./scenario.ts";
 
 const ROLLING = "join s-1 runs=v1; rollout v2; step";

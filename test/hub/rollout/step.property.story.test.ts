@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { decide } from "../../../hub/engine/decide.ts";
-import { applyVerb } from "../../../hub/rollout/apply-verb.ts";
-import { changesToStore, runFromStore, type StoredRun } from "../../../hub/rollout/stored-run.ts";
-import { refusalReason, type VerbCommand } from "../../../hub/rollout/verb-rules.ts";
+import { changesToStore, runFromStore, type StoredRun } from "../../../hub/rollout/model/stored-run.ts";
+import { applyVerb } from "../../../hub/rollout/requests/apply-verb.ts";
+import { refusalReason, type VerbCommand } from "../../../hub/rollout/requests/verb-rules.ts";
 import { REPORTED_STATES, type ReportItem } from "../../../shared/messages/report.ts";
 import { fc } from "../../support/property.ts";
 import { FakeHub, resultOf } from "./fake-hub.ts";

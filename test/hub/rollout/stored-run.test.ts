@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { countedWaves } from "../../../hub/rollout/archived-run.ts";
-import { pendingProgress, type SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
-import { changesToStore, runFromStore } from "../../../hub/rollout/stored-run.ts";
+import { countedWaves } from "../../../hub/rollout/model/archived-run.ts";
+import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import { changesToStore, runFromStore } from "../../../hub/rollout/model/stored-run.ts";
 import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

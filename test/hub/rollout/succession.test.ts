@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { successionOf } from "../../../hub/rollout/succession.ts";
+import { successionOf } from "../../../hub/rollout/requests/succession.ts";
 import { specOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { withApproval } from "../../../hub/rollout/approvals.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
-import { approvesTakeovers } from "../../../hub/rollout/takeover.ts";
-import { availableVerbs, refusalReason, type VerbCommand } from "../../../hub/rollout/verb-rules.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
+import { withApproval } from "../../../hub/rollout/requests/approvals.ts";
+import { approvesTakeovers } from "../../../hub/rollout/requests/takeover.ts";
+import { availableVerbs, refusalReason, type VerbCommand } from "../../../hub/rollout/requests/verb-rules.ts";
 import { memberOf, runOf, specOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

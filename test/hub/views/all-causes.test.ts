@@ -7,7 +7,7 @@ import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import { sitesByState } from "../../../hub/common/texts/site-warnings.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
-import type { Standing } from "../../../hub/rollout/standing.ts";
+import type { Standing } from "../../../hub/rollout/status/standing.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { fleetFacts } from "../../../hub/views/run-summary.ts";
 import { siteList } from "../../../hub/views/site-list.ts";

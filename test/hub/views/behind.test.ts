@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fleetView as fleetSchema } from "../../../hub/common/contract/fleet.ts";
 import { attentionItems } from "../../../hub/common/texts/attention.ts";
-import type { BehindReason } from "../../../hub/rollout/standing.ts";
+import type { BehindReason } from "../../../hub/rollout/status/standing.ts";
 import { fleetChange } from "../../../hub/views/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { fleetView as schema } from "../../../hub/common/contract/fleet.ts";
 import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
 import { eventView, fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
 import { versionNames } from "../../../hub/views/known-versions.ts";
 import { allowedVerbs, type RunPhase } from "../../../shared/run-verbs.ts";

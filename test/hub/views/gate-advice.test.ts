@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { gateSentences } from "../../../hub/common/texts/gate-text.ts";
-import { availableVerbs } from "../../../hub/rollout/verb-rules.ts";
+import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { played } from "../rollout/scenario.ts";
 import { snapshotOf } from "./sample.ts";

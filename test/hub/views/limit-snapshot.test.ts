@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { PauseReason, RunStatus } from "../../../hub/common/contract/run-status.ts";
 import type { Grant } from "../../../hub/common/grants/grant.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
 import { exportFleet } from "../../../hub/views/fleet-export.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Milestones, Run } from "../../../hub/rollout/run.ts";
+import type { Milestones, Run } from "../../../hub/rollout/model/run.ts";
 import { versionBefore } from "../../../hub/views/run-changes.ts";
 import { targetOf } from "../rollout/samples.ts";
 import { runOf, seen, snapshotOf } from "./sample.ts";

@@ -1,12 +1,12 @@
 import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
-import type { Blocker } from "../../../hub/rollout/blockers.ts";
-import type { Phase, Run } from "../../../hub/rollout/run.ts";
-import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
-import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
-import type { BehindReason, Standing } from "../../../hub/rollout/standing.ts";
-import { availableVerbs } from "../../../hub/rollout/verb-rules.ts";
+import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
+import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
+import type { Phase, Run } from "../../../hub/rollout/model/run.ts";
+import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
+import type { BehindReason, Standing } from "../../../hub/rollout/status/standing.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";

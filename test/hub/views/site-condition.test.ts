@@ -4,7 +4,7 @@ import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
-import type { Standing } from "../../../hub/rollout/standing.ts";
+import type { Standing } from "../../../hub/rollout/status/standing.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Report } from "../../../shared/messages/report.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import type { Run } from "../../../hub/rollout/run.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { siteReasons } from "../../../hub/views/site-reasons.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";

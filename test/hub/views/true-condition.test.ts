@@ -3,7 +3,7 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
-import { ProgressMap } from "../../../hub/rollout/sites/progress-map.ts";
+import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
 import { lastFailure } from "../../../hub/views/site-history.ts";
 import { siteRows } from "../../../hub/views/site-list.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";

@@ -3,7 +3,7 @@ import type { Grant } from "../../../hub/common/grants/grant.ts";
 import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { isRestored } from "../../../hub/common/texts/freeze-text.ts";
 import { judgeRun } from "../../../hub/common/texts/verdict.ts";
-import type { Blocker } from "../../../hub/rollout/blockers.ts";
+import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";

@@ -5,7 +5,7 @@ import { Outbox } from "../../../hub/assignments/outbox.ts";
 import type * as decideOf from "../../../hub/engine/decide.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import type * as intakeOf from "../../../hub/engine/process-messages.ts";
-import type * as evidence from "../../../hub/rollout/sites/evidence.ts";
+import type * as evidence from "../../../hub/rollout/facts/evidence.ts";
 import { LeaderLease } from "../../../hub/store/leader-lease.ts";
 import type { Batch } from "../../../hub/store/store.ts";
 import type * as states from "../../../hub/views/dependency-states.ts";
@@ -64,7 +64,7 @@ export const HUB_BUGS: readonly PlantedBug[] = [
     name: "the hub reads the age of a report that does not exist",
     breaks: ["noFault"],
     functions: {
-      "hub/rollout/sites/evidence.ts freshUntil": (): typeof evidence.freshUntil => (site, everyMs) =>
+      "hub/rollout/facts/evidence.ts freshUntil": (): typeof evidence.freshUntil => (site, everyMs) =>
         (site.report as NonNullable<typeof site.report>).at + 3 * everyMs,
     },
   },

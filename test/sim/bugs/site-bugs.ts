@@ -4,8 +4,8 @@ import type * as holdOf from "../../../agent/target/bundle-state.ts";
 import type * as wantedOf from "../../../agent/target/desired-state.ts";
 import type * as mayStart from "../../../agent/target/start-checks.ts";
 import type * as eligible from "../../../hub/common/waves/eligibility.ts";
-import type * as admissionOf from "../../../hub/rollout/admission.ts";
-import type * as desiredOf from "../../../hub/rollout/desired-version.ts";
+import type * as admissionOf from "../../../hub/rollout/desired/admission.ts";
+import type * as desiredOf from "../../../hub/rollout/desired/desired-version.ts";
 import type * as verifyAssignment from "../../../shared/verify/assignment.ts";
 import { AT_ONCE } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
@@ -16,7 +16,7 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     name: "the hub assigns an earlier version",
     breaks: ["authorised"],
     functions: {
-      "hub/rollout/admission.ts admission":
+      "hub/rollout/desired/admission.ts admission":
         (real: typeof admissionOf.admission): typeof admissionOf.admission =>
         (owner, site, facts, takeSlot) => {
           const found = real(owner, site, facts, takeSlot);
@@ -87,7 +87,7 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     often: ["abort", "sources-away"],
     rollout: AT_ONCE,
     functions: {
-      "hub/rollout/desired-version.ts desiredVersion":
+      "hub/rollout/desired/desired-version.ts desiredVersion":
         (real: typeof desiredOf.desiredVersion): typeof desiredOf.desiredVersion =>
         (...args) => {
           const desired = real(...args);
@@ -147,7 +147,7 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     breaks: ["held"],
     often: ["site-held"],
     functions: {
-      "hub/rollout/admission.ts admission":
+      "hub/rollout/desired/admission.ts admission":
         (real: typeof admissionOf.admission): typeof admissionOf.admission =>
         (owner, site, ...more) => {
           const { member } = site;

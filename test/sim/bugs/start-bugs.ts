@@ -1,13 +1,13 @@
 import type * as changesOf from "../../../hub/engine/rollout-changes.ts";
-import type * as verbs from "../../../hub/rollout/apply-verb.ts";
-import type * as approvalOf from "../../../hub/rollout/approvals.ts";
-import type * as blockerOf from "../../../hub/rollout/blockers.ts";
-import type * as fileOf from "../../../hub/rollout/file-change.ts";
+import type * as blockerOf from "../../../hub/rollout/facts/blockers.ts";
+import type * as windowOf from "../../../hub/rollout/facts/windows.ts";
 import type * as prepareOf from "../../../hub/rollout/gates/ready-gate.ts";
-import type * as outcome from "../../../hub/rollout/sites/outcome.ts";
-import type * as ready from "../../../hub/rollout/sites/readiness.ts";
-import type * as verbOf from "../../../hub/rollout/verb-rules.ts";
-import type * as windowOf from "../../../hub/rollout/windows.ts";
+import type * as outcome from "../../../hub/rollout/progress/outcome.ts";
+import type * as ready from "../../../hub/rollout/progress/readiness.ts";
+import type * as verbs from "../../../hub/rollout/requests/apply-verb.ts";
+import type * as approvalOf from "../../../hub/rollout/requests/approvals.ts";
+import type * as fileOf from "../../../hub/rollout/requests/file-change.ts";
+import type * as verbOf from "../../../hub/rollout/requests/verb-rules.ts";
 import type * as reportOf from "../../../shared/messages/report.ts";
 import type * as userRoles from "../../../shared/user-roles.ts";
 import { AT_ONCE, WITH_WINDOWS } from "../people/rollout-files.ts";
@@ -26,7 +26,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "any edit of the file starts an aborted version again",
     breaks: ["again"],
     functions: {
-      "hub/rollout/file-change.ts goesUp": (): typeof fileOf.goesUp => () => true,
+      "hub/rollout/requests/file-change.ts goesUp": (): typeof fileOf.goesUp => () => true,
     },
   },
   {
@@ -34,7 +34,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     breaks: ["approved"],
     rollout: WITH_APPROVALS,
     functions: {
-      "hub/rollout/approvals.ts missingApproval":
+      "hub/rollout/requests/approvals.ts missingApproval":
         (real: typeof approvalOf.missingApproval): typeof approvalOf.missingApproval =>
         (run, opens) => {
           const missing = real(run, opens);
@@ -48,7 +48,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     often: ["approve"],
     rollout: WITH_APPROVALS,
     functions: {
-      "hub/rollout/verb-rules.ts refusalReason":
+      "hub/rollout/requests/verb-rules.ts refusalReason":
         (real: typeof verbOf.refusalReason): typeof verbOf.refusalReason =>
         (run, act, blockers) => {
           const { startedBy: _, ...rest } = run;
@@ -66,7 +66,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "rollouts do not wait for others in `after`",
     breaks: ["after"],
     functions: {
-      "hub/rollout/blockers.ts blockers":
+      "hub/rollout/facts/blockers.ts blockers":
         (real: typeof blockerOf.blockers): typeof blockerOf.blockers =>
         (run, facts) =>
           real({ ...run, spec: { ...run.spec, after: [] } }, facts),
@@ -77,7 +77,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     breaks: ["after"],
     rollout: AT_ONCE,
     functions: {
-      "hub/rollout/blockers.ts blockers":
+      "hub/rollout/facts/blockers.ts blockers":
         (real: typeof blockerOf.blockers): typeof blockerOf.blockers =>
         ({ spec, ...run }, facts) =>
           real({ ...run, spec: { ...spec, after: spec.after?.map(({ rollout }) => ({ rollout })) } }, facts),
@@ -87,7 +87,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "rollouts with common sites do not wait for each other",
     breaks: ["apart"],
     functions: {
-      "hub/rollout/blockers.ts blockers":
+      "hub/rollout/facts/blockers.ts blockers":
         (real: typeof blockerOf.blockers): typeof blockerOf.blockers =>
         (run, facts) =>
           real(run, { ...facts, runs: [] }),
@@ -98,7 +98,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     breaks: ["window"],
     rollout: WITH_WINDOWS,
     functions: {
-      "hub/rollout/windows.ts windowsAt":
+      "hub/rollout/facts/windows.ts windowsAt":
         (real: typeof windowOf.windowsAt): typeof windowOf.windowsAt =>
         (_, ...rest) =>
           real(undefined, ...rest),
@@ -109,7 +109,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     breaks: ["window"],
     rollout: WITH_WINDOWS,
     functions: {
-      "hub/rollout/windows.ts windowsAt":
+      "hub/rollout/facts/windows.ts windowsAt":
         (real: typeof windowOf.windowsAt): typeof windowOf.windowsAt =>
         (windows, ...rest) =>
           real(
@@ -122,7 +122,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "a site counts as healthy while it verifies",
     breaks: ["evidence"],
     functions: {
-      "hub/rollout/sites/outcome.ts nextProgress":
+      "hub/rollout/progress/outcome.ts nextProgress":
         (real: typeof outcome.nextProgress): typeof outcome.nextProgress =>
         (...args) => {
           const after = real(...args);
@@ -144,7 +144,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "a skipped site stays in the run",
     breaks: ["told"],
     functions: {
-      "hub/rollout/apply-verb.ts applyVerb":
+      "hub/rollout/requests/apply-verb.ts applyVerb":
         (real: typeof verbs.applyVerb): typeof verbs.applyVerb =>
         (run, action, ...more) =>
           action.verb === "skip" ? { run, news: null } : real(run, action, ...more),
@@ -154,7 +154,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     name: "a file starts a reverted version again",
     breaks: ["ordered", "again"],
     functions: {
-      "hub/rollout/file-change.ts whyNoRun": (): typeof fileOf.whyNoRun => () => null,
+      "hub/rollout/requests/file-change.ts whyNoRun": (): typeof fileOf.whyNoRun => () => null,
       "hub/engine/rollout-changes.ts rolloutChanges":
         (real: typeof changesOf.rolloutChanges): typeof changesOf.rolloutChanges =>
         (followed, past) => {
@@ -184,8 +184,8 @@ export const START_BUGS: readonly PlantedBug[] = [
     breaks: ["ready"],
     rollout: { prepare: { ready: "100%" } },
     functions: {
-      "hub/rollout/sites/readiness.ts isReady": (): typeof ready.isReady => () => true,
-      "hub/rollout/sites/readiness.ts readiness": (): typeof ready.readiness => () => ({
+      "hub/rollout/progress/readiness.ts isReady": (): typeof ready.isReady => () => true,
+      "hub/rollout/progress/readiness.ts readiness": (): typeof ready.readiness => () => ({
         outcome: "ready",
         code: null,
       }),

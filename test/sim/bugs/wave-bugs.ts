@@ -1,11 +1,11 @@
 import type * as planOf from "../../../hub/common/waves/create-plan.ts";
-import type * as admissionOf from "../../../hub/rollout/admission.ts";
-import type * as desiredOf from "../../../hub/rollout/desired-version.ts";
+import type * as admissionOf from "../../../hub/rollout/desired/admission.ts";
+import type * as desiredOf from "../../../hub/rollout/desired/desired-version.ts";
+import type * as pace from "../../../hub/rollout/desired/pace.ts";
+import type * as evidence from "../../../hub/rollout/facts/evidence.ts";
 import type * as passedOf from "../../../hub/rollout/gates/passed-gate.ts";
 import type * as gateOf from "../../../hub/rollout/gates/wave-gate.ts";
-import type * as pace from "../../../hub/rollout/pace.ts";
-import type * as evidence from "../../../hub/rollout/sites/evidence.ts";
-import type * as wake from "../../../hub/rollout/sites/site-next-check.ts";
+import type * as wake from "../../../hub/rollout/progress/site-next-check.ts";
 import { AT_ONCE, WITH_WINDOWS } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
@@ -70,7 +70,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     often: ["start", "site-dark"],
     rollout: AT_ONCE,
     functions: {
-      "hub/rollout/sites/evidence.ts hasAcknowledged": (): typeof evidence.hasAcknowledged => () => true,
+      "hub/rollout/facts/evidence.ts hasAcknowledged": (): typeof evidence.hasAcknowledged => () => true,
     },
   },
   {
@@ -78,7 +78,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     breaks: ["concurrent"],
     rollout: { pace: { concurrent: 1 } },
     functions: {
-      "hub/rollout/pace.ts freeSlots":
+      "hub/rollout/desired/pace.ts freeSlots":
         (real: typeof pace.freeSlots): typeof pace.freeSlots =>
         (own, others, now) =>
           real(own, others, now) + (own.run.spec.pace?.perMinute === undefined ? 1 : 0),
@@ -89,7 +89,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     breaks: ["perMinute"],
     rollout: { pace: { perMinute: 1 } },
     functions: {
-      "hub/rollout/pace.ts recordAssignments": (): typeof pace.recordAssignments => (run) => run,
+      "hub/rollout/desired/pace.ts recordAssignments": (): typeof pace.recordAssignments => (run) => run,
     },
   },
   {
@@ -98,7 +98,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     often: ["pause"],
     rollout: { ...AT_ONCE, ...WITH_WINDOWS },
     functions: {
-      "hub/rollout/admission.ts admission":
+      "hub/rollout/desired/admission.ts admission":
         (real: typeof admissionOf.admission): typeof admissionOf.admission =>
         (owner, ...more) =>
           real({ ...owner, blockers: owner.blockers.filter(({ kind }) => kind !== "person") }, ...more),
@@ -110,7 +110,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     often: ["pause", "site-dark"],
     rollout: AT_ONCE,
     functions: {
-      "hub/rollout/desired-version.ts desiredVersion":
+      "hub/rollout/desired/desired-version.ts desiredVersion":
         (real: typeof desiredOf.desiredVersion): typeof desiredOf.desiredVersion =>
         (site, facts, takeSlot) => {
           const desired = real(site, facts, takeSlot);
@@ -145,7 +145,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     name: "sites are not evaluated at their deadline",
     breaks: ["whole", "settled"],
     functions: {
-      "hub/rollout/sites/site-next-check.ts nextSiteCheck": (): typeof wake.nextSiteCheck => () =>
+      "hub/rollout/progress/site-next-check.ts nextSiteCheck": (): typeof wake.nextSiteCheck => () =>
         Number.POSITIVE_INFINITY,
     },
   },

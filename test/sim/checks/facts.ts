@@ -1,5 +1,5 @@
-import type { Run } from "../../../hub/rollout/run.ts";
-import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
+import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import type { SiteAssignment } from "../../../hub/store/store.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";

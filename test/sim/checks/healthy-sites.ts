@@ -1,4 +1,4 @@
-import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
+import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { type Facts, hasAccepted, type ObservedRun, verdictOf } from "./facts.ts";
 
 /**

@@ -1,7 +1,7 @@
 import type { Assigned } from "../../../hub/fleet/site.ts";
-import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
-import { pendingProgress } from "../../../hub/rollout/sites/site-progress.ts";
-import type { StoredRun } from "../../../hub/rollout/stored-run.ts";
+import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
+import type { StoredRun } from "../../../hub/rollout/model/stored-run.ts";
 import type { Batch, SiteAssignment, StoredState } from "../../../hub/store/store.ts";
 import type { AssignmentSet } from "../../../shared/messages/assignment.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";

@@ -1,5 +1,5 @@
 import { minCount } from "../../../hub/common/waves/percent.ts";
-import type { Phase } from "../../../hub/rollout/run.ts";
+import type { Phase } from "../../../hub/rollout/model/run.ts";
 import { compareVersionOrder, durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import type { Facts, ObservedRun } from "./facts.ts";

@@ -5,10 +5,10 @@ import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";
-import type { ArchivedRun } from "../../../hub/rollout/archived-run.ts";
-import type { SeenRollout } from "../../../hub/rollout/seen-rollout.ts";
-import type { SiteProgress } from "../../../hub/rollout/sites/site-progress.ts";
-import type { StoredRun } from "../../../hub/rollout/stored-run.ts";
+import type { ArchivedRun } from "../../../hub/rollout/model/archived-run.ts";
+import type { SeenRollout } from "../../../hub/rollout/model/seen-rollout.ts";
+import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import type { StoredRun } from "../../../hub/rollout/model/stored-run.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
 import type {
   CommitStatus,

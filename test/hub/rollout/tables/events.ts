@@ -1,6 +1,6 @@
 /** This file lists what can happen in a row of the tables. */
 import { versionKey } from "../../../../hub/fleet/commits.ts";
-import { askAgain, revertSite } from "../../../../hub/rollout/sites/site-requests.ts";
+import { askAgain, revertSite } from "../../../../hub/rollout/requests/site-requests.ts";
 import { durationMs, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import type { BlockReason } from "../../../../shared/messages/blocked.ts";
 import type { ReportedState } from "../../../../shared/messages/report.ts";

@@ -1,10 +1,10 @@
 /** This file lists what a row of the tables can expect. */
-import { rollbackPreview } from "../../../../hub/rollout/revert.ts";
-import { describeStatus } from "../../../../hub/rollout/run-status.ts";
-import type { Standing } from "../../../../hub/rollout/standing.ts";
+import { rollbackPreview } from "../../../../hub/rollout/requests/record-revert.ts";
+import { unapprovedSites } from "../../../../hub/rollout/requests/takeover.ts";
+import { availableVerbs } from "../../../../hub/rollout/requests/verb-rules.ts";
+import { describeStatus } from "../../../../hub/rollout/status/run-status.ts";
+import type { Standing } from "../../../../hub/rollout/status/standing.ts";
 import type { RunState } from "../../../../hub/rollout/step.ts";
-import { unapprovedSites } from "../../../../hub/rollout/takeover.ts";
-import { availableVerbs } from "../../../../hub/rollout/verb-rules.ts";
 import type { Assignment } from "../../../../shared/messages/assignment.ts";
 import type { TableFleet } from "./events.ts";
 import type { TableHub } from "./table-hub.ts";

@@ -1,9 +1,9 @@
 import type { Revision } from "../../../../agent/store/store.ts";
 import { isSameRevision } from "../../../../agent/target/bundle-state.ts";
 import type { FleetMember, Site } from "../../../../hub/fleet/site.ts";
-import { withEndedPins } from "../../../../hub/rollout/pin.ts";
-import { type SiteState, siteState } from "../../../../hub/rollout/sites/evidence.ts";
-import type { Answer } from "../../../../hub/rollout/sites/site-requests.ts";
+import { withEndedPins } from "../../../../hub/rollout/desired/pin.ts";
+import { type SiteState, siteState } from "../../../../hub/rollout/facts/evidence.ts";
+import type { Answer } from "../../../../hub/rollout/requests/site-requests.ts";
 import { compareVersionOrder, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
 import type { Assignment } from "../../../../shared/messages/assignment.ts";

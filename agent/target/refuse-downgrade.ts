@@ -1,0 +1,75 @@
+/** These checks keep a site from going down to an older version or to older values of secrets. */
+import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import type { BundleState, Revision, VersionMarks } from "../store/store.ts";
+import { type Blocked, blocked } from "./blocked.ts";
+import type { DesiredState } from "./desired-state.ts";
+
+/** Holds what the site remembers of the bundle's versions. */
+interface Versions {
+  bundleState: BundleState | null;
+  versionMarks: VersionMarks | null;
+}
+
+/**
+ * An older version may not understand the migrated data. A person who adopts an older version at
+ * the site may know better.
+ */
+export function checkIrreversiblePhase(
+  { origin, digest, pair, onDisk }: DesiredState,
+  { bundleState }: Versions,
+): Blocked | null {
+  const { passed, committed = null } = bundleState ?? {};
+  if (passed === undefined || origin === "adopted") return null;
+  if (!isBeforeUpgrade(onDisk ?? { digest, pair }, passed, committed)) return null;
+  return blocked(
+    "no-return",
+    `refusing downgrade: the irreversible phase ${passed.phase} of ${passed.version} is done`,
+  );
+}
+
+/** The committed version comes before an upgrade even if it was published later. */
+export function isBeforeUpgrade(
+  { digest, pair }: Pick<Revision, "digest" | "pair">,
+  upgrade: Pick<Revision, "pair">,
+  committed: Revision | null,
+): boolean {
+  const order = compareVersionOrder(pair, upgrade.pair);
+  return order < 0 || (order > 0 && digest === committed?.digest);
+}
+
+export function checkRecordFloor(desired: DesiredState, { bundleState }: Versions): Blocked | null {
+  const reason = bundleState === null ? null : forbiddenRollback(bundleState.running, desired);
+  return reason === null ? null : blocked("below-floor", reason);
+}
+
+/**
+ * Returns why the site may not go from the first revision to the site record of the second, or null
+ * if it may.
+ */
+export function forbiddenRollback({ recordFloor = 0 }: Revision, { record }: Pick<Revision, "record">): string | null {
+  if (record >= recordFloor) return null;
+  return `refusing the return to site record ${record}: record ${recordFloor} forbids older values of secrets`;
+}
+
+export function checkDowngrade(desired: DesiredState, { bundleState, versionMarks }: Versions): Blocked | null {
+  // A version below the floor is not fetched again, so its signed version order may not be on disk.
+  const pair = desired.onDisk?.pair ?? desired.pair;
+  if (versionMarks === null || compareVersionOrder(pair, versionMarks.pair) >= 0) return null;
+  const committed = bundleState?.committed ?? null;
+  if (!desired.back) {
+    const isAhead = committed !== null && compareVersionOrder(pair, committed.pair) < 0;
+    const downgrade = `refusing downgrade from ${formatOrder(versionMarks.pair)} to ${formatOrder(pair)}`;
+    return blocked(isAhead ? "ahead" : "rollback", `${downgrade}: the assignment does not set \`back\``);
+  }
+  // The previous version is allowed unless the committed version forbids every downgrade, which it
+  // does by setting its floor to its own version order.
+  const forbidsDowngrade = committed !== null && compareVersionOrder(versionMarks.floor, committed.pair) === 0;
+  const isPrevious = bundleState?.previous?.digest === desired.digest;
+  if ((isPrevious && !forbidsDowngrade) || compareVersionOrder(pair, versionMarks.floor) >= 0) return null;
+  const oldest = formatOrder(versionMarks.floor);
+  return blocked("below-floor", `refusing downgrade to ${formatOrder(pair)}: the oldest allowed version is ${oldest}`);
+}
+
+export function formatOrder(pair: VersionOrder): string {
+  return pair.join(".");
+}

@@ -1,0 +1,147 @@
+/**
+ * The run that completed a rollout's stable version keeps serving the sites that missed it, even
+ * after a newer run has superseded it. This file says which sites those are, and `admission` says
+ * when they start.
+ */
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { isSettled } from "../../../shared/messages/report.ts";
+import { exceeds, tolerableUnhealthy } from "../../common/waves/percent.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
+import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
+import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "../facts/evidence.ts";
+import { comesAfter } from "../facts/lineage.ts";
+import { isFinal, isForCrashes, isUnderWay, type Run, rulesOf, type SiteRules } from "../model/run.ts";
+import type { LateResults, SiteCounts } from "../progress/site-counts.ts";
+import { completedRecord, runsNothing } from "./admission.ts";
+import { compareRunning, isOriginOf, lacksBundle, selects, stableRunFor } from "./membership.ts";
+import type { Wait } from "./wait.ts";
+
+/** Returns the superseded or inherited run whose stable version the site lacks, if there is one. */
+export function missedRun(owner: RunFacts, site: SiteState, facts: BundleFacts): RunFacts | undefined {
+  const { rollout } = owner.run;
+  const stable = facts.runs.get(stableRunFor(rollout, site, facts)?.id ?? "");
+  if (stable === undefined) return undefined;
+  const isInherited = stable.run.rollout !== rollout;
+  if ((!isInherited && stable.run.catchUp === undefined) || !lacksRevision(stable.run, site, facts)) return undefined;
+  if (!isInherited) return stable;
+  // The parts of a split file share the run, but each has its own windows, and is resumed alone.
+  const restores = owner.blockers.filter(({ kind }) => kind === "restore");
+  return { ...stable, isStable: true, windows: owner.windows, blockers: [...stable.blockers, ...restores] };
+}
+
+function lacksRevision(run: Run, site: SiteState, facts: BundleFacts): boolean {
+  const { member, item } = site;
+  // A replaced machine gets its site's last known good version first.
+  if (item === undefined) return runsNothing(site, facts);
+  if (!isSameVersion(item, run.target)) return !isUpdating(item);
+  if (!isSettled(item)) return assignmentOfRun(run, site) !== undefined;
+  // The site may have missed a run that only brought new values in its site record.
+  if (item.record >= valuesSince(site) || run.sites.get(member.id)?.outcome === "succeeded") return false;
+  return completedRecord(run, site, facts) > item.record;
+}
+
+/** Returns the reason why the site does not catch up to the stable version, or null if it does. */
+export function whyNoCatchUp(
+  { run, version }: RunFacts,
+  owner: RunFacts,
+  site: SiteState,
+  facts: BundleFacts,
+): Wait | null {
+  const { member, item, asked } = site;
+  if (asked?.pin?.from === version) return { reason: "pinned" };
+  if (item === undefined || (isSameVersion(item, run.target) && !isSettled(item))) return null;
+  if (!lacksBundle(site, facts)) {
+    if (hasCandidate(runOfFile(facts, owner.run.rollout) as Run)) return { reason: "candidate" };
+    if (hasLaterVersion(run, owner.run, site, facts)) return { reason: "ahead" };
+  }
+  const { failed } = item;
+  const hasGivenUp =
+    run.sites.get(member.id)?.outcome === "reverted" ||
+    (failed !== undefined && isSameVersion({ digest: failed.digest, values: failed.values ?? "" }, run.target));
+  return hasGivenUp && requestFor(site, run.id, run.target) === undefined ? { reason: "gave-up" } : null;
+}
+
+/** A candidate that is under way or aborted may be the fix for the stable version. */
+function hasCandidate({ stage, revert, abort }: Run): boolean {
+  return abort !== undefined || (revert === undefined && stage.kind !== "completed");
+}
+
+/**
+ * A site never goes down to catch up. It also keeps what a later run has given it, as long as the
+ * rollout of that run selects the site.
+ */
+function hasLaterVersion(stable: Run, owner: Run, site: SiteState, facts: BundleFacts): boolean {
+  const { item, sent } = site;
+  const order = compareRunning(site, stable.target, facts);
+  if (order > 0 || sent === undefined) return order > 0;
+  const rollout = originOf(versionKey(sent), sent);
+  const { rollouts } = facts.history;
+  if (isOriginOf(owner, rollout, site, facts)) {
+    // The site may have taken later values without a report, after which it was sent the old ones.
+    const givenBy = rollouts.get(owner.rollout)?.versions.get(versionKey(item ?? sent)) ?? stable;
+    return order === 0 && givenBy.target.values !== stable.target.values && comesAfter(givenBy, stable.id);
+  }
+  const other = lastRunOf(facts, rollout);
+  return (
+    other !== undefined && selects(other, site) && (rollouts.get(other.rollout)?.begunAt ?? 0) > (stable.begunAt ?? 0)
+  );
+}
+
+/**
+ * Returns a rollout in which the run's version is stable: its own, or one that has inherited it.
+ */
+export function rolloutWithStable({ id }: Run, { current, history }: BundleFacts): string | undefined {
+  return current.find(({ run }) => history.rollouts.get(run.rollout)?.stables.some((each) => each.id === id))?.run
+    .rollout;
+}
+
+/**
+ * Gives a superseded or aborted run the rules of today's file while its version is the stable one.
+ * Returns null if nothing changes.
+ */
+export function followFile(run: Run, facts: BundleFacts): Run | null {
+  const rollout = isFinal(run) ? rolloutWithStable(run, facts) : undefined;
+  const newest = rollout === undefined ? undefined : runOfFile(facts, rollout);
+  const { catchUp: before, ...rest } = run;
+  if (newest === undefined) return before === undefined ? null : rest;
+  const { windows, pace, prepare, failure, site, late } = newest.spec;
+  // A site prepares only one version at a time, and the gates of the candidate wait for its answer.
+  const isPreparing = isUnderWay(newest) && newest.revert === undefined;
+  const optional = { ...(windows && { windows }), ...(pace && { pace }), ...(prepare && !isPreparing && { prepare }) };
+  const catchUp: SiteRules = { failure, site, late, ...optional };
+  return equalJson(before ?? null, catchUp) ? null : { ...rest, catchUp };
+}
+
+/**
+ * Pauses the catching up while more than `failure.over` of the sites that finished after the run's
+ * completion have failed. The share is taken of at least `minSample` sites. Returns null if nothing
+ * changes.
+ */
+export function judgeLateSites(run: Run, counts: SiteCounts): Run | null {
+  const { over, minSample } = rulesOf(run).failure;
+  const { failed, ended } = withoutExcused(counts.lateResults(), run);
+  const { catchUpPause, ...rest } = run;
+  const isTooMany = exceeds(failed.length, over, Math.max(ended, minSample));
+  if (isTooMany === (catchUpPause !== undefined) || isForCrashes(catchUpPause)) return null;
+  const wave = run.plan.waves.at(-1)?.name as string;
+  return isTooMany ? { ...rest, catchUpPause: { kind: "failures", wave, failed, ended, over } } : rest;
+}
+
+/** As in a wave, a few sites do not count if only that fails which was unhealthy there before. */
+function withoutExcused({ failed, ended }: LateResults, { sites }: Run): LateResults {
+  const excusable = failed.filter(({ site }) => sites.get(site)?.isExcusable);
+  const excused = new Set(excusable.slice(0, tolerableUnhealthy(ended)));
+  return { failed: failed.filter((each) => !excused.has(each)), ended: ended - excused.size };
+}
+
+/**
+ * Returns the rollout's stable run after a person has resumed the catching up, or null if it is not
+ * paused. The failures until now no longer count.
+ */
+export function resumeCatchUp(rollout: string, { runs, history, now }: BundleFacts): Run | null {
+  const stables = history.rollouts.get(rollout)?.stables.map(({ id }) => runs.get(id)?.run);
+  const stable = stables?.find((each) => each?.catchUpPause !== undefined);
+  if (stable === undefined) return null;
+  const { catchUpPause: _, ...run } = stable;
+  return { ...run, catchUpResumedAt: now };
+}

@@ -1,0 +1,137 @@
+import { versionKey } from "../../fleet/commits.ts";
+import { type BundleFacts, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
+import { assignmentOfRun, isUpdating, requestFor, type SiteState } from "../facts/evidence.ts";
+import { admission } from "./admission.ts";
+import { missedRun, whyNoCatchUp } from "./catch-up.ts";
+import { ownerOf } from "./membership.ts";
+import type { TakeSlot } from "./pace.ts";
+import { activePin, hasReachedPin, pinnedRevision } from "./pin.ts";
+import { type RollbackPlan, rollbackPlan } from "./revert-destination.ts";
+import type { Revision } from "./revision.ts";
+import { presentRevision } from "./staying.ts";
+import type { Wait } from "./wait.ts";
+import { waitForPace } from "./wait-for-pace.ts";
+
+/** Says which version and site record a site should run for one bundle, and why. */
+export interface Desired {
+  reason: "admitted" | "pinned" | "rolling-back" | "finishing" | "catching-up" | "staying";
+  /** This is null if the site should start nothing and the hub cannot name what the site runs. */
+  revision: Revision | null;
+  /** This is the newest run of the rollout to which the site belongs. */
+  owner: RunFacts | undefined;
+  /** Says why the owner does not admit the site. It is null if it does, or if there is no owner. */
+  waits: Wait | null;
+  /** This is set if a revert covers the version that the site has. */
+  rollbackPlan: RollbackPlan | null;
+  /** This is set if the site lacks the stable version of a superseded run. */
+  catchUp: { stable: RunFacts; waits: Wait | null } | null;
+}
+
+const PINNED: Wait = { reason: "pinned" };
+
+/** The first rule that matches decides. `takeSlot` says whether a run's pace has a free slot. */
+export function desiredVersion(site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Desired {
+  const owner = ownerOf(site, facts);
+  if (owner === undefined) return unlessAdmitted(owner, null, site, facts, takeSlot);
+  if (owner.run.keepsVersions) return withNewestRecord(owner, site, facts, takeSlot);
+  const admitted = activePin(site)?.from === owner.version ? PINNED : admission(owner, site, facts, takeSlot);
+  if (!("target" in admitted)) return unlessAdmitted(owner, admitted, site, facts, takeSlot);
+  return { reason: "admitted", revision: admitted, owner, waits: null, rollbackPlan: null, catchUp: null };
+}
+
+/** Applies the rules for a site that the owner does not admit. */
+function unlessAdmitted(
+  owner: RunFacts | undefined,
+  waits: Wait | null,
+  site: SiteState,
+  facts: BundleFacts,
+  takeSlot: TakeSlot,
+): Desired {
+  const desired: Desired = { reason: "staying", revision: null, owner, waits, rollbackPlan: null, catchUp: null };
+  const pin = activePin(site);
+  if (pin !== undefined) {
+    const revision = pinnedRevision(pin, site, facts);
+    return revision === null ? staying(desired, site, facts) : { ...desired, reason: "pinned", revision };
+  }
+
+  // A site that only waits for a slot in its run's pace need not roll back first.
+  const rollback = waits?.reason === "pace" && site.sent?.kind !== "rollback" ? null : rollbackPlan(site, facts);
+  if (rollback !== null) return rollingBack(desired, rollback, site, facts, takeSlot);
+
+  const stable = owner && missedRun(owner, site, facts);
+  if (owner === undefined || stable === undefined) return staying(desired, site, facts);
+  const admitted = whyNoCatchUp(stable, owner, site, facts) ?? admission(stable, site, facts, takeSlot);
+  if (!("target" in admitted)) return staying({ ...desired, catchUp: { stable, waits: admitted } }, site, facts);
+  return { ...desired, reason: "catching-up", revision: admitted, catchUp: { stable, waits: null } };
+}
+
+function rollingBack(
+  desired: Desired,
+  plan: RollbackPlan,
+  site: SiteState,
+  facts: BundleFacts,
+  takeSlot: TakeSlot,
+): Desired {
+  if (plan.kind === "stays") return staying({ ...desired, rollbackPlan: plan }, site, facts);
+  const { target, mayGoDown, run } = plan;
+  const { record = plan.record, retry } = requestFor(site, run.id, target) ?? {};
+  const revision = { target, record, run: run.id, mayStart: true, mayGoDown, retry };
+  const waits = plan.waits ?? waitForPace(facts.runs.get(run.id)?.run, "rollback", revision, site, facts, takeSlot);
+  if (waits !== null) return staying({ ...desired, rollbackPlan: { ...plan, waits } }, site, facts);
+  return { ...desired, reason: "rolling-back", revision, rollbackPlan: plan };
+}
+
+/** The site may finish an update that it has begun, and otherwise keeps what it runs. */
+function staying({ owner, waits, rollbackPlan: plan, catchUp }: Desired, site: SiteState, facts: BundleFacts): Desired {
+  const reason = site.item !== undefined && isUpdating(site.item) ? "finishing" : "staying";
+  const serving = catchUp !== null && catchUp.stable.run.id === site.sent?.run ? catchUp.stable : owner;
+  return { reason, revision: presentRevision(site, serving, facts), owner, waits, rollbackPlan: plan, catchUp };
+}
+
+const NO_VERSION: Wait = { reason: "ineligible", code: "not-found", why: "it runs no version that the hub knows" };
+const CHANGES_VERSION: Wait = { reason: "deferred", code: "busy", why: "it first changes its version" };
+
+/**
+ * A run that keeps each site's version leaves that version to the other rules. It admits a site
+ * once those rules have nothing more to do there.
+ */
+function withNewestRecord(owner: RunFacts, site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Desired {
+  const { item, sent } = site;
+  const desired = unlessAdmitted(owner, null, site, facts, takeSlot);
+  const pin = activePin(site);
+  if (pin !== undefined && !hasReachedPin(pin, site)) return { ...desired, waits: PINNED };
+  const target = item && targetOf(item, sent, facts);
+  if (item === undefined || target === undefined) return { ...desired, waits: NO_VERSION };
+  const isBusy = isUpdating(item) && assignmentOfRun(owner.run, site) === undefined;
+  if (isBusy || desired.reason === "catching-up" || desired.rollbackPlan?.kind === "rollback") {
+    return { ...desired, waits: CHANGES_VERSION };
+  }
+  const admitted = admission(
+    { ...owner, run: { ...owner.run, target }, version: versionKey(item) },
+    site,
+    facts,
+    takeSlot,
+  );
+  return "target" in admitted
+    ? { ...desired, reason: "admitted", revision: admitted }
+    : { ...desired, waits: admitted };
+}
+
+/** Returns the run that may ask the site to prepare a version, if there is one. */
+export function preparingRun({ owner, catchUp }: Desired): RunFacts | undefined {
+  if (catchUp?.stable.run.catchUp?.prepare === undefined) return owner;
+  return isCatchingUp(catchUp) ? catchUp.stable : undefined;
+}
+
+const NO_CATCH_UP: ReadonlySet<Wait["reason"] | undefined> = new Set([
+  "pinned",
+  "candidate",
+  "ahead",
+  "gave-up",
+  "ineligible",
+]);
+
+/** Returns true if the site gets the stable version, now or after a wait. */
+export function isCatchingUp({ waits }: NonNullable<Desired["catchUp"]>): boolean {
+  return !NO_CATCH_UP.has(waits?.reason);
+}

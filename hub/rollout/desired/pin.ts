@@ -1,0 +1,58 @@
+import { ownValue } from "../../../shared/own-value.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
+import type { FleetMember, Pin, Site } from "../../fleet/site.ts";
+import { type BundleFacts, isFromBackup, lastRunOf } from "../facts/bundle-facts.ts";
+import { hasAcknowledged, hasBegun, holdOfBundle, itemOf, requestFor, type SiteState } from "../facts/evidence.ts";
+import type { Run } from "../model/run.ts";
+import { rolloutOf } from "../model/run-id.ts";
+import { usableRecord } from "./revert-destination.ts";
+import type { Revision } from "./revision.ts";
+
+export function activePin({ asked }: SiteState): Pin | undefined {
+  return asked?.pin?.ended ? undefined : asked?.pin;
+}
+
+/**
+ * Ends a pin when the site's report shows that it has begun another version to which a run has
+ * admitted it. Until then, the run may still withdraw that version.
+ */
+export function withEndedPins(site: Site, assigned: FleetMember["assigned"], runs: ReadonlyMap<string, Run>): Site {
+  if (site.asked === undefined) return site;
+  const asked = { ...site.asked };
+  for (const [bundle, { pin, ...rest }] of Object.entries(site.asked)) {
+    const sent = ownValue(assigned, bundle);
+    if (pin === undefined || sent === undefined || sent.kind !== undefined) continue;
+    if (versionKey(sent) === pin.from || runs.get(sent.run)?.keepsVersions) continue;
+    if (hasAcknowledged(site, sent) && hasBegun(itemOf(site, bundle), sent))
+      asked[bundle] = { ...rest, pin: { ...pin, ended: true } };
+  }
+  return { ...site, asked };
+}
+
+/** Returns null while a hold or a restore keeps the site on its current version. */
+export function pinnedRevision(pin: Pin, site: SiteState, facts: BundleFacts): Revision | null {
+  const { member, bundle } = site;
+  if (holdOfBundle(member.site, bundle) !== null || isFromBackup(pin.term, rolloutOf(pin.run), facts)) return null;
+  const { target, run } = pin;
+  const request = requestFor(site, run, target);
+  const record = Math.max(request?.record ?? 0, pinnedRecord(pin, site, facts));
+  return { target, record, run, mayStart: true, mayGoDown: true, retry: request?.retry };
+}
+
+/**
+ * A pinned site keeps the newer site record that a run has brought, unless that run is reverted.
+ */
+function pinnedRecord(pin: Pin, site: SiteState, facts: BundleFacts): number {
+  const { member, item } = site;
+  if (item === undefined) return member.record;
+  const last = lastRunOf(facts, rolloutOf(pin.run));
+  const older = last?.keepsVersions && last.revert ? ownValue(last.plan.had, member.id) : undefined;
+  return usableRecord(hasReachedPin(pin, site) ? (older ?? item.record) : pin.record, pin.run, pin.target, site);
+}
+
+/**
+ * A pin that only takes back a site record is never reached, so that no newer record replaces it.
+ */
+export function hasReachedPin({ from, target }: Pin, { item }: SiteState): boolean {
+  return isSameVersion(item, target) && versionKey(target) !== from;
+}

@@ -1,0 +1,55 @@
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import type { RunStatus } from "../../common/contract/run-status.ts";
+import { isFailure, isForCrashes, type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
+
+const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
+
+/**
+ * Returns the run with the phase that shows this status, or the same object if the phase is
+ * unchanged.
+ */
+export function withPhase(run: Run, status: RunStatus, now: number): Run {
+  const [before, phase] = [run.phase, phaseOf(run, status, now)];
+  const isSame =
+    "since" in before && "since" in phase
+      ? equalJson(before, { ...phase, since: before.since })
+      : equalJson(before, phase);
+  if (isSame) return run;
+  const reached = milestoneOf(phase);
+  const isFirst = reached !== null && run.milestones?.[reached] === undefined;
+  return { ...run, phase, ...(isFirst && { milestones: { ...run.milestones, [reached]: now } }) };
+}
+
+function phaseOf(run: Run, status: RunStatus, now: number): Phase {
+  const { stage, phase } = run;
+  if (run.abort !== undefined) return { kind: "aborted", ...run.abort };
+  if (run.superseded !== undefined && status.kind !== "completed") return { kind: "superseded", ...run.superseded };
+  if (status.kind === "paused" || status.kind === "reverting")
+    return { kind: status.kind, because: status.why, since: now };
+  if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };
+  if (stage.kind === "planned" || stage.kind === "completed") return stage;
+  const wave = openWave(run);
+  if (wave === null) return { kind: "preparing", since: now };
+  // No gate is evaluated while a hub waits for its sites after a start.
+  const isJudged = status.kind in STEPS && !("returning" in status);
+  const lastStep = phase.kind === "rolling" && phase.wave === wave ? phase.step : "opening";
+  const step = "broken" in status ? "gating" : STEPS[status.kind as keyof typeof STEPS];
+  return { kind: "rolling", wave, step: isJudged ? step : lastStep, since: now };
+}
+
+function milestoneOf(phase: Phase): keyof Milestones | null {
+  if (phase.kind === "completed" || phase.kind === "reverted") return phase.kind;
+  if (phase.kind === "paused") return isFailure(phase.because) || isForCrashes(phase.because) ? "failed" : null;
+  return phase.kind === "reverting" || phase.kind === "aborted" ? "failed" : null;
+}
+
+/** Returns when the phase, or the current step of the phase, started. */
+export function phaseSince({ phase, startedAt }: Pick<Run, "phase" | "startedAt">): number {
+  return "since" in phase ? phase.since : "at" in phase ? phase.at : startedAt;
+}
+
+/** Returns the status of a run that was aborted or superseded. */
+export function finalStatus({ abort, superseded }: Pick<Run, "abort" | "superseded">): RunStatus {
+  if (abort !== undefined) return { kind: "aborted", who: abort.who, reason: abort.reason };
+  return { kind: "superseded", by: superseded?.by ?? "" };
+}

@@ -1,0 +1,20 @@
+import type { RunStatus } from "../../common/contract/run-status.ts";
+import type { Run } from "../model/run.ts";
+
+/**
+ * Says how many of the sites that were connected before the hub started are back, and names the
+ * first few that are still missing.
+ */
+export interface ReconnectStatus {
+  reconnected: number;
+  of: number;
+  missing: readonly string[];
+}
+
+export function waitingForSites({ reconnected, of, missing }: ReconnectStatus, { stage, plan }: Run): RunStatus {
+  const none = { count: 0, first: [] };
+  const first = missing.map((site) => ({ site, outcome: "offline" as const, code: null }));
+  const absent = { offline: { count: of - reconnected, first }, held: none, deferred: none };
+  const wave = stage.kind === "rolling" ? (plan.waves[stage.wave]?.name ?? null) : null;
+  return { kind: "quorum", wave, counted: reconnected, of, needed: of, ...absent, returning: true };
+}

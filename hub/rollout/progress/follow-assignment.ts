@@ -1,0 +1,119 @@
+import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { ErrorCode } from "../../../shared/errors.ts";
+import { isHealthy, isReportOf, isSettled, type ReportItem } from "../../../shared/messages/report.ts";
+import type { Target } from "../../common/waves/plan.ts";
+import { obstacleOf } from "../../fleet/blocked.ts";
+import type { Assigned } from "../../fleet/site.ts";
+import type { Revision } from "../desired/revision.ts";
+import {
+  failureOf,
+  hasAcknowledged,
+  isDownloading,
+  isFresh,
+  isSent,
+  refusalCode,
+  type SiteState,
+} from "../facts/evidence.ts";
+import { isUnderWay, openWave, type Run } from "../model/run.ts";
+import { CONFLICT, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
+import type { SiteContext } from "./site-context.ts";
+
+/** These functions read from a site's reports how far it has come with its assignment. */
+
+/** Evaluates a site that should start a revision of this run. */
+export function onItsWay(
+  before: SiteProgress,
+  revision: Revision,
+  kind: Assigned["kind"],
+  site: SiteState,
+  context: SiteContext,
+): SiteVerdict {
+  const { sent } = site;
+  if (sent !== undefined && isSent(revision, kind, site)) return followAssignment(before, sent, site, context);
+  const isSameTry = sent?.record === revision.record && (revision.retry ?? 0) <= (sent.retry ?? 0);
+  return followAssignment(isSameTry ? before : { ...before, outcome: "pending" }, revision.target, site, context);
+}
+
+/** Until the hub has stored the assignment, `assigned` is only a target. */
+export function followAssignment(
+  before: SiteProgress,
+  assigned: Assigned | Target,
+  site: SiteState,
+  context: SiteContext,
+): SiteVerdict {
+  const { member } = site;
+  const { now, timeouts } = context;
+  if ("introduced" in assigned && hasAcknowledged(member.site, assigned)) {
+    const verdict = evaluateReport(before, assigned, site, context);
+    if (before.rollbackTo !== undefined) verdict.outcome = AFTER_ROLLBACK[verdict.outcome] ?? verdict.outcome;
+    return verdict;
+  }
+  // A refusal stays in effect until the site has seen the assignment again.
+  if (before.outcome === "failed") return { ...before, isAssigned: true };
+  if (now - Math.max(member.site.heardAt, before.assignedAt ?? now) >= timeouts.offlineAfter)
+    return assignedAs("offline");
+  return assignedAs("notified", isDownloading(member.site, assigned.digest) ? DOWNLOADING : null);
+}
+
+/**
+ * Translates outcomes during a rollback. A site that gives up the rollback runs the reverted
+ * version again, which is a failure.
+ */
+const AFTER_ROLLBACK: Partial<Record<SiteOutcome, SiteOutcome>> = { succeeded: "reverted", reverted: "failed" };
+
+export function assignedAs(outcome: SiteOutcome, code: ErrorCode | null = null): SiteVerdict {
+  return { outcome, code, isAssigned: true };
+}
+
+/** Evaluates a site that has acknowledged its assignment. */
+function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteState, context: SiteContext): SiteVerdict {
+  const { member, item, bundle } = site;
+  const obstacle = obstacleOf(member.site, bundle, assigned);
+  if (obstacle?.kind === "waits") return assignedAs("deferred", obstacle.code ?? "claimed");
+  const refused = refusalCode(member.site, bundle, assigned.digest);
+  // The site keeps its assignment, so that it starts by itself when the other bundle lets go.
+  if (refused === "claimed") return { ...assignedAs("deferred", refused), why: CONFLICT };
+  if (refused !== undefined) return assignedAs("failed", refused);
+  if (item === undefined || !isReportOf(item, assigned)) return runsAnotherVersion(item, assigned, obstacle);
+  if (item.state === "failed" || item.state === "stuck") return assignedAs("failed", failureOf(item, assigned));
+  return runsAssignedVersion(item, isReportValid(before, site, context));
+}
+
+/** The site has not started the assigned version yet, or has given it up. */
+function runsAnotherVersion(
+  item: ReportItem | undefined,
+  assigned: Assigned,
+  obstacle: ReturnType<typeof obstacleOf>,
+): SiteVerdict {
+  const code = failureOf(item, assigned);
+  // A retry that is still waiting to start has not failed yet.
+  const hasFailed = obstacle === null || obstacle.reason === "ended" ? code !== null : obstacle.kind === "refuses";
+  if (!hasFailed) return assignedAs("applying");
+  const gaveUp = code !== null || obstacle?.reason === "failed-before";
+  const hasRolledBack = gaveUp && item !== undefined && isSettled(item);
+  return assignedAs(hasRolledBack ? "reverted" : "failed", code ?? obstacle?.code ?? null);
+}
+
+function runsAssignedVersion(item: ReportItem, isValid: boolean): SiteVerdict {
+  if (isSettled(item) && isValid && isHealthy(item)) return assignedAs("succeeded");
+  const verdict = assignedAs(item.state === "applying" ? "applying" : "verifying");
+  // A site that falls silent stops confirming that it waits for a node, so its deadline applies.
+  return item.awaitedNode !== undefined && isValid ? { ...verdict, awaitsNode: true } : verdict;
+}
+
+/**
+ * While a gate or a rollback waits for the site, only fresh reports count. At other times a site
+ * reports only changes, so its last report stays valid.
+ */
+export function needsFreshReport({ wave, rollbackTo, outcome }: SiteProgress, run: Run): boolean {
+  if (run.revert === undefined) return wave === openWave(run);
+  return isUnderWay(run) && rollbackTo !== undefined && outcome !== "reverted";
+}
+
+export function isReportValid(
+  progress: SiteProgress,
+  { member }: SiteState,
+  { run, timeouts, now }: SiteContext,
+): boolean {
+  return !needsFreshReport(progress, run) || isFresh(member.site, timeouts.reportEvery, now);
+}

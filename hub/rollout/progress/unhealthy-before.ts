@@ -1,0 +1,101 @@
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
+import { unhealthyObjects } from "../../common/waves/plan.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
+import type { Assigned } from "../../fleet/site.ts";
+import { assignmentOfRun, failureOf, hasBegun, isUpdating, type SiteState } from "../facts/evidence.ts";
+import type { EarlierTrouble, SiteProgress, SiteVerdict } from "../model/site-progress.ts";
+import type { SiteContext } from "./site-context.ts";
+
+/**
+ * A workload that was unhealthy before an update proves nothing about the new version when it fails
+ * again. Agents of all releases name the workload in their messages, and count the unhealthy
+ * objects.
+ */
+
+/** Matches a name such as `apps/v1 Deployment shop/till`. */
+const OBJECT_NAME = /(?:[a-z0-9.-]+\/)?\bv\d\w* [A-Z]\w* [a-z0-9./-]*[a-z0-9]/;
+const AFTER_DEADLINE = "not healthy before the deadline";
+
+/** Returns what was unhealthy before the update. It is the object in `before` if nothing is new. */
+export function troubleBefore(
+  before: SiteProgress,
+  verdict: SiteVerdict,
+  site: SiteState,
+  context: SiteContext,
+): EarlierTrouble | undefined {
+  const { run, now, timeouts } = context;
+  const { item } = site;
+  const known = before.unhealthyBefore;
+  if (item === undefined || verdict.isAssigned !== true) return known;
+  const hasRecovered = before.outcome === "succeeded" && now - before.since >= timeouts.deadline;
+  if (hasRecovered && verdict.outcome !== "succeeded") return undefined;
+  const sent = assignmentOfRun(run, site);
+  const hasStarted = before.assignedAt !== null && sent !== undefined && hasBegun(item, sent);
+  if (hasStarted || before.retriedAt !== undefined || before.isBroken)
+    return known && sent && isReportOf(item, sent) ? withSpread(known, item) : known;
+  // A version that has not completed yet may itself be the cause of the trouble.
+  const hasTriedIt =
+    isSameVersion(item, run.target) || failureOf(item, { ...run.target, record: item.record }) !== null;
+  if (hasTriedIt && run.repeats === undefined) return known ?? troubleInEarlierRun(site, context);
+  return isUpdating(item) ? known : presentTrouble(item, known);
+}
+
+function withSpread(trouble: EarlierTrouble, { objects }: ReportItem): EarlierTrouble {
+  const hasSpread = objects === undefined || objects.total - objects.healthy > trouble.objects;
+  if (hasSpread === (trouble.hasSpread === true)) return trouble;
+  const { hasSpread: _, ...rest } = trouble;
+  return hasSpread ? { ...rest, hasSpread } : rest;
+}
+
+/** An edit of the rollout file starts another run with the same version. */
+function troubleInEarlierRun({ member }: SiteState, { run, facts }: SiteContext): EarlierTrouble | undefined {
+  const version = versionKey(run.target);
+  const earlier = [...facts.runs.values()].findLast((each) => each.run.id !== run.id && each.version === version);
+  return earlier?.run.sites.get(member.id)?.unhealthyBefore;
+}
+
+function presentTrouble(item: ReportItem, known: EarlierTrouble | undefined): EarlierTrouble | undefined {
+  const objects = unhealthyObjects(item);
+  const workload = objects === 0 ? undefined : objectNamedIn(item.waitingOn);
+  if (workload === undefined) return undefined;
+  const { digest } = item;
+  const isKnown = known?.digest === digest && known.workload === workload && known.objects === objects;
+  return isKnown ? known : { digest, workload, objects };
+}
+
+/**
+ * Says whether nothing fails at the site but the workload that was unhealthy before. The answer is
+ * `unknown` while a site has given the version up, and its explanation has not arrived.
+ */
+export function isSameTrouble(
+  trouble: EarlierTrouble,
+  { outcome, code }: SiteVerdict,
+  site: SiteState,
+  sent: Assigned,
+): boolean | "unknown" {
+  const { item } = site;
+  if (item === undefined || outcome === "succeeded") return false;
+  if (isReportOf(item, sent)) {
+    const isUnhealthy = item.objects !== undefined && item.objects.healthy < item.objects.total;
+    return isUnhealthy && !trouble.hasSpread && objectNamedIn(item.waitingOn) === trouble.workload;
+  }
+  if (code !== "unhealthy" || (outcome !== "failed" && outcome !== "reverted")) return false;
+  const explanation = explanationOfFailure(site, sent);
+  if (explanation === undefined) return "unknown";
+  // If a site gives up before its deadline, its other workloads may only have been starting.
+  const hasSpread = trouble.hasSpread === true && explanation.includes(AFTER_DEADLINE);
+  return !hasSpread && objectNamedIn(explanation) === trouble.workload;
+}
+
+/** An event has the explanation first. Reports repeat it once the rollback has ended. */
+function explanationOfFailure({ member: { site }, bundle }: SiteState, sent: Assigned): string | undefined {
+  const isOfVersion = (entry: { bundle: string; digest?: string | undefined }) =>
+    entry.bundle === bundle && entry.digest === shortenDigest(sent.digest);
+  const blocked = site.report?.body.blocked?.find((entry) => isOfVersion(entry) && entry.reason === "failed-before");
+  return site.refusals?.find(isOfVersion)?.words ?? blocked?.message;
+}
+
+function objectNamedIn(message: string | undefined): string | undefined {
+  return OBJECT_NAME.exec(message ?? "")?.[0];
+}

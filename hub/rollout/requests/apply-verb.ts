@@ -1,0 +1,147 @@
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { listFirst } from "../../../shared/list-first.ts";
+import type { Fleet } from "../../fleet/site.ts";
+import { type Blocker, isResumable } from "../facts/blockers.ts";
+import type { BundleFacts } from "../facts/bundle-facts.ts";
+import { nextRetry, siteState } from "../facts/evidence.ts";
+import { enterWave, hasPause, isUnrevertedReturn, openWave, type Run, withoutPauses, withPause } from "../model/run.ts";
+import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
+import { withApproval } from "./approvals.ts";
+import { scopeOfPerson, withRevert } from "./record-revert.ts";
+import { withoutRestorePause } from "./start-run.ts";
+import { approvesTakeovers, isGuardedTakeover, unapprovedSites, withApprovedTakeovers } from "./takeover.ts";
+import { canRetry, type VerbCommand } from "./verb-rules.ts";
+
+export interface Applied {
+  /** This is the same object as before if the command has changed nothing. */
+  run: Run;
+  /**
+   * Describes the command for the event log. It is null if the event of a new phase will do that.
+   */
+  news: string | null;
+}
+
+/**
+ * Adds or removes the one fact that a command stands for. The caller has already checked the
+ * command with `refusalReason`.
+ */
+export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fleet: Fleet): Applied {
+  const { id } = run;
+  const { who, reason, site = "" } = command;
+  const { now } = facts;
+  const because = { kind: "person", who, reason } as const;
+  const blockers = facts.runs.get(id)?.blockers ?? [];
+  // `promote` and `retry` end the pause of a gate. Without such a pause, they act like `resume`.
+  const pastItsGate = () =>
+    hasPause(run, "gate") ? withoutPauses(run, "gate") : withoutFirstBlocker(run, blockers, facts, fleet);
+  switch (command.verb) {
+    case "pause": {
+      if (run.pauses?.some((pause) => equalJson(pause.because, because))) return { run, news: null };
+      const isShown = blockers[0]?.kind !== "person";
+      return { run: withPause(run, { kind: "person", because }), news: isShown ? null : `${id} paused` };
+    }
+    case "resume":
+      return { run: withoutFirstBlocker(run, blockers, facts, fleet), news: `${id} resumed` };
+    case "approve": {
+      if (approvesTakeovers(run, command)) {
+        const sites = site === "" ? unapprovedSites(run) : [site];
+        return {
+          run: withApprovedTakeovers(run, sites, fleet),
+          news: `${id}: the takeover of ${listFirst(sites, 10)} approved`,
+        };
+      }
+      const approved = withApproval(run, command, now);
+      const wave = command.wave === undefined ? "the first wave" : `wave ${command.wave}`;
+      return { run: approved, news: approved === run ? null : `${id}: ${wave} approved` };
+    }
+    case "promote":
+      return { run: promoted(pastItsGate(), now), news: `${id} promoted` };
+    case "skip": {
+      const before = run.sites.get(site);
+      if (before === undefined || before.outcome === "skipped") return { run, news: null };
+      const sites = run.sites.with([[site, { ...pendingProgress(before.wave, now), outcome: "skipped" }]]);
+      return { run: { ...run, sites }, news: `${id}: ${site} skipped` };
+    }
+    case "retry": {
+      const failed = [...run.sites].filter(([, progress]) => canRetry(progress));
+      const sites = run.sites.with(
+        failed.map(([each, progress]) => [each, retried(run, progress, each, facts, fleet)]),
+      );
+      const news = `${id}: retry of ${failed.map(([each]) => each).join(", ")}`;
+      return { run: { ...pastItsGate(), sites }, news };
+    }
+    case "revert":
+      if (isUnrevertedReturn(run))
+        return { run: { ...run, confirmedIn: facts.hub.term }, news: `${id}: the return continued` };
+      return {
+        run: withRevert(
+          run,
+          run.revert?.covers === "rollout" ? { because, covers: "rollout" } : scopeOfPerson(run, because),
+          facts,
+          fleet,
+        ),
+        news: run.superseded === undefined ? null : `${id} reverted`,
+      };
+    case "abort": {
+      const { confirmedIn: _, ...rest } = withoutUnaccepted(run, now);
+      const revert = run.revert && { revert: { ...run.revert, isAborted: true } as const };
+      return { run: { ...rest, ...revert, abort: { who, reason, at: now } }, news: null };
+    }
+  }
+}
+
+/**
+ * Opens the next wave. The person has seen the broken sites of the earlier waves and goes on
+ * anyway, so these sites must not stop the run again.
+ */
+function promoted(run: Run, now: number): Run {
+  const open = openWave(run);
+  if (open === null) return enterWave(run, 0, now);
+  const broken = [...run.sites].filter(([, { wave, isBroken }]) => isBroken && wave < open);
+  const sites = run.sites.with(broken.map(([site, progress]) => [site, { ...progress, isWaived: true }]));
+  return enterWave({ ...run, sites, promotedWaves: [...(run.promotedWaves ?? []), open] }, open + 1, now);
+}
+
+/**
+ * Ends all blockers of the first kind that pauses the run. Other kinds must be ended separately.
+ */
+function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: BundleFacts, fleet: Fleet): Run {
+  const kind = blockers.find(isResumable)?.kind;
+  if (kind === undefined) return run;
+  if (kind === "restore") return withoutRestorePause(run, facts, fleet);
+  if (kind === "person" || kind === "gate" || kind === "crashes") return withoutPauses(run, kind);
+  const ids = blockers.filter((blocker) => blocker.kind === kind).map(({ id }) => id);
+  return { ...run, passes: [...(run.passes ?? []), ...ids] };
+}
+
+function retried(
+  run: Run,
+  { wave, notReady, askedAgain = 0, isBroken, unhealthyBefore }: SiteProgress,
+  id: string,
+  facts: BundleFacts,
+  fleet: Fleet,
+): SiteProgress {
+  const { now, bundle } = facts;
+  const member = fleet.get(id);
+  if (notReady === true || (member && isGuardedTakeover(run, siteState(member, bundle), facts)))
+    return { ...pendingProgress(wave, now), askedAgain: Math.max(now, askedAgain + 1) };
+  const retriedAt = member ? nextRetry(siteState(member, bundle), now) : now;
+  const marks = { ...(isBroken && { isBroken }), ...(unhealthyBefore && { unhealthyBefore }) };
+  return { ...pendingProgress(wave, now), retriedAt, ...marks };
+}
+
+export function supersededBy(run: Run, { id, startedAt }: Pick<Run, "id" | "startedAt">): Run {
+  return { ...withoutUnaccepted(run, startedAt), superseded: { by: id, at: startedAt } };
+}
+
+/**
+ * A run that ends keeps its outcomes, but sites that have not accepted the version become pending
+ * again.
+ */
+function withoutUnaccepted(run: Run, now: number): Run {
+  if (run.abort !== undefined) return run;
+  const waiting = [...run.sites].filter(
+    ([, { outcome, rollbackTo }]) => rollbackTo === undefined && (outcome === "notified" || outcome === "offline"),
+  );
+  return { ...run, sites: run.sites.with(waiting.map(([site, { wave }]) => [site, pendingProgress(wave, now)])) };
+}

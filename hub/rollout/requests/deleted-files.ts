@@ -1,0 +1,52 @@
+/** This file says how long a rollout goes on after its file was deleted. */
+import type { RunStatus } from "../../common/contract/run-status.ts";
+import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
+import { claims, runsRemoval } from "../desired/membership.ts";
+import { type BundleFacts, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
+import type { SiteState } from "../facts/evidence.ts";
+import { hasEnded, isStopped, NO_SUCCESSOR, type Run } from "../model/run.ts";
+import { supersededBy } from "./apply-verb.ts";
+
+/** Returns true if the site belongs to a rollout without a file, and keeps it from ending. */
+export function needsDeletedFile(site: SiteState, owner: RunFacts, facts: BundleFacts): boolean {
+  const { member, bundle, item } = site;
+  const { rollout } = owner.run;
+  if (!facts.deleted.has(rollout) || !isAllowedByRecord(member, bundle)) return false;
+  const claiming = facts.current.map(({ run }) => run).filter((run) => claims(run, site, facts));
+  const later = claiming.slice(
+    0,
+    claiming.findIndex((run) => run.rollout === rollout),
+  );
+  if (later.some(({ begunAt, sites }) => begunAt !== undefined && sites.has(member.id))) return false;
+  // A finished removal is needed only to keep another rollout from installing the bundle again.
+  const isRemoved = runOfFile(facts, rollout)?.target.removes && (item === undefined || runsRemoval(site, facts));
+  return !isRemoved || claiming.length > 1;
+}
+
+/** Ends the rollout whose last run this is. Its history, its stops and its rollbacks remain. */
+export function withEndOfRollout(run: Run, now: number): Run {
+  return supersededBy(run, { id: NO_SUCCESSOR, startedAt: now });
+}
+
+/**
+ * Returns the last run of an ended rollout as it was before, or null if the rollout has not ended.
+ */
+export function withoutEndOfRollout(run: Run | undefined): Run | null {
+  if (run === undefined || !hasEnded(run)) return null;
+  const { superseded: _, ...revived } = run;
+  return revived;
+}
+
+/** Each step asks for this count, and the sites of an ended run rarely change. */
+const UPDATED = new WeakMap<Run["sites"], number>();
+
+/**
+ * A run that had completed stays completed when its rollout ends, because scripts read that from
+ * the exit code of `skerry rollout status`. Returns null for every other run.
+ */
+export function statusAfterEnd(run: Run): RunStatus | null {
+  if (!hasEnded(run) || isStopped(run) || run.stage.kind !== "completed") return null;
+  const healthy = UPDATED.get(run.sites) ?? [...run.sites].filter(([, each]) => each.outcome === "succeeded").length;
+  UPDATED.set(run.sites, healthy);
+  return { kind: "completed", healthy, of: healthy, behind: { count: 0, first: [] } };
+}

@@ -1,0 +1,31 @@
+import type { Plan } from "../../common/waves/plan.ts";
+import type { Run } from "../model/run.ts";
+
+/**
+ * An edit of the rollout file plans the waves anew. A site at which the version has broken must not
+ * move to a later wave then, or the edit would open the gate that the site keeps closed.
+ */
+export function withBrokenSitesKept(plan: Plan, continued: Run | undefined): Plan {
+  const broken = [...(continued?.sites ?? [])].filter(
+    ([, each]) => each.isBroken && !each.isWaived && !each.isExcusable,
+  );
+  if (broken.length === 0) return plan;
+  const formerWave = new Map(broken.map(([site, { wave }]) => [site, wave]));
+  const waves = plan.waves.map((wave, index) => {
+    const movesUp = (site: string) => (formerWave.get(site) ?? index) < index;
+    // A wave without sites could never pass.
+    const leaving = wave.sites.every(movesUp) ? [] : wave.sites.filter(movesUp);
+    return { wave, leaving: new Set(leaving) };
+  });
+  const moved = waves.flatMap(({ leaving }) => [...leaving]);
+  return {
+    ...plan,
+    waves: waves.map(({ wave, leaving }, index) => ({
+      ...wave,
+      sites: [
+        ...wave.sites.filter((site) => !leaving.has(site)),
+        ...moved.filter((site) => formerWave.get(site) === index),
+      ],
+    })),
+  };
+}

@@ -1,0 +1,109 @@
+import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
+import type { FinishedJob, PauseReason } from "../../common/contract/run-status.ts";
+import { finishedJobsAt } from "../../common/waves/finished-jobs.ts";
+import type { ExcludedSite } from "../../common/waves/plan.ts";
+import type { Fleet, FleetMember } from "../../fleet/site.ts";
+import { desiredVersion } from "../desired/desired-version.ts";
+import { type Destination, takesValuesBack } from "../desired/revert-destination.ts";
+import { type BundleFacts, bundleFacts } from "../facts/bundle-facts.ts";
+import { siteState } from "../facts/evidence.ts";
+import type { Revert, Run } from "../model/run.ts";
+
+/** Describes what a revert would do, for the people who decide about it. */
+export interface RollbackPreview {
+  /** Counts the sites that would roll back. */
+  sites: number;
+  /**
+   * Counts further sites that have already rolled back, for example on their own after a failure.
+   */
+  alreadyBack?: number;
+  /** Says at how many of the `sites` a phase with `noReturn` has migrated the data. */
+  migrated?: number;
+  /** Says how many of the `sites` would lose newer values of their site records. */
+  olderValues?: number;
+  /** Lists the sites that took the version and cannot roll back. */
+  left: readonly ExcludedSite[];
+  /** Lists the Jobs that ran, because a rollback does not undo them. */
+  jobs: readonly FinishedJob[];
+}
+
+type Scope = Pick<Revert, "because" | "covers" | "isLocal">;
+
+/** If a run only brought newer site records, a person's revert takes back only those records. */
+export function scopeOfPerson({ repeats }: Run, because: PauseReason): Scope {
+  return { because, covers: repeats === "records" ? "changed" : "rollout" };
+}
+
+/**
+ * Marks the run's version as reverted. If the run is the last of its rollout, it then shows the
+ * rollback, even if it was aborted before.
+ */
+export function withRevert(run: Run, scope: Scope, facts: BundleFacts, fleet: Fleet): Run {
+  const { jobs } = preview(run, scope, facts, fleet.values());
+  return reverted(run, scope, jobs, facts);
+}
+
+function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: BundleFacts): Run {
+  const { abort: _, ...revived } = run;
+  return {
+    ...(run.superseded === undefined ? revived : run),
+    // Sites that the run has just started must take no slot from the sites that roll back.
+    ...(run.given !== undefined && run.revert === undefined && { given: [] }),
+    revert: { ...scope, jobs, at: now, term: hub.term },
+  };
+}
+
+/**
+ * Previews what a person's revert of the run would do at these sites. For a run that is a return,
+ * the preview shows what the return itself does.
+ */
+export function rollbackPreview(run: Run, facts: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
+  if (!run.isReturn) return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members);
+  const ids = new Set([...members].map(({ id }) => id));
+  const sites = [...run.sites].filter(([site]) => ids.has(site)).length;
+  return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: run.ran ?? [] };
+}
+
+/**
+ * The preview calls `desiredVersion` with the revert added to the facts, so it cannot differ from
+ * the real revert.
+ */
+function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
+  const { bundle, hub, now } = before;
+  const runs = [...before.runs.values()].map((each) =>
+    each.run.id === run.id ? reverted(run, scope, [], before) : each.run,
+  );
+  const facts = bundleFacts(bundle, runs, hub, now);
+  const covered: FleetMember[] = [];
+  const left: ExcludedSite[] = [];
+  let [migrated, olderValues, alreadyBack] = [0, 0, 0];
+  for (const member of members) {
+    const site = siteState(member, bundle);
+    const rollback = desiredVersion(site, facts, () => true).rollbackPlan;
+    if (rollback?.run.id !== run.id) continue;
+    if (rollback.kind === "stays") {
+      left.push({ site: member.id, code: rollback.code, why: rollback.why });
+      continue;
+    }
+    covered.push(member);
+    if (rollback.isMigrated) migrated += 1;
+    if (takesValuesBack(rollback.record, site)) olderValues += 1;
+    if (hasRolledBack(site.item, rollback)) alreadyBack += 1;
+  }
+  return {
+    sites: covered.length - alreadyBack,
+    ...(alreadyBack > 0 && { alreadyBack }),
+    ...(migrated > 0 && { migrated }),
+    ...(olderValues > 0 && { olderValues }),
+    left,
+    jobs: finishedJobsAt(covered, bundle),
+  };
+}
+
+/**
+ * A site that has accepted the version but not started it has not rolled back, because the hub
+ * still has to withdraw the version.
+ */
+function hasRolledBack(item: ReportItem | undefined, { target, record }: Destination): boolean {
+  return item?.state === "reverted" && isReportOf(item, { ...target, record });
+}

@@ -1,0 +1,205 @@
+import { createPlan } from "../../common/waves/create-plan.ts";
+import { jobsOfDowngrades } from "../../common/waves/finished-jobs.ts";
+import type { Plan } from "../../common/waves/plan.ts";
+import { commitsOf, versionKey } from "../../fleet/commits.ts";
+import type { Fleet, FleetMember } from "../../fleet/site.ts";
+import { hasProved } from "../desired/admission.ts";
+import { precedingOf } from "../facts/blockers.ts";
+import { type BundleFacts, lastRunOf, runOfFile } from "../facts/bundle-facts.ts";
+import { itemOf, siteState } from "../facts/evidence.ts";
+import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
+import { withInherited } from "../facts/lineage.ts";
+import { ProgressMap } from "../model/progress-map.ts";
+import { isFinal, isUnrevertedReturn, isWhollyReverted, type Run, withoutPauses } from "../model/run.ts";
+import { nextRunId } from "../model/run-id.ts";
+import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
+import { stepsBack } from "./file-change.ts";
+import { withBrokenSitesKept } from "./keep-broken-sites.ts";
+import { planOwnSites } from "./planned-sites.ts";
+import { keptPauses, successionOf, withKeptSkips, withSuccession } from "./succession.ts";
+
+type Ordered = "id" | "rollout" | "commit" | "committedAt" | "spec" | "target" | "startedBy" | "author" | "reason";
+
+export interface RunOrder extends Pick<Run, Ordered> {
+  seed: string;
+  /** Is true if a person asks for the version, with `start` or with a file that goes up to it. */
+  liftsStops: boolean;
+}
+
+/**
+ * Creates a run before its first step, with its plan and with what it inherits from the rollout's
+ * last run and from the deleted files whose place it takes. Throws the errors of `createPlan`.
+ */
+export function startRun(
+  { seed, liftsStops, ...order }: RunOrder,
+  facts: BundleFacts,
+  fleet: readonly FleetMember[],
+): Run {
+  const { rollout, target } = order;
+  const { history, now } = facts;
+  const version = versionKey(target);
+  const succession = successionOf(order, facts, fleet);
+  const own = succession.isNew ? undefined : runOfFile(facts, rollout);
+  // For a renamed file, the last run and the history are still those of the old name.
+  const last = own ?? succession.predecessors.find((run) => versionKey(run.target) === version);
+  const past = { ...order, rollout: last?.rollout ?? rollout };
+  const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
+  // A new run with the same version continues the change that an unfinished run began.
+  const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
+  const plan = withBrokenSitesKept(planOwnSites({ ...order, seed }, succession.continued, facts, fleet), continued);
+  const members = new Map(fleet.map((member) => [member.id, member]));
+  const isProven = (site: string) =>
+    hasProved(past, siteState(members.get(site) as FleetMember, target.bundle), history);
+  const isRenamedReturn = succession.continued.length > 0 && succession.continued.every(isUnrevertedReturn);
+  const isStepBack =
+    continued?.isReturn ?? (isRenamedReturn || (last !== undefined && stepsBack(last, target, history)));
+  const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : 0;
+  const isReturn = isStepBack && (hasCompleted(past, history) || provenFrom === 0);
+  const had = continued === undefined ? sitesWith(past, facts, fleet) : continued.plan.had;
+  const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : continued.repeats;
+  const ran = isReturn ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
+  const lifts = liftsStops
+    ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
+    : (continued?.lifts ?? []);
+  // The pauses are in the newest run, even if that run only brings site records.
+  const edited = order.reason === undefined ? own : undefined;
+  const pauses = edited ? keptPauses({ ...(lastRunOf(facts, rollout) as Run), target: edited.target }, order) : [];
+  const sites = initialProgress(plan, now);
+  const run: Run = {
+    ...order,
+    isReturn,
+    ...(isReturn && { provenFrom }),
+    ...(ran.length > 0 && { ran }),
+    ...(repeats && { repeats }),
+    ...(lifts.length > 0 && { lifts }),
+    ...(pauses.length > 0 && { pauses }),
+    // A new run inherits the queue position of the unfinished run that it supersedes.
+    ...(isUnfinished && !isFinal(last) && { place: last.place ?? last.startedAt }),
+    plan: had === undefined ? plan : { ...plan, had },
+    startedAt: now,
+    stage: { kind: "planned" },
+    phase: { kind: "planned" },
+    sites: edited ? withKeptSkips(sites, edited, order) : sites,
+  };
+  const earlier = [...facts.runs.values()].flatMap((each) => (each.run.rollout === rollout ? each.run : []));
+  return withSuccession(withInherited(run, earlier), succession, facts);
+}
+
+/**
+ * Creates a run that brings each site its newest site record with the version that the site runs.
+ * It has the waves, windows and pace of the rollout's last run. Throws the errors of `createPlan`.
+ */
+export function startRunOfRecords(
+  last: Run,
+  { who, reason }: { who: string; reason: string },
+  { history, bundle, now }: BundleFacts,
+  fleet: readonly FleetMember[],
+): Run {
+  const { rollout, commit, inherits } = last;
+  const { after: _after, prepare: _prepare, lane: _lane, ...spec } = last.spec;
+  const target = history.rollouts.get(rollout)?.stables[0]?.target ?? last.target;
+  // No site gets the target, so neither its scope nor a site's floor keeps a site out of the plan.
+  const { scope: _scope, ...anywhere } = target;
+  const plan = createPlan(spec, { ...anywhere, pair: [Number.MAX_SAFE_INTEGER, 1] }, fleet, last.plan.seed);
+  const had = fleet.map(({ id, site, record }) => [id, itemOf(site, bundle)?.record ?? record]);
+  return {
+    id: nextRunId(rollout, last),
+    rollout,
+    commit,
+    spec,
+    target,
+    startedBy: who,
+    reason,
+    isReturn: false,
+    repeats: "records",
+    keepsVersions: true,
+    ...(inherits && { inherits }),
+    plan: { ...plan, had: Object.fromEntries(had) },
+    startedAt: now,
+    stage: { kind: "planned" },
+    phase: { kind: "planned" },
+    sites: initialProgress(plan, now),
+  };
+}
+
+/** Returns true if the rollout has completed with this target, and no stop has reached it since. */
+function hasCompleted({ rollout, target }: Pick<Run, "rollout" | "target">, history: History): boolean {
+  if (stopsReaching(history, versionKey(target), rollout).length > 0) return false;
+  return completionsOf(history, target).some((each) => each.rollout === rollout);
+}
+
+/**
+ * Returns the sites that already have the target, with their site records. A site does not count if
+ * the version is stopped, or if the site got it from a run that never completed.
+ */
+function sitesWith(
+  order: Pick<Run, "rollout" | "target">,
+  facts: BundleFacts,
+  fleet: readonly FleetMember[],
+): Plan["had"] {
+  const { rollout, target } = order;
+  const version = versionKey(target);
+  if (
+    stopsReaching(facts.history, version, rollout).some(
+      ({ run }) => run.revert !== undefined && run.repeats === undefined,
+    )
+  )
+    return undefined;
+  const unfinished = hasCompleted(order, facts.history)
+    ? undefined
+    : [...facts.runs.values()].findLast((each) => each.version === version && !each.run.keepsVersions)?.run;
+  const had = fleet.flatMap(({ id, site }) => {
+    if (unfinished?.sites.has(id) === true && !Object.hasOwn(unfinished.plan.had ?? {}, id)) return [];
+    const commit = commitsOf(site, target.bundle).at(-1);
+    return commit?.record !== undefined && versionKey(commit) === version ? [[id, commit.record] as const] : [];
+  });
+  return had.length === 0 ? undefined : Object.fromEntries(had);
+}
+
+function repeatedFor(
+  order: Pick<Run, "rollout" | "target" | "reason">,
+  last: Run | undefined,
+  history: History,
+  had: Plan["had"],
+  members: ReadonlyMap<string, FleetMember>,
+): Run["repeats"] {
+  if (!hasCompleted(order, history)) {
+    // An automatic revert has stopped the version at the new sites, but it is still the stable one.
+    const isStillStable = last?.repeats === "sites" && !isWhollyReverted(last);
+    return isStillStable && versionKey(last.target) === versionKey(order.target) ? "sites" : undefined;
+  }
+  const hasNewRecord = Object.entries(had ?? {}).some(([site, record]) => members.get(site)?.record !== record);
+  // Only a run that a person began with `start` has a reason.
+  return order.reason !== undefined && hasNewRecord ? "records" : "sites";
+}
+
+/**
+ * Returns the run after a person has ended the pause that followed a restore. A hub that lost its
+ * database planned the run before any site had reported. If all sites turn out to run the version
+ * already, the run only brings their newer site records, and a revert takes back only those
+ * records.
+ */
+export function withoutRestorePause(paused: Run, { history }: BundleFacts, fleet: Fleet): Run {
+  const run = withoutPauses(paused, "restore");
+  const { rollout, target, stage, plan } = run;
+  const isFirst = history.rollouts.get(rollout)?.versions.size === 1 && plan.had === undefined;
+  if (!isFirst || stage.kind === "completed" || run.revert !== undefined) return run;
+  const sites = [...run.sites].flatMap(([id]) => {
+    const member = fleet.get(id);
+    return member === undefined ? [] : [{ member, commit: commitsOf(member.site, target.bundle).at(-1) }];
+  });
+  const hasOtherVersion = sites.some(({ commit }) => commit && versionKey(commit) !== versionKey(target));
+  const hasNewRecord = sites.some(({ member, commit }) => (commit?.record ?? member.record) < member.record);
+  if (hasOtherVersion || !hasNewRecord) return run;
+  // The hub knows nothing about sites without a commit, so a revert leaves them as they are.
+  const had = Object.fromEntries(sites.map(({ member, commit }) => [member.id, commit?.record ?? member.record]));
+  return { ...run, repeats: "records", plan: { ...plan, had } };
+}
+
+export function initialProgress({ waves }: Plan, startedAt: number): ProgressMap {
+  return ProgressMap.of(
+    waves.flatMap(({ sites }, wave) =>
+      sites.map((site): [string, SiteProgress] => [site, pendingProgress(wave, startedAt)]),
+    ),
+  );
+}

@@ -1,0 +1,121 @@
+import { isAllowedByRecord, isOutOfScope } from "../../common/waves/eligibility.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
+import type { Desired } from "../desired/desired-version.ts";
+import { lacksBundle, stableRunFor } from "../desired/membership.ts";
+import { activePin } from "../desired/pin.ts";
+import { waitsAfterRestore } from "../desired/revert-destination.ts";
+import type { Wait } from "../desired/wait.ts";
+import { type Blocker, isOfFleet, isOfMirror, isStop } from "../facts/blockers.ts";
+import { type BundleFacts, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
+import { holdOfBundle, isUpdating, type SiteState } from "../facts/evidence.ts";
+import { stopsOf } from "../facts/history.ts";
+import { isFinal, isStopped, type Run, rulesOf } from "../model/run.ts";
+import type { Behind, BehindReason, Standing } from "./standing.ts";
+
+/** `behind` holds the sites that are behind, and `served` those of each rollout without a file. */
+export function standingsOf(
+  facts: BundleFacts,
+  behind: ReadonlyMap<string, Standing["behind"]>,
+  served: ReadonlyMap<string, ReadonlySet<string>>,
+): Standing[] {
+  const { bundle, history, runs } = facts;
+  return facts.current.map(({ run: { rollout }, blockers }): Standing => {
+    const newest = runOfFile(facts, rollout) as Run;
+    const stables = history.rollouts.get(rollout)?.stables ?? [];
+    const stable = stables.find(({ id }) => runs.get(id)?.run.catchUpPause !== undefined) ?? stables[0];
+    const otherStables = stables.flatMap((each) => (each === stable ? [] : each.id));
+    const serves = served.get(rollout);
+    const hasStop = ({ target }: Pick<Run, "target">) => stopsOf(history, versionKey(target), rollout).length > 0;
+    return {
+      rollout,
+      bundle,
+      stable:
+        stable === undefined
+          ? null
+          : {
+              run: stable.id,
+              target: stable.target,
+              isStopped: hasStop(stable),
+              pausedBy: runs.get(stable.id)?.run.catchUpPause ?? null,
+            },
+      ...(otherStables.length > 0 && { otherStables }),
+      ...(serves && { serves }),
+      candidate: newest.id === stable?.id ? null : { run: newest.id, target: newest.target },
+      isStopped:
+        hasStop(newest) ||
+        (newest.repeats !== "records" && (isStopped(newest) || (!isFinal(newest) && blockers.some(isStop)))),
+      behind: behind.get(rollout) ?? new Map(),
+    };
+  });
+}
+
+/**
+ * Says why the site runs neither the stable version nor the candidate of its rollout. Returns null
+ * if it runs one of them, or if the bundle is not meant for the site.
+ */
+export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts): Behind | null {
+  const { owner, rollbackPlan, catchUp } = desired;
+  const { member, bundle } = site;
+  const item = lacksBundle(site, facts) ? undefined : site.item;
+  if (owner === undefined) return null;
+  // Such a site is named even if it runs the stable version, because it needs a person.
+  if (desired.waits?.reason === "upgrade" || catchUp?.waits?.reason === "upgrade") return { reason: "upgrade" };
+  const { rollout } = owner.run;
+  const newest = runOfFile(facts, rollout) as Run;
+  const stable = (stableRunFor(rollout, site, facts) ?? facts.history.rollouts.get(rollout)?.stables[0])?.target;
+  if (item === undefined) {
+    const versions = [newest.target, stable ?? newest.target];
+    if (newest.target.removes || versions.every((target) => isOutOfScope(member, target))) return null;
+  } else if ((stable && isSameVersion(item, stable)) || (!rollbackPlan && isSameVersion(item, newest.target))) {
+    return null;
+  }
+  if (!isAllowedByRecord(member, bundle)) return null;
+  if (rollbackPlan?.kind === "stays") return { reason: "no-rollback", why: rollbackPlan.why };
+  if (rollbackPlan !== null)
+    return { reason: WHILE_ROLLING_BACK[rollbackPlan.waits?.reason ?? "pace"] ?? "rolling-back" };
+  if (activePin(site) !== undefined && (desired.reason !== "admitted" || owner.run.keepsVersions))
+    return { reason: "pinned" };
+  if (site.item === undefined ? desired.reason === "staying" && desired.revision?.mayStart : isUpdating(site.item))
+    return UPDATING;
+  if (site.item === undefined && desired.reason === "staying" && waitsAfterRestore(site, facts))
+    return { reason: "restore" };
+  if (catchUp !== null && catchUp.waits?.reason !== "candidate") return behindRun(catchUp.stable, catchUp.waits, site);
+  if (newest.stage.kind === "completed" && !isStopped(newest)) return behindRun(owner, desired.waits, site);
+  if (newest.id === owner.run.id && !owner.blockers.some(isStop)) return behindRun(owner, desired.waits, site);
+  if (stableRunFor(rollout, site, facts) === undefined) return { reason: "no-stable" };
+  // A site that has never reported gets the stable version as soon as it does.
+  return { reason: catchUp !== null ? "aborted" : holdOfBundle(member.site, bundle) === null ? "offline" : "held" };
+}
+
+const UPDATING: Behind = { reason: "updating" };
+const WHILE_ROLLING_BACK: Partial<Record<Wait["reason"], BehindReason>> = { held: "held", upgrade: "upgrade" };
+
+/** Translates what keeps the site from the version of this run. */
+function behindRun({ run, blockers }: RunFacts, waits: Wait | null, site: SiteState): Behind {
+  const outcome = run.sites.get(site.member.id)?.outcome;
+  if (outcome === "failed" || outcome === "reverted") return { reason: "failed" };
+  if (waits === null) return UPDATING;
+  const { reason, code, why } = waits;
+  switch (reason) {
+    case "gave-up":
+      return { reason: "failed" };
+    case "wave":
+      return { reason: "candidate" };
+    case "late":
+      return { reason: rulesOf(run).late === "ignore" ? "late" : "candidate" };
+    case "deferred":
+      return { reason: code === undefined ? "window" : reason, why };
+    case "blocked":
+      return { reason: run.stage.kind === "completed" ? blockedBy(blockers, site) : "candidate" };
+    default:
+      return { reason, why };
+  }
+}
+
+/** A stop comes first for a site that runs something, because it outlasts a `fleet resume`. */
+function blockedBy(blockers: readonly Blocker[], { item }: SiteState): BehindReason {
+  if (item !== undefined && blockers.some(isStop)) return "stopped";
+  if (blockers.some(({ kind }) => kind === "restore")) return "restore";
+  if (blockers.some(isOfMirror)) return "mirror";
+  return blockers.some(isOfFleet) ? "paused" : "stopped";
+}

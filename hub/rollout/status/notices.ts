@@ -1,0 +1,85 @@
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { ErrorCode } from "../../../shared/errors.ts";
+import type { PauseReason } from "../../common/contract/run-status.ts";
+import { hasEnded, isForCrashes, openWave, type Phase, type Run } from "../model/run.ts";
+import { describePause, pauseDetails } from "./pause-text.ts";
+import { describeRollback } from "./run-status.ts";
+
+/** Describes an event of a run for people to read. */
+export interface RunNotice {
+  message: string;
+  site: string | null;
+  code: ErrorCode | null;
+  who?: string;
+}
+
+const FAILED: Partial<Record<SiteOutcome, string>> = {
+  failed: "failed",
+  reverted: "failed and was rolled back",
+  timedOut: "timed out",
+};
+
+/** Each new phase, wave and failed site gets exactly one notice. */
+export function noticesOf(before: Run, after: Run): RunNotice[] {
+  const failures: RunNotice[] = [];
+  for (const index of after.sites.changedSince(before.sites)) {
+    const { outcome, code, rollbackTo, notReady, isExcusable } = after.sites.at(index);
+    const failure = notReady === true ? "is not ready" : FAILED[outcome];
+    const isRolledBack = rollbackTo !== undefined && outcome === "reverted";
+    if (failure === undefined || isRolledBack) continue;
+    if (index < before.sites.size && before.sites.at(index).outcome === outcome) continue;
+    const excuse = isExcusable ? ", but the same workload was unhealthy before the update" : "";
+    const message = `${after.id}: ${after.target.version} ${failure}${excuse}`;
+    failures.push({ message, site: after.sites.idAt(index), code });
+  }
+  const news = describeChange(before, after);
+  if (news === null) return failures;
+  const message = after.spec.lane === "emergency" ? `EMERGENCY ${news}` : news;
+  const who = actorOf(after.phase);
+  return [...failures, { message, site: null, code: null, ...(who !== null && { who }) }];
+}
+
+/** Returns the person who brought the run into this phase. */
+function actorOf(phase: Phase): string | null {
+  if (phase.kind === "aborted") return phase.who;
+  return "because" in phase && phase.because.kind === "person" && !phase.because.crashes ? phase.because.who : null;
+}
+
+function describeChange(before: Run, after: Run): string | null {
+  const { id, phase, plan, target, revert } = after;
+  const [was, wave] = [openWave(before), openWave(after)];
+  if (was !== null && wave !== null && wave < was) {
+    return `${id}: site records have new values, so wave ${plan.waves[wave]?.name} gets them first`;
+  }
+  if (after.catchUpPause !== undefined && before.catchUpPause === undefined) {
+    const cause = isForCrashes(after.catchUpPause) ? "it crashes too often" : "too many have failed";
+    return withDetails(`${id}: no further site catches up to ${target.version}, because ${cause}`, after.catchUpPause);
+  }
+  if (hasEnded(after) && !hasEnded(before)) return `rollout ${after.rollout} has ended, because its file was deleted`;
+  if (before.phase === phase) return null;
+  const isNew = before.phase.kind !== phase.kind;
+  switch (phase.kind) {
+    case "planned":
+      return null;
+    case "preparing":
+      return before.stage.kind === "planned" ? `${id}: sites prepare ${target.version}` : null;
+    case "rolling":
+      return was === wave ? null : `${id}: wave ${plan.waves[phase.wave]?.name} opened`;
+    case "paused":
+      return withDetails(`${id} paused ${describePause(phase.because, target)}`, phase.because);
+    case "reverting":
+      return revert === undefined ? null : `${id} ${describeRollback(revert, after)}`;
+    case "reverted":
+      return isNew ? `${id} reverted` : null;
+    case "completed":
+      return `${id} completed`;
+    case "aborted":
+      return `${id} aborted by ${phase.who}: ${phase.reason}`;
+    case "superseded":
+      return `${id} superseded by ${phase.by}`;
+  }
+}
+
+function withDetails(message: string, why: PauseReason): string {
+  return [message, ...pauseDetails(why).map(({ text }) => text)].join(". ");
+}

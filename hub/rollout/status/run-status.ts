@@ -1,0 +1,291 @@
+import { downloadsImages, UNAPPROVED } from "../../../shared/documents/rollout.ts";
+import { listFirst } from "../../../shared/list-first.ts";
+import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
+import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
+import { NO_SUCCESSOR, type Revert, type Run } from "../model/run.ts";
+import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
+import { aboutSites, joinSentences, MAX_NAMES, type Sentence } from "./sentences.ts";
+
+type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
+
+/** Holds what the sentences say beyond the status itself. */
+export interface StatusDetails {
+  version?: string;
+  /** Lists the versions to which sites have rolled back. */
+  rolledBackTo?: readonly string[];
+  /** Is true if a revert covers sites that may never have applied the version. */
+  hasUnchangedSites?: boolean;
+  /** Lists the updated sites that are unhealthy because of another bundle or their machine. */
+  unhealthy?: readonly string[];
+}
+type Details = Required<StatusDetails>;
+
+/**
+ * Builds the sentences for each status of a run. A `partial` status is for a person who may see
+ * only some of the sites, so its sentences leave out the numbers of the gate.
+ */
+const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details: Details) => Sentence[] } = {
+  preparing: ({ ready, of, needed, partial, ...sites }) => [
+    partial && "Too few sites are ready for the first wave to open",
+    `${partial ? "In your part of the fleet, " : ""}${sitesOf(ready, of)} ${isOrAre(ready)} ready${partial ? "" : gateNeeds(needed, of)}`,
+    waitingFor(sites.waitingFor),
+    sitesAre(sites.notReady, withCode, "not ready"),
+    ...notCounted(sites),
+  ],
+  moving: (status, details) => (status.broken ? brokenWave(status, details) : openWave(status, details)),
+  soaking: (status, details) => [
+    `Wave "${status.wave}" has soaked for ${ofDuration(status.shortestSeconds, status.soakSeconds)}`,
+    ...waveProgress(status, "", details),
+  ],
+  quorum: ({ wave, counted, of, needed, returning, partial, ...sites }) => {
+    if (returning) {
+      return [
+        "The hub has just started, and waits up to 1 min for the sites that were connected before",
+        !partial && `${sitesOf(counted, of)} ${isOrAre(counted)} back`,
+        !partial && sitesAre(sites.offline, withNote, "missing"),
+      ];
+    }
+    const counts = `${sitesOf(counted, of)} ${isOrAre(counted)} available, and the gate needs ${needed}`;
+    const cause = sites.deferred.first.some(waitsForWindow)
+      ? "sites wait for their window"
+      : "too few sites are available";
+    return [`${inWave(wave)}, ${cause}`, !partial && counts, ...notCounted(sites)];
+  },
+  approval: ({ wave, takeovers, given, needed, notBy }) => [
+    takeovers
+      ? "The run waits for an approval"
+      : `${wave === null ? "The start of the run" : `Wave "${wave}"`} has ${given.length} of ${needed} approvals${given.length === 0 ? "" : `, from ${firstOf(given)}`}`,
+    notBy !== null && `${notBy} started the run and cannot approve it`,
+  ],
+  after: ({ rollout, forSeconds, soakSeconds }) => [
+    forSeconds === null
+      ? `The run waits for rollout ${rollout} to complete with this version`
+      : `The run waits for rollout ${rollout}, which has soaked for ${ofDuration(forSeconds, soakSeconds)}`,
+  ],
+  queued: ({ run, rollout, site, sites, partial }) => [
+    partial
+      ? `The run waits for ${run === rollout ? "another run" : run}, which updates some of the same sites`
+      : `The run waits for ${run} of rollout ${rollout}, which updates the same sites`,
+    !partial && { text: `They share ${firstOf([site], sites)}`, sites: [site] },
+  ],
+  paused: ({ why, also = [], finishing, keeping, partial }, { version }) => [
+    `Paused ${describePause(why, { version, partial })}`,
+    ...pauseDetails(why),
+    ...also.map((other) => `It is also paused ${describePause(other, { version, partial })}`),
+    keepingIt(keeping),
+    finishing && aboutSample(finishing, withOutcome, (names) => `${names} may still finish`),
+  ],
+  reverting: (status, details) => rollback("Reverting", status, details),
+  reverted: (status, details) => rollback("Reverted", status, details),
+  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, partial }, { version, unhealthy }) => [
+    `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of, unhealthy)}`,
+    unhealthyAnyway(unhealthy),
+    waitingFor(without(behind, excused)),
+    fleetPaused && "The fleet is paused",
+    stopped && `The version is stopped ${describePause(stopped, { version, partial })}`,
+    keepingIt(keeping),
+    partial && ONLY_OWN,
+  ],
+  aborted: ({ who, reason }) => [`Aborted by ${who}: ${reason}`],
+  superseded: ({ by }) => [describeSuccessor(by)],
+};
+
+export function describeSuccessor(by: string = NO_SUCCESSOR): string {
+  return by === NO_SUCCESSOR ? "The rollout has ended, because its file was deleted" : `Superseded by ${by}`;
+}
+
+const ONLY_OWN = "Only your sites are counted";
+
+/** Says what has happened to a run and what it waits for, in whole sentences on one line. */
+export function describeStatus(status: RunStatus, details: StatusDetails = {}): string {
+  return joinSentences(statusSentences(status, details));
+}
+
+export function statusSentences(status: RunStatus, details: StatusDetails): Sentence[] {
+  const describe = SENTENCES[status.kind] as (status: RunStatus, details: Details) => Sentence[];
+  return describe(status, {
+    version: "the version",
+    rolledBackTo: [],
+    hasUnchangedSites: false,
+    unhealthy: [],
+    ...details,
+  });
+}
+
+/** Every other reason to defer a site has a code. */
+export function waitsForWindow({ outcome, code }: Pick<Failure, "outcome" | "code">): boolean {
+  return outcome === "deferred" && code === null;
+}
+
+function openWave(status: StatusOf<"moving">, details: Details): Sentence[] {
+  if (status.conflict)
+    return [
+      `Wave "${status.wave}" cannot pass, because another bundle has some of the same objects`,
+      ...notCounted(status),
+    ];
+  return [
+    status.partial && `In wave "${status.wave}", too few sites are updated and healthy`,
+    ...waveProgress(status, gateNeeds(status.needed, status.of), details),
+  ];
+}
+
+function brokenWave(status: StatusOf<"moving">, { version }: Details): Sentence[] {
+  const { wave, of, needed, waitingFor: broken, partial } = status;
+  const sites = partial ? "too many sites have" : `${sitesOf(broken.count, of)} ${broken.count === 1 ? "has" : "have"}`;
+  const enough = partial ? "enough healthy sites" : `${needed} healthy ${needed === 1 ? "site" : "sites"}`;
+  return [
+    `In the earlier wave "${wave}", ${sites} become unhealthy with ${version}`,
+    `No further wave opens, and the run does not complete, until that wave has ${enough} again`,
+    waitingFor(broken),
+  ];
+}
+
+function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string, { unhealthy }: Details): Sentence[] {
+  const { kind, wave, healthy, of, partial } = status;
+  const where = partial ? "In your part of the fleet, " : kind === "moving" ? `${inWave(wave)}, ` : "";
+  return [
+    of > 0 && `${where}${updated(healthy, of, unhealthy)}${partial ? "" : needs}`,
+    unhealthyAnyway(unhealthy),
+    waitingFor(status.waitingFor),
+    ...notCounted(status),
+  ];
+}
+
+function rollback(
+  phase: string,
+  status: StatusOf<"reverting" | "reverted">,
+  { version, rolledBackTo, hasUnchangedSites }: Details,
+): Sentence[] {
+  const { why, back, of, behind, left, jobs, keeping, partial } = status;
+  // The run also waits for the answer of a site that had already rolled back by itself.
+  const done = behind.count > 0 ? "confirmed the rollback" : "rolled back";
+  const versions = rolledBackTo.join(" or ");
+  const result =
+    hasUnchangedSites && behind.count === 0
+      ? `${isOrAre(back)} on ${versions || "the previous version"}`
+      : `${back === 1 ? "has" : "have"} ${done}${versions && ` to ${versions}`}`;
+  return [
+    `${phase} ${describeRevert(why, { version, partial })}`,
+    ...pauseDetails(why),
+    of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${result}`,
+    waitingFor(behind),
+    aboutSites(left, (names) => `${names} cannot roll back`),
+    keepingIt(keeping),
+    jobs.length > 0 && `A rollback does not undo ${jobNames(jobs)}`,
+    partial && ONLY_OWN,
+  ];
+}
+
+/** For example: `pos 1.2.0 was reverted in run pos-3 by ada: wrong prices`. */
+export function describeStop({ id, target, revert, abort }: Pick<Run, "id" | "target" | "revert" | "abort">): string {
+  const cause = revert ? describeRevert(revert.because, { partial: true }) : `by ${abort?.who}: ${abort?.reason}`;
+  return `${target.bundle} ${target.version} was ${revert ? "reverted" : "aborted"} in run ${id} ${cause}`;
+}
+
+/**
+ * Returns the message of the event that starts a rollback. The caller puts the run's id before it.
+ */
+export function describeRollback({ covers, because, jobs }: Revert, run: Pick<Run, "plan" | "sites">): string {
+  const sites = typeof covers === "number" ? `wave ${run.plan.waves[covers]?.name}` : "all sites";
+  const left = [...run.sites].flatMap(([site, { why, rollbackTo }]) =>
+    rollbackTo === null ? [`${site} (${why})`] : [],
+  );
+  const staying = left.length === 0 ? "" : `; ${firstOf(left)} cannot roll back`;
+  return `is reverted at ${sites} ${describeRevert(because)}${staying}${describeJobs(jobs)}`;
+}
+
+/** Returns a clause to append to the text of an event, or nothing if no Job has run. */
+export function describeJobs(jobs: readonly FinishedJob[]): string {
+  return jobs.length === 0 ? "" : `; a rollback does not undo ${jobNames(jobs)}`;
+}
+
+function jobNames(jobs: readonly FinishedJob[]): string {
+  return firstOf(jobs.map(({ job, sites }) => `Job ${job}${sites === 1 ? "" : ` (${sites} sites)`}`));
+}
+
+function updated(healthy: number, of: number, unhealthy: readonly string[]): string {
+  return `${sitesOf(healthy, of)} ${isOrAre(healthy)} updated${unhealthy.length === 0 ? " and healthy" : ""}`;
+}
+
+function unhealthyAnyway(sites: readonly string[]): Sentence {
+  return aboutSites(sites, (names) => `${names} ${isOrAre(sites.length)} unhealthy for a reason outside this bundle`);
+}
+
+function inWave(wave: string | null): string {
+  return wave === null ? "Before the first wave" : `In wave "${wave}"`;
+}
+
+function gateNeeds(needed: number, of: number): string {
+  return needed === of ? "" : `, and the gate needs ${needed}`;
+}
+
+function waitingFor(sites: SiteSample): Sentence {
+  return aboutSample(sites, withOutcome, (names) => `The run waits for ${names}`);
+}
+
+/** Returns the whole sample if it would otherwise count sites without naming any. */
+function without(sample: SiteSample, sites: readonly string[] = []): SiteSample {
+  const [count, first] = [sample.count - sites.length, sample.first.filter(({ site }) => !sites.includes(site))];
+  return count > 0 && first.length === 0 ? sample : { count, first };
+}
+
+function keepingIt(sites: SiteSample | undefined): Sentence {
+  return sites && sitesAre(sites, withNote, "still on the reverted version");
+}
+
+function notCounted({ offline, held, deferred }: NotCounted): Sentence[] {
+  return [
+    sitesAre(offline, withNote, "offline"),
+    sitesAre(held, withNote, "held"),
+    sitesAre(deferred, withWait, "deferred"),
+  ];
+}
+
+function sitesAre(sites: SiteSample, describe: (site: Failure) => string, state: string): Sentence {
+  return aboutSample(sites, describe, (names) => `${names} ${isOrAre(sites.count)} ${state}`);
+}
+
+function aboutSample(
+  { first, count }: SiteSample,
+  nameOf: (site: Failure) => string,
+  describe: (names: string) => string,
+): Sentence {
+  const sites = first.slice(0, MAX_NAMES).map(({ site }) => site);
+  return count > 0 && { text: describe(firstOf(first.map(nameOf), count)), sites };
+}
+
+function withNote({ site, note }: Failure): string {
+  return note === undefined ? site : `${site} (${note})`;
+}
+
+function withCode({ site, code }: Failure): string {
+  return `${site} (${code})`;
+}
+
+const AWAITED: Readonly<Record<string, string>> = {
+  [UNAPPROVED]: "an approval",
+  assignment: "a person after the upgrade of the hub",
+  busy: "another update",
+  rushed: "its signed delay",
+};
+
+function withWait({ site, code }: Failure): string {
+  return code === null ? site : `${site} (waiting for ${AWAITED[code] ?? "another bundle"})`;
+}
+
+function withOutcome(progress: Failure): string {
+  const { site, note, node, outcome } = progress;
+  if (note === "node-down") return `${site} (its node ${node} is not ready)`;
+  if (note === "disconnected") return `${site} (not connected, soon counted as offline)`;
+  return `${site} (${note ?? (downloadsImages(progress) ? "downloading images" : outcome)})`;
+}
+
+function firstOf(items: readonly string[], count: number = items.length): string {
+  return listFirst(items, MAX_NAMES, count);
+}
+
+/** Formats both times in the unit that suits `of`, rounded down, as in `6 of 10 s`. */
+function ofDuration(seconds: number, of: number): string {
+  const [unit, size] = of < 120 ? ["s", 1] : of < 7200 ? ["min", 60] : ["h", 3600];
+  return `${Math.floor(seconds / size)} of ${Math.floor((of / size) * 10) / 10} ${unit}`;
+}

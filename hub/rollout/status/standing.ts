@@ -1,0 +1,64 @@
+import type { PauseReason } from "../../common/contract/run-status.ts";
+import type { Target } from "../../common/waves/plan.ts";
+
+/** Says which versions a rollout has at the moment, and which of its sites run neither of them. */
+export interface Standing {
+  rollout: string;
+  bundle: string;
+  /** This is the newest version that has completed in the rollout, and was not reverted there. */
+  stable: StableVersion | null;
+  /** After a merge of files, these runs have the stable versions for the other selectors. */
+  otherStables?: readonly string[];
+  /**
+   * Is set if the rollout's file was deleted, and holds the sites that the rollout still serves.
+   */
+  serves?: ReadonlySet<string>;
+  /** This is the version of the newest run, until that run completes. */
+  candidate: { run: string; target: Target } | null;
+  /** Is true if the version in the file is stopped, so that `start` would lift a stop. */
+  isStopped: boolean;
+  /** The keys are site ids. */
+  behind: ReadonlyMap<string, Behind>;
+}
+
+export interface StableVersion {
+  run: string;
+  target: Target;
+  /** Is true if the version is stopped, so that only sites that run nothing get it. */
+  isStopped: boolean;
+  /** Names the failures that have paused the catching up, until `rollout resume`. */
+  pausedBy: PauseReason | null;
+}
+
+/** Says why a site runs neither the stable version nor the candidate of its rollout. */
+export interface Behind {
+  reason: BehindReason;
+  /** Adds a clause for people, such as `it needs base 1.2.0 or newer, and the site has 1.1.0`. */
+  why?: string | undefined;
+}
+
+export type BehindReason =
+  | "updating" // the site has been given the version, and may be offline
+  | "rolling-back" // the site is to leave a reverted version
+  | "no-rollback" // the site runs a reverted version, and may not leave it
+  | "candidate" // the site waits for the candidate, which may be the fix for the stable version
+  | "aborted" // the same, but the candidate was aborted or stopped, and will not come by itself
+  | "no-stable" // the candidate is stopped, and no version has completed for the site's labels
+  | "window"
+  | "deferred" // the site waits for a signed delay or for a required bundle
+  | "pace"
+  | "offline"
+  | "held"
+  | "not-ready" // the site prepares the version, or its dry run has failed
+  | "paused" // the fleet is paused or frozen
+  | "mirror" // the hub's mirror lacks the version
+  | "restore" // the site would catch up, but the hub was restored
+  | "upgrade" // only the rules of a newer hub would move the site
+  | "failures" // failures at other sites have paused the catching up
+  | "stopped" // the stable version is stopped
+  | "failed" // the version has failed at this site
+  | "pinned"
+  | "skipped"
+  | "late" // the rollout file has `late: ignore`
+  | "ahead" // the site runs a higher version, or one from another rollout that still selects it
+  | "ineligible";
