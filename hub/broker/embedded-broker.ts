@@ -40,7 +40,7 @@ export interface BrokerOptions {
   /** If true, `port` refuses sites without a password, which includes all agents of 0.1.0. */
   requiresProof?: boolean;
   /** Reads a file from the mirror for a site. Without this option, sites use HTTPS. */
-  readFile?(request: FileRequest): FileAnswer;
+  readFile?(request: FileRequest, site: string): FileAnswer;
   /**
    * While this returns false, connections are refused. By default, the hub is always the leader.
    */
@@ -185,7 +185,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     if (session.waitingFiles === MAX_WAITING_FILES)
       return done(reportViolation(session, "too-large", "asks for files faster than it reads them"));
     const request = session.hasTls && session.connection ? readFileRequest(messageOf(packet).frame) : null;
-    const payload = encodeFileAnswer((request && options.readFile?.(request)) ?? USE_HTTPS);
+    const payload = encodeFileAnswer((request && options.readFile?.(request, session.client)) ?? USE_HTTPS);
     session.waitingFiles += 1;
     // The acknowledgement and the file leave in one TLS record. aedes writes the acknowledgement at
     // once, and the file in the next iteration of the event loop.

@@ -21,7 +21,7 @@ interface BrokerParts {
   proofs: ConnectionProofs;
   certificate: ServerCertificate | undefined;
   environment: HubEnvironment;
-  readFile(request: FileRequest): FileAnswer;
+  readFile(request: FileRequest, site: string): FileAnswer;
   isLeading(): boolean;
 }
 

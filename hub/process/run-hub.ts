@@ -15,6 +15,7 @@ import { apiServer } from "../http/server.ts";
 import { SiteProofs } from "../messages/site-proofs.ts";
 import { HubCounters } from "../metrics/counters.ts";
 import { hubMetrics } from "../metrics/hub-metrics.ts";
+import { maySiteRead } from "../mirror/may-site-read.ts";
 import { RepositoryMirror } from "../mirror/repository-mirror.ts";
 import { readSmallFile } from "../mirror/small-file.ts";
 import { RecordProofs } from "../repository/record-proof.ts";
@@ -157,12 +158,14 @@ export async function runHub(
     await served.check();
     const { fleet, broker, tls } = config;
     const keysOf = (site: string) => state.keysOf(site);
+    const mayRead = (site: string, path: string) => maySiteRead(state.record(site)?.record, path);
     const siteLogin = new SiteLogin({
       fleet,
       keysOf: (site) => {
         if (site === STANDBY_LOGIN) return [assignKey.public];
         return state.isRetired(site) ? undefined : keysOf(site);
       },
+      mayRead: (site, path) => site === STANDBY_LOGIN || mayRead(site, path),
       clock,
     });
     const proofs = new SiteProofs({
@@ -180,7 +183,8 @@ export async function runHub(
       state,
       proofs,
       certificate,
-      readFile: (request) => {
+      readFile: (request, site) => {
+        if (!mayRead(site, request.path)) return { kind: "missing" };
         void served.onRequest(request.path);
         return readSmallFile(mirrorFolder, request);
       },

@@ -4,7 +4,7 @@ import type { ApiOptions } from "../options.ts";
 import { problemResponse } from "../problem-response.ts";
 import { bearerToken, hostName, isSameOrigin, loginOf } from "../request-guard.ts";
 import { JOIN_PATHS } from "../routes/join-routes.ts";
-import { MIRROR_PATH } from "../routes/mirror-files.ts";
+import { MIRROR_PATH, missingFile } from "../routes/mirror-files.ts";
 import { authenticate, type Caller, unauthorized } from "./auth.ts";
 import { readCookie } from "./session-cookie.ts";
 
@@ -21,7 +21,7 @@ const RECHECK_MS = 1_000;
 
 /**
  * Finds out who sends the request and what they may see. With `siteLogin`, as on the open internet,
- * even reading requires a login. Sites access the mirror with their key.
+ * even reading requires a login. Sites access their own part of the mirror with their key.
  */
 export function identify(options: ApiOptions, access: FleetAccess): MiddlewareHandler {
   const { siteLogin, clock } = options;
@@ -44,7 +44,9 @@ export function identify(options: ApiOptions, access: FleetAccess): MiddlewareHa
     });
     if (mayLook || PROVEN_OTHERWISE.has(req.path) || SIGN_IN.test(req.path)) return next();
     const isMirror = req.path.startsWith(MIRROR_PATH);
-    if (isMirror && siteLogin.isSite(req.header("authorization"), hostName(req.header("host") ?? ""))) return next();
+    const site = isMirror ? siteLogin.siteOf(req.header("authorization"), hostName(req.header("host") ?? "")) : null;
+    if (site !== null)
+      return siteLogin.mayRead(site, req.path.slice(MIRROR_PATH.length)) ? next() : missingFile(req.path);
     const isPage = req.method === "GET" && req.header("accept")?.includes("text/html") === true;
     if (isPage && options.people !== undefined && req.header("authorization") === undefined) {
       const { pathname, search } = new URL(req.url);

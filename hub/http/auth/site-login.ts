@@ -8,6 +8,8 @@ export interface SiteLoginOptions {
   fleet: string;
   /** Returns the report keys in a site's signed record, or undefined if the site has no record. */
   keysOf(site: string): readonly PublicKey[] | undefined;
+  /** Returns true if the site may read the file at this decoded path of the mirror. */
+  mayRead(site: string, path: string): boolean;
   clock: Pick<Clock, "monotonic">;
 }
 
@@ -38,20 +40,32 @@ export class SiteLogin {
     return siteChallenge(this.nonceOf(Math.floor(this.options.clock.monotonic())));
   }
 
-  /** `host` is the name under which the request addresses this hub. */
-  isSite(authorization: string | undefined, host: string): boolean {
+  /**
+   * Returns the site that has signed the header, or null if the login is not valid. `host` is the
+   * name under which the request addresses this hub.
+   */
+  siteOf(authorization: string | undefined, host: string): string | null {
     const { fleet, keysOf, clock } = this.options;
     const credentials = readSiteAuthorization(authorization, { fleet, host });
-    if (credentials === null) return false;
+    if (credentials === null) return null;
     const { nonce, site } = credentials.proof;
     const createdAt = Number.parseInt(nonce, 36);
-    if (!areEqualSecrets(nonce, this.nonceOf(createdAt))) return false;
+    if (!areEqualSecrets(nonce, this.nonceOf(createdAt))) return null;
     const keys = keysOf(site);
-    if (keys === undefined || clock.monotonic() - createdAt >= NONCE_LIFETIME_MS) return false;
+    if (keys === undefined || clock.monotonic() - createdAt >= NONCE_LIFETIME_MS) return null;
     const login = `${host} ${authorization}`;
-    if (!areEqualSecrets(login, this.lastLogins.get(keys) ?? "") && !credentials.isSignedBy(keys)) return false;
+    if (!areEqualSecrets(login, this.lastLogins.get(keys) ?? "") && !credentials.isSignedBy(keys)) return null;
     this.lastLogins.set(keys, login);
-    return true;
+    return site;
+  }
+
+  /** `path` is still encoded, as the request has it. */
+  mayRead(site: string, path: string): boolean {
+    try {
+      return this.options.mayRead(site, decodeURIComponent(path));
+    } catch {
+      return false;
+    }
   }
 
   private nonceOf(createdAt: number): string {

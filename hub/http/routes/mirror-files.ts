@@ -74,7 +74,7 @@ export async function mirrorFile(
   const { incoming, outgoing } = context.env as HttpBindings;
   const { promise, resolve } = Promise.withResolvers<Response>();
   const path = context.req.path.slice(MIRROR_PATH.length - 1);
-  const notFound = () => resolve(problemResponse("not-found", `the mirror has no file ${path}`));
+  const notFound = () => resolve(missingFile(context.req.path));
   const file = new OpenedFile();
   const fs = { open: file.open.bind(file), close, read: queueRead };
   const options = { root: folder, index: false, cacheControl: false, highWaterMark: CHUNK_BYTES, fs };
@@ -96,4 +96,9 @@ export async function mirrorFile(
     })
     .pipe(outgoing);
   return promise;
+}
+
+/** A file that a site may not read gets this answer too, so the site cannot tell that it exists. */
+export function missingFile(requestPath: string): Response {
+  return problemResponse("not-found", `the mirror has no file ${requestPath.slice(MIRROR_PATH.length - 1)}`);
 }

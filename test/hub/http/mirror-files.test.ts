@@ -1,10 +1,11 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SiteLogin } from "../../../hub/http/auth/site-login.ts";
 import { type Api, apiServer } from "../../../hub/http/server.ts";
+import { maySiteRead } from "../../../hub/mirror/may-site-read.ts";
 import { ServerCertificate } from "../../../hub/tls/server-certificate.ts";
 import { challengeNonce, siteAuthorization } from "../../../shared/crypto/site-login.ts";
 import { HttpClient, readBody } from "../../../shared/http/http-client.ts";
@@ -18,6 +19,20 @@ import { siteJoins } from "./joins.ts";
 const folder = mkdtempSync(join(tmpdir(), "skerry-mirror-files-"));
 const TOKEN = "a-long-random-word";
 const hour = 3_600_000;
+const HASH = "ab".repeat(32);
+const OWN = [
+  "index.zst",
+  "head.zst",
+  "root/2.zst",
+  "sites/s-1.zst",
+  "bundles/pos.zst",
+  "bundles/till-a/1.0.0/bundle.zst",
+  `bundles/pos/1.0.0/from-${HASH}.zst`,
+  `blobs/${HASH}.zst`,
+  `images/blobs/sha256/${HASH}`,
+  `images/deltas/${HASH}-from-${HASH}`,
+];
+const OF_OTHERS = ["sites/s-2.zst", "bundles/pos-2.zst", "bundles/theirs/1.0.0/all.zst", "bundles/theirs.json"];
 let now = 0;
 let certificate: ServerCertificate;
 let api: Api;
@@ -30,7 +45,12 @@ beforeAll(async () => {
   writeFileSync(join(folder, "..", "skerry-mirror-secret"), "outside");
   certificate = new ServerCertificate({ dataDir: folder, hosts: ["127.0.0.1"], clock: systemClock, log: quiet });
   const keysOf = (site: string) => (site === "s-1" ? [keys.report.public] : undefined);
-  const siteLogin = new SiteLogin({ fleet: "shops", keysOf, clock: { monotonic: () => now } });
+  for (const file of [...OWN, ...OF_OTHERS]) {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), "content");
+  }
+  const mayRead = (id: string, path: string) => maySiteRead({ id, bundles: ["pos", "till-*"] }, path);
+  const siteLogin = new SiteLogin({ fleet: "shops", keysOf, mayRead, clock: { monotonic: () => now } });
   const address = { host: "127.0.0.1", port: 0 };
   api = await apiServer({
     ...address,
@@ -126,4 +146,36 @@ test("the key of a site opens nothing but the mirror", async () => {
   const answer = await client.request({ url, headers: { authorization }, maxBytes: 10_000, expects: [401] });
   expect([answer.status, answer.headers["www-authenticate"]]).toEqual([401, 'Basic realm="Skerry", charset="UTF-8"']);
   await readBody(answer);
+});
+
+async function asSite(): Promise<Record<string, string>> {
+  const nonce = challengeNonce((await get(FILE)).headers["www-authenticate"]) ?? "";
+  return { authorization: siteAuthorization({ fleet: "shops", site: "s-1", host: "127.0.0.1", nonce }, keys.report) };
+}
+
+test.each(OWN)("a site reads %s", async (path) => {
+  expect((await get(path, await asSite())).status).toBe(200);
+});
+
+test.each(OF_OTHERS)("for a site, %s looks exactly like a missing file, and a person reads it", async (path) => {
+  const answer = async () => {
+    const { status, text, headers } = await get(path, await asSite());
+    return { status, text, headers: { ...headers, date: "" } };
+  };
+  const whileThere = await answer();
+  expect((await get(path, asPerson)).text).toBe("content");
+  renameSync(join(folder, path), join(folder, "away"));
+  expect(whileThere).toEqual({ ...(await answer()), status: 404, text: (await get(path, asPerson)).text });
+  renameSync(join(folder, "away"), join(folder, path));
+});
+
+test.each([
+  "sites/s%2d2.zst",
+  "sites//s-2.zst",
+  "bundles/pos/..%2ftheirs/1.0.0/all.zst",
+  "bundles/pos/1.0.0%2f..%2f..%2f..%2fsites/s-2.zst",
+  "bundles/pos/%252e%252e/pos-2.zst",
+  "sites/%ff.zst",
+])("a site gets nothing with the spelling %s", async (path) => {
+  expect((await get(path, await asSite())).status).toBe(404);
 });

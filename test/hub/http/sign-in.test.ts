@@ -61,7 +61,7 @@ function serve(more: Partial<ApiOptions>): Promise<Api> {
     assets,
     mirror: assets,
     people: peopleOf(hub, provider.issuer),
-    siteLogin: new SiteLogin({ fleet: "shops", keysOf: () => undefined, clock }),
+    siteLogin: new SiteLogin({ fleet: "shops", keysOf: () => undefined, mayRead: () => false, clock }),
     clock,
     log: quiet,
     ...more,

@@ -8,12 +8,17 @@ test("a login that was valid before counts only for its host, its hour, and whil
   const own = [keys.report.public];
   let current: readonly PublicKey[] | undefined = own;
   let now = 0;
-  const login = new SiteLogin({ fleet: "shops", keysOf: () => current, clock: { monotonic: () => now } });
+  const login = new SiteLogin({
+    fleet: "shops",
+    keysOf: () => current,
+    mayRead: () => true,
+    clock: { monotonic: () => now },
+  });
   const nonce = challengeNonce(login.challenge()) ?? "";
   const header = siteAuthorization({ fleet: "shops", site: "s-1", host: "hub", nonce }, keys.report);
-  expect(["hub", "hub", "other"].map((host) => login.isSite(header, host))).toEqual([true, true, false]);
-  for (current of [[keys.stranger.public], undefined]) expect(login.isSite(header, "hub")).toBe(false);
+  expect(["hub", "hub", "other"].map((host) => login.siteOf(header, host))).toEqual(["s-1", "s-1", null]);
+  for (current of [[keys.stranger.public], undefined]) expect(login.siteOf(header, "hub")).toBeNull();
   current = own;
   now = 3_600_000;
-  expect(login.isSite(header, "hub")).toBe(false);
+  expect(login.siteOf(header, "hub")).toBeNull();
 });
