@@ -1,13 +1,13 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BehindView } from "../common/contract/standing.ts";
+import { BEHIND_TEXT } from "../common/texts/behind-reasons.ts";
 import { NOT_MISSING } from "../common/texts/site-reason.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
 import type { Behind, BehindReason, Standing } from "../rollout/status/standing.ts";
-import { BEHIND_TEXT } from "./behind-reasons.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { knownVersions } from "./known-versions.ts";
 import type { Snapshot } from "./snapshot.ts";

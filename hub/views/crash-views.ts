@@ -1,12 +1,12 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { CrashesView } from "../common/contract/crashes.ts";
+import { command } from "../common/texts/behind-reasons.ts";
 import { crashSentences, crashTitle } from "../common/texts/crash-text.ts";
 import { crashCounts, sitesOfEntry } from "../crashes/crash-counts.ts";
 import { type CrashEntry, isListed, verdictOf, type WayBack } from "../crashes/crash-entry.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { hasPause, isFinal, isForCrashes, type Run } from "../rollout/model/run.ts";
 import { joinSentences } from "../rollout/status/sentences.ts";
-import { command } from "./behind-reasons.ts";
 import { traitsInCommon } from "./failure-traits.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { forbidsLogs } from "./version-traits.ts";

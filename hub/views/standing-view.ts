@@ -1,6 +1,7 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { RolloutView } from "../common/contract/fleet.ts";
 import type { RolloutWarning, RolloutWarningCode, StandingView } from "../common/contract/standing.ts";
+import { command } from "../common/texts/behind-reasons.ts";
 import { formatCount } from "../common/texts/labels.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
@@ -8,7 +9,6 @@ import { isForCrashes, isStopped } from "../rollout/model/run.ts";
 import { runNumber } from "../rollout/model/run-id.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/status/sentences.ts";
 import type { BehindReason, Standing } from "../rollout/status/standing.ts";
-import { command } from "./behind-reasons.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import type { Snapshot } from "./snapshot.ts";
 

@@ -1,5 +1,3 @@
-import type { BehindReason } from "../rollout/status/standing.ts";
-
 export interface BehindFacts {
   site: string;
   rollout: string;
@@ -23,7 +21,7 @@ const newRun = ({ rollout }: BehindFacts): string =>
   `The next run includes the site. Release a version, or run ${command(`rollout start ${rollout}`)}.`;
 
 /** Explains each reason why a site runs neither the stable version nor the candidate. */
-export const BEHIND_TEXT: Readonly<Record<BehindReason, BehindText>> = {
+const TEXTS = {
   updating: { cause: () => "it has not finished its update" },
   "rolling-back": { cause: () => "it has not finished its rollback" },
   "no-rollback": { cause: () => "it cannot roll back from this reverted version", next: () => "Release a fix." },
@@ -75,4 +73,6 @@ export const BEHIND_TEXT: Readonly<Record<BehindReason, BehindText>> = {
     cause: () => "it cannot run that version",
     next: () => "Correct the site record, or release a version that the site can run.",
   },
-};
+} satisfies Record<string, BehindText>;
+
+export const BEHIND_TEXT: Readonly<Record<keyof typeof TEXTS, BehindText>> = TEXTS;
