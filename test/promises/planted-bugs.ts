@@ -1,6 +1,5 @@
 import type * as stateOf from "../../agent/target/bundle-state.ts";
 import type * as desiredOf from "../../agent/target/desired-state.ts";
-import type * as orderOf from "../../hub/common/waves/version-order.ts";
 import type * as blockedOf from "../../hub/fleet/blocked.ts";
 import type * as commitOf from "../../hub/fleet/commits.ts";
 import type * as admissionOf from "../../hub/rollout/desired/admission.ts";
@@ -16,6 +15,7 @@ import type * as successionOf from "../../hub/rollout/requests/succession.ts";
 import type * as verbOf from "../../hub/rollout/requests/verb-rules.ts";
 import type * as conditionOf from "../../hub/views/site-condition.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
+import type * as orderOf from "../../shared/version-order.ts";
 import type { PROPERTIES } from "./oracle/properties.ts";
 
 /** A cause that once broke a promise, put back into the product. The oracle must notice it. */
@@ -261,7 +261,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     promise: "no detours",
     sequence: "regions, pause: south releases, north releases a hotfix, wait, north follows",
     functions: replacing<typeof orderOf.compareVersions>(
-      "hub/common/waves/version-order.ts compareVersions",
+      "shared/version-order.ts compareVersions",
       () => (one, other) => one.pair[1] - other.pair[1],
     ),
   },

@@ -1,9 +1,9 @@
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { compareVersions } from "../../../shared/version-order.ts";
 import type { FinishedJob } from "../contract/run-status.ts";
 import { isDowngrade } from "./eligibility.ts";
 import type { Plan, Target } from "./plan.ts";
 import { type PlanSite, runningAt } from "./plan.ts";
-import { compareVersions } from "./version-order.ts";
 
 /** Counts the Jobs that these sites ran in their last upgrade. A rollback does not undo them. */
 export function finishedJobsAt(members: Iterable<PlanSite>, bundle: string): FinishedJob[] {

@@ -2,7 +2,7 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { earliestStart } from "../../../shared/verify/bundle.ts";
-import { compareVersions } from "../../common/waves/version-order.ts";
+import { compareVersions } from "../../../shared/version-order.ts";
 import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
 import { isStop } from "../facts/blockers.ts";

@@ -1,9 +1,9 @@
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { compareVersions } from "../../../shared/version-order.ts";
 import { ineligibleReason, isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import type { ExcludedSite, Target } from "../../common/waves/plan.ts";
-import { compareVersions } from "../../common/waves/version-order.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { commitsOf, isUpToDate, versionKey } from "../../fleet/commits.ts";
 import type { Commit } from "../../fleet/site.ts";

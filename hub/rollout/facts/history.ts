@@ -4,8 +4,8 @@ import {
   shortenDigest,
   type VersionOrder,
 } from "../../../shared/documents/schema-types.ts";
+import { compareVersions } from "../../../shared/version-order.ts";
 import type { Target } from "../../common/waves/plan.ts";
-import { compareVersions } from "../../common/waves/version-order.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isWhollyReverted } from "../model/run.ts";

@@ -5,7 +5,7 @@
 
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
-import { compareVersions } from "../../common/waves/version-order.ts";
+import { compareVersions } from "../../../shared/version-order.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, runOfFile } from "../facts/bundle-facts.ts";

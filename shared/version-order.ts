@@ -1,8 +1,10 @@
-import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
-import { compareSemver, parseBundleVersion } from "../../../shared/semver.ts";
-import type { Target } from "./plan.ts";
+import { compareVersionOrder, type VersionOrder } from "./documents/schema-types.ts";
+import { compareSemver, parseBundleVersion } from "./semver.ts";
 
-type NumberedVersion = Pick<Target, "version" | "pair">;
+export interface NumberedVersion {
+  version: string;
+  pair: VersionOrder;
+}
 
 /**
  * Orders versions by their numbers, because a hotfix 1.2.1 is often published after 1.3.0. The
