@@ -26,15 +26,27 @@ const NOT_MANUAL: readonly FieldPath[] = [
 ];
 
 /**
- * The field managers of Flux and Argo CD, each with the kinds for which it is the controller. For
- * all other kinds, they only apply manifests, as kubectl does. k3s also has a `helm-controller`.
+ * The field managers of Flux, Argo CD and Rancher Fleet, each with the kinds for which it is the
+ * controller. For all other kinds, they only apply manifests, as kubectl does. k3s also has a
+ * `helm-controller`.
  */
 const GITOPS_MANAGERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["kustomize-controller", ["Kustomization"]],
   ["helm-controller", ["HelmRelease", "HelmChart"]],
   ["argocd-controller", ["Application"]],
   ["argocd-application-controller", ["Application"]],
+  ["fleetagent", ["BundleDeployment"]],
 ]);
+
+/**
+ * Agents before 0.8.0 took these managers for programs, and left their fields in place. Removing
+ * the fields can restart Pods, so they stay until the object has to be applied anyway. On Windows,
+ * kubectl has the second name in commands that name no manager, such as `rollout undo`.
+ */
+const TAKEN_AT_NEXT_APPLY: ReadonlySet<string> = new Set(["fleetagent", "kubectl.exe"]);
+
+/** `kubectl rollout restart` writes here. With `rollout pause`, the same manager blocks updates. */
+const POD_METADATA: FieldPath = ["f:spec", "f:template", "f:metadata"];
 
 /** The manually owned fields in one entry of `managedFields`. */
 export interface ManualFields {
@@ -43,7 +55,7 @@ export interface ManualFields {
 }
 
 /**
- * Returns the fields that somebody owns through kubectl, Helm, Flux or Argo CD, or from before the
+ * Returns the fields that somebody owns through kubectl, Helm or a GitOps tool, or from before the
  * first server-side apply. It leaves out:
  * - `kubectl rollout restart` and subresources, which do not change the content of a manifest;
  * - the `ignored` fields;
@@ -58,7 +70,7 @@ export function manuallyOwnedFields(object: KubeObject, ignored: readonly Object
       // Removing the ignored fields can make a list item look like a leaf. Such an item is left
       // out, because its path would include the ignored fields again.
       const paths = leafPaths(withoutPaths(entry.fields, ignored)).filter(
-        (path) => isManifestField(path) && isLeaf(fieldsAt(entry.fields, path) ?? {}),
+        (path) => isManifestField(path, entry) && isLeaf(fieldsAt(entry.fields, path) ?? {}),
       );
       return { entry, paths: isSameVersion ? paths : paths.filter(([first]) => first === "f:metadata") };
     })
@@ -74,7 +86,10 @@ export function manualEdits(object: KubeObject, ignored: readonly ObjectPath[]):
   const manual = manuallyOwnedFields(object, ignored);
   if (manual.length === 0) return manual;
   const appliedAt = managedFieldsEntries(object).find(isOurApply)?.time ?? "";
-  return manual.filter(({ entry }) => !GITOPS_MANAGERS.has(entry.manager) || entry.time >= appliedAt);
+  return manual.filter(
+    ({ entry: { manager, time } }) =>
+      !TAKEN_AT_NEXT_APPLY.has(manager) && (!GITOPS_MANAGERS.has(manager) || time >= appliedAt),
+  );
 }
 
 export function isGitOpsManager(manager: string): boolean {
@@ -82,12 +97,13 @@ export function isGitOpsManager(manager: string): boolean {
 }
 
 function isManualManager({ manager, subresource }: ManagedFieldsEntry, kind: string): boolean {
-  if (subresource !== "" || manager === "kubectl-rollout") return false;
+  if (subresource !== "") return false;
   const controlledKinds = GITOPS_MANAGERS.get(manager);
   if (controlledKinds !== undefined) return !controlledKinds.includes(kind);
-  return /^(kubectl(-.+)?|helm|before-first-apply)$/.test(manager);
+  return /^(kubectl(-.+|\.exe)?|helm|before-first-apply)$/.test(manager);
 }
 
-function isManifestField(path: FieldPath): boolean {
-  return !NOT_MANUAL.some((excluded) => excluded.every((key, index) => path[index] === key));
+function isManifestField(path: FieldPath, { manager }: ManagedFieldsEntry): boolean {
+  const isAt = (start: FieldPath): boolean => start.every((key, index) => path[index] === key);
+  return !NOT_MANUAL.some(isAt) && !(manager === "kubectl-rollout" && isAt(POD_METADATA));
 }

@@ -238,6 +238,8 @@ describe("docs/start/migrate.md", { timeout: 180_000 }, () => {
     "apply --server-side --field-manager kustomize-controller",
     "create --field-manager helm-controller",
     "apply --field-manager argocd-controller",
+    "create --field-manager fleetagent",
+    "apply --server-side --field-manager fleetagent",
   ])("objects of `%s` are taken over, and keep their Pods and volumes", async (command) => {
     await cluster.write(chart);
     await cluster.sh(

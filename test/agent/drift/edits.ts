@@ -250,6 +250,13 @@ export const EDITS: readonly Edit[] = [
     /\.labels\.extra added by kubectl-edit/,
   ],
   [
+    "kubectl rollout pause",
+    DEPLOYMENT,
+    "kubectl-rollout",
+    patch({ spec: { paused: true } }),
+    /\.spec\.paused added by kubectl-rollout/,
+  ],
+  [
     "the grace period",
     DEPLOYMENT,
     "operator",

@@ -47,7 +47,26 @@ const managers = (object: KubeObject) =>
     .map(({ manager }) => String(manager))
     .toSorted();
 
+/** Older agents have left the fields of this manager in place, and a new agent finds them there. */
+function leftByOlderAgent(manager: string): Script {
+  return async (site, cluster) => {
+    const till = (value: string) => deployment("till", {}, { env: [{ name: "A", value }] });
+    const env = async () => at(await live(cluster, till("")), "spec", "template", "spec", "containers", 0, "env");
+    await site.take(1, [till("1")]);
+    const containers = [{ name: "till", env: [{ name: "TEST_PAYMENTS", value: "on" }] }];
+    const writes = await site.writesMeanwhile(async () => {
+      await change(cluster, manager, till("1"), { spec: { template: { spec: { containers } } } });
+      site.restart();
+    });
+    expect([writes, await env()]).toEqual([0, expect.arrayContaining([{ name: "TEST_PAYMENTS", value: "on" }])]);
+    await site.take(2, [till("2")]);
+    expect(await env()).toEqual([{ name: "A", value: "2" }]);
+  };
+}
+
 export const SCRIPTS: Readonly<Record<string, Script>> = {
+  "fields of Rancher Fleet restart no Pod, and go with the next change of the object": leftByOlderAgent("fleetagent"),
+  "so do those of kubectl on Windows": leftByOlderAgent("kubectl.exe"),
   "an object of kubectl is adopted: other fields and the last-applied annotation are removed": async (
     site,
     cluster,
