@@ -6,8 +6,11 @@ import type { Clock, Journal, Log } from "../../shared/ports.ts";
 import { KubeError, type KubeErrorClass } from "../kube/kube.ts";
 import type { AgentStore } from "../store/store.ts";
 import { type BackupReading, type BackupStorage, EMPTY_BACKUP, isOutdated, type SiteBackup } from "./site-backup.ts";
+import { takeVersionMarks } from "./take-version-marks.ts";
 
 const RETRY: Backoff = { firstMs: 500, maxMs: 60_000, jitter: "none" };
+/** Until the version marks are known, the agent applies nothing, so it asks more often. */
+const FIRST_READ_RETRY: Backoff = { ...RETRY, maxMs: 4_000 };
 /**
  * After this many attempts, the agent backs off. Otherwise two agents in one cluster would
  * overwrite each other's backup without a pause.
@@ -20,6 +23,10 @@ const NEEDS_PERSON: ReadonlySet<KubeErrorClass> = new Set(["forbidden", "quota",
  * are not reported.
  */
 const REPORTED_AFTER_FAILURES = 3;
+/** After the API server has refused the backup this often, the marks of the disk must do. */
+const MAX_REFUSALS = 5;
+/** These statuses mean that the API server is not working, so nothing could be applied anyway. */
+const AWAY: ReadonlySet<number> = new Set([0, 429, 502, 503, 504]);
 
 export interface BackupSyncDeps {
   storage: BackupStorage;
@@ -30,7 +37,7 @@ export interface BackupSyncDeps {
   /** The contents of the two key files. */
   reportKey: string;
   boxKey: string;
-  /** This is called when the backup has been read for the first time. */
+  /** This is called when the version marks have become known, or were taken from the backup. */
   onChange(): void;
   /**
    * This is called if the disk has no roots and the backup has some. These roots are not verified
@@ -67,6 +74,7 @@ export class BackupSync {
   private isForeign = false;
   private running: Promise<void> | null = null;
   private failures = 0;
+  private refusals = 0;
   private lastReported = "";
   private isStopped = false;
   private cancelRetry: (() => void) | null = null;
@@ -75,9 +83,9 @@ export class BackupSync {
     this.deps = deps;
   }
 
-  /** A disk without version marks may have lost them, so the backup must be read first. */
+  /** The disk may have lost its version marks, or be an old copy, so the backup is read first. */
   areVersionMarksKnown(): boolean {
-    return this.wasRead || this.deps.store.versionMarks().size > 0;
+    return this.wasRead || (this.refusals >= MAX_REFUSALS && this.deps.store.versionMarks().size > 0);
   }
 
   /** Sends no request if the disk and the backup are equal. */
@@ -129,7 +137,11 @@ export class BackupSync {
       this.cluster = null;
       this.reportFailure(error);
       if (this.isStopped) return;
-      const delay = backoffMs(RETRY, this.failures - 1);
+      if (!this.wasRead && error instanceof KubeError && !AWAY.has(error.status)) {
+        this.refusals += 1;
+        if (this.refusals === MAX_REFUSALS) this.deps.onChange();
+      }
+      const delay = backoffMs(this.areVersionMarksKnown() ? RETRY : FIRST_READ_RETRY, this.failures - 1);
       this.cancelRetry = this.deps.clock.after(delay, () => {
         this.cancelRetry = null;
         this.sync();
@@ -140,7 +152,11 @@ export class BackupSync {
   private reportFailure(error: unknown): void {
     const { failures } = this;
     const message = formatError(error);
-    this.deps.log.warn({ words: message, failures }, "cannot back up keys and version marks to the cluster; retrying");
+    if (failures === 1 || this.areVersionMarksKnown())
+      this.deps.log.warn(
+        { words: message, failures },
+        "cannot back up keys and version marks to the cluster; retrying",
+      );
     const needsPerson = error instanceof KubeError && NEEDS_PERSON.has(error.errorClass);
     if (needsPerson && failures === REPORTED_AFTER_FAILURES)
       this.reportOnce("kube", `cannot back up keys and version marks to the cluster: ${message}`);
@@ -165,7 +181,7 @@ export class BackupSync {
   }
 
   private applyReading(reading: BackupReading): { kept: SiteBackup; version: string | null } {
-    const { store, storage, onChange, onRoots } = this.deps;
+    const { store, storage, clock, log, onChange, onRoots } = this.deps;
     this.isForeign = reading.found === "foreign";
     if (reading.found === "damaged" || reading.found === "foreign") this.reportOnce("record", reading.message);
     const version = reading.found === "nothing" ? null : reading.version;
@@ -176,17 +192,14 @@ export class BackupSync {
     this.lastWatchedVersion = storage.watchedVersion();
     const { versionMarks, roots, network } =
       reading.found === "kept" || reading.found === "damaged" ? reading.kept : EMPTY_BACKUP;
-    if (isOutdated({ ...EMPTY_BACKUP, versionMarks: store.versionMarks() }, { ...EMPTY_BACKUP, versionMarks })) {
-      store.transaction("keep.take", () => {
-        for (const [bundle, marks] of versionMarks) store.raiseVersionMarks(bundle, marks);
-      });
-    }
+    const events = takeVersionMarks(store, versionMarks, formatTimestamp(clock.now()));
+    for (const { bundle, words = "" } of events) log.error({ bundle }, words);
     if (network !== undefined) this.deps.network?.restore(network);
     this.keptRoots = roots;
     if (roots !== undefined && store.roots().length === 0) onRoots({ roots: [...roots] });
     const isFirst = !this.wasRead;
     this.wasRead = true;
-    if (isFirst) onChange();
+    if (isFirst || events.length > 0) onChange();
     return cluster;
   }
 

@@ -52,9 +52,10 @@ export function isOutdated(cluster: SiteBackup, disk: SiteBackup): boolean {
   if (cluster.reportKey !== disk.reportKey || cluster.boxKey !== disk.boxKey) return true;
   if (disk.roots !== undefined && !equalJson(disk.roots, cluster.roots)) return true;
   if (disk.network !== undefined && disk.network !== cluster.network) return true;
-  return [...disk.versionMarks].some(([bundle, marks]) => {
-    const backup = cluster.versionMarks.get(bundle);
-    if (backup === undefined) return true;
-    return compareVersionOrder(backup.pair, marks.pair) < 0 || compareVersionOrder(backup.floor, marks.floor) < 0;
-  });
+  return [...disk.versionMarks].some(([bundle, marks]) => isHigher(marks, cluster.versionMarks.get(bundle)));
+}
+
+export function isHigher(marks: VersionMarks, other: VersionMarks | undefined): boolean {
+  if (other === undefined) return true;
+  return compareVersionOrder(marks.pair, other.pair) > 0 || compareVersionOrder(marks.floor, other.floor) > 0;
 }

@@ -111,6 +111,8 @@ export class BundleReconciler {
       }
       if (state === null) return null;
       if (evaluation !== null && this.saveObservations(state, evaluation, now)) continue;
+      // The disk may be an old copy, whose version must not be written over a newer one.
+      if (!context.versionMarksKnown) return this.reportInput(state, evaluation, decision, trust);
       if (evaluation !== null) await this.applier.syncExemptions(state, evaluation);
 
       // Nothing is applied during a suspension. The backoffs are cleared, so that everything is

@@ -67,6 +67,7 @@ export function siteStateStore(database: Database) {
       return row === undefined ? null : (JSON.parse(row.body) as BundleState);
     },
     saveBundleState: (state) => write("store.saveBundleState", BUNDLE_STATE, state.bundle, stringifySorted(state)),
+    deleteBundleState: (bundle) => write("store.deleteBundleState", "DELETE FROM holds WHERE bundle = ?", bundle),
     adoptions: () => new Map(rowsByBundle<Adoption>("adoptions")),
     saveAdoption: (bundle, adoption) => write("store.saveAdoption", ADOPTION, bundle, stringifySorted(adoption)),
     maintenanceHold: () => {

@@ -65,6 +65,7 @@ export interface AgentStore {
   bundleStates(): BundleState[];
   bundleState(bundle: string): BundleState | null;
   saveBundleState(state: BundleState): void;
+  deleteBundleState(bundle: string): void;
   /** Versions that a person at the site adopted, by bundle. */
   adoptions(): ReadonlyMap<string, Adoption>;
   saveAdoption(bundle: string, adoption: Adoption): void;

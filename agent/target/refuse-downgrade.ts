@@ -4,6 +4,9 @@ import type { BundleState, Revision, VersionMarks } from "../store/store.ts";
 import { type Blocked, blocked } from "./blocked.ts";
 import type { DesiredState } from "./desired-state.ts";
 
+const BEHIND_CLUSTER =
+  "refusing downgrade: the cluster has run a newer version, and the agent's disk is new or an old copy; the site waits for the current version";
+
 /** Holds what the site remembers of the bundle's versions. */
 interface Versions {
   bundleState: BundleState | null;
@@ -57,6 +60,7 @@ export function checkDowngrade(desired: DesiredState, { bundleState, versionMark
   if (versionMarks === null || compareVersionOrder(pair, versionMarks.pair) >= 0) return null;
   const committed = bundleState?.committed ?? null;
   if (!desired.back) {
+    if (bundleState === null) return blocked("rollback", BEHIND_CLUSTER);
     const isAhead = committed !== null && compareVersionOrder(pair, committed.pair) < 0;
     const downgrade = `refusing downgrade from ${formatOrder(versionMarks.pair)} to ${formatOrder(pair)}`;
     return blocked(isAhead ? "ahead" : "rollback", `${downgrade}: the assignment does not set \`back\``);

@@ -13,7 +13,7 @@ export const BLOCK_REASONS = [
   "not-before", // the start time of the assignment has not come
   "failed-before", // the version failed here, and the assignment does not ask for a retry
   "ahead", // a newer version is committed, and the assignment does not set `back`
-  "marks-unread", // the disk has no version marks, and the backup in the cluster is not read yet
+  "marks-unread", // the backup of the version marks in the cluster is not read yet
   "expired", // the assignment has expired
   "no-clock", // the clock is not synced, and the assignment does not name this start of the agent
   "record", // no valid site record, or not the one that the assignment names

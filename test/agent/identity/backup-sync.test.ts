@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { BackupSync } from "../../../agent/identity/backup-sync.ts";
+import { KubeError } from "../../../agent/kube/kube.ts";
 import type { VersionMarks } from "../../../agent/store/store.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -132,9 +133,21 @@ describe("the higher version mark wins", () => {
 });
 
 describe("the version marks are known", () => {
-  it("at once where the disk has some", () => {
+  it.each([
+    ["not while the API server is away, because the disk may be an old copy", 0, false],
+    ["from the disk alone if the API server keeps refusing the backup", 403, true],
+  ])("%s", async (_, status, areKnown) => {
     store.raiseVersionMarks("pos", marks(2));
-    expect(backupSync().areVersionMarksKnown()).toBe(true);
+    cluster.faults.read = new KubeError(status === 0 ? "unreachable" : "forbidden", "no", { status, reason: "" });
+    const sync = backupSync();
+    sync.sync();
+    await settle();
+    expect(sync.areVersionMarksKnown()).toBe(false);
+    for (let turn = 0; turn < 10; turn += 1) {
+      clock.advance(4_000);
+      await settle();
+    }
+    expect([sync.areVersionMarksKnown(), wakes]).toEqual([areKnown, Number(areKnown)]);
   });
 
   it("after reading the backup where the disk is empty", async () => {
