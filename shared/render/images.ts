@@ -9,7 +9,7 @@ export function imagesOf(object: KubeObject): { path: string; image: string }[] 
   return podTemplatesOf(object).flatMap(imagesIn);
 }
 
-function imagesIn(template: PodTemplate): { path: string; image: string }[] {
+export function imagesIn(template: PodTemplate): { path: string; image: string }[] {
   const containers = containersOf(template.spec).flatMap(({ path, container }) =>
     typeof container["image"] === "string"
       ? [{ path: `${template.path}${path}/image`, image: container["image"] }]

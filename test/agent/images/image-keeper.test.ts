@@ -8,15 +8,18 @@ import type { RegistryAnswer } from "../../../agent/images/registry-probe.ts";
 import { KubeError } from "../../../agent/kube/kube.ts";
 import { agentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import {
+  formatRef,
   type JsonObject,
   type KubeObject,
   objectAt,
   objectsAt,
   refOf,
 } from "../../../shared/kubernetes/kube-object.ts";
+import { ignoredFieldsOf } from "../../../shared/render/ignored-fields.ts";
 import { FakeClock } from "../../support/clock.ts";
 
 const HOUR = 3_600_000;
+const IGNORE = [{ kind: "Secret", name: "refreshed", paths: ["/data/.dockerconfigjson"] }];
 const RUNS = { running: {} };
 
 const core = (kind: string, name: string, rest: JsonObject = {}): KubeObject => ({
@@ -44,7 +47,9 @@ function revision(key: "old" | "next", ...objects: KubeObject[]): WantedImages {
     recreate: false,
     hash: JSON.stringify(object),
   }));
-  return { key, bundle: "pos", workloads: neededImages({ objects: rendered, actionJobs: [] }), isNext: key === "next" };
+  const overlooked = new Map(rendered.map(({ ref, object }) => [formatRef(ref), ignoredFieldsOf(object, ref, IGNORE)]));
+  const workloads = neededImages({ objects: rendered, actionJobs: [], drift: "correct", overlooked });
+  return { key, bundle: "pos", workloads, isNext: key === "next" };
 }
 
 /** Stores objects, and lets the test play the kubelet. `test/node` has the real one. */
@@ -127,6 +132,23 @@ describe("a version", () => {
     site.kubelet("b till:2", RUNS);
     expect(await site.sync(NEXT)).toBe("present");
     expect(site.holders()).toContain("down till:2");
+  });
+
+  it("waits for the images of its volumes", async () => {
+    const site = cluster();
+    await site.sync(revision("next", app("till:2", { volumes: [{ name: "model", image: { reference: "model:1" } }] })));
+    expect(site.holders()).toEqual(["a model:1,till:2"]);
+  });
+
+  it.each([
+    ["fixed", []],
+    ["refreshed", [{ name: "refreshed" }]],
+  ])("uses the cluster's pull secret only if another program may refresh it: %s", async (name, ofCluster) => {
+    const site = cluster();
+    const secret = core("Secret", name, { data: { ".dockerconfigjson": btoa("{}") } });
+    await site.sync(revision("next", app("till:2", { imagePullSecrets: [{ name }] }), secret));
+    const copy = { name: expect.stringMatching(/^skerry-images-/) };
+    expect(site.all("Pod")).toMatchObject([{ spec: { imagePullSecrets: [...ofCluster, copy] } }]);
   });
 
   it("waits where the only node is not ready", async () => {
