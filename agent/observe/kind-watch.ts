@@ -43,7 +43,7 @@ export interface WatchHandlers {
    */
   onListing(): void;
   onListed(object: KubeObject): void;
-  onSynced(): void;
+  onSynced(resourceVersion: string): void;
   onChange(type: "added" | "modified" | "deleted", object: KubeObject): void;
   /** This is called when the watch breaks or works again. */
   onVisibilityChange(): void;
@@ -55,8 +55,8 @@ export interface WatchHandlers {
 }
 
 /**
- * Watches a kind until it is stopped. Reopens a broken watch, and resumes where it ended if
- * possible.
+ * Watches a kind until it is stopped. A watch that the server has ended in good order is resumed at
+ * once. After any other end, the objects are listed again.
  */
 export class KindWatch {
   /**
@@ -112,8 +112,10 @@ export class KindWatch {
       const startedAt = clock.monotonic();
       let retryAfter: number | undefined;
       let isRelisting = false;
+      let mayResume = false;
       try {
         isRelisting = await this.watchOnce();
+        mayResume = clock.monotonic() - startedAt >= MIN_WATCH_MS;
       } catch (error) {
         if (this.isStopped) return;
         this.reason = formatError(error);
@@ -127,6 +129,9 @@ export class KindWatch {
         this.handlers.onVisibilityChange();
       }
       if (this.isStopped) return;
+      // While the server was away, its datastore may have been restored from a snapshot. It would
+      // accept the known resource version, and never say which objects went back or disappeared.
+      if (!mayResume) this.resumeVersion = undefined;
       this.attempts = isRelisting || clock.monotonic() - startedAt >= MIN_WATCH_MS ? 0 : this.attempts + 1;
       const delay = isRelisting ? 0 : watchDelayMs(this.attempts, retryAfter, random());
       await sleep(clock, delay);
@@ -157,7 +162,6 @@ export class KindWatch {
 
   /** Returns true if other watches replace this watch. */
   private isReplaced(errorClass: KubeErrorClass | undefined): boolean {
-    if (errorClass === "expired" || errorClass === "missing-kind") this.resumeVersion = undefined;
     this.forbiddenCount = errorClass === "forbidden" ? this.forbiddenCount + 1 : 0;
     if (this.forbiddenCount < MAX_FORBIDDEN || !this.handlers.onForbidden()) return false;
     this.stop();
@@ -192,12 +196,7 @@ export class KindWatch {
         ...this.selection,
         ...(this.resumeVersion === undefined ? {} : { resourceVersion: this.resumeVersion }),
         signal,
-        // A resumed watch may have no event for a long time, so it counts as working once it is
-        // open.
-        onOpen: () => {
-          restartTimer();
-          this.markVisible();
-        },
+        onOpen: restartTimer,
         onEvent: (event) => {
           // A late event of an aborted watch must not change where the next watch resumes.
           if (signal.aborted) return;
@@ -209,9 +208,6 @@ export class KindWatch {
       cancelTimer();
     }
     if (!isSilent) return signal.aborted;
-    // The server may have been restored to an older state, where the known resource version means
-    // something else.
-    this.resumeVersion = undefined;
     throw new KubeError("unreachable", `no watch event for ${SILENT_AFTER_MS / 1000} s`, {
       status: 0,
       reason: "Silent",
@@ -220,7 +216,7 @@ export class KindWatch {
 
   private handle(event: WatchEvent): void {
     if (event.type === "synced") {
-      this.handlers.onSynced();
+      this.handlers.onSynced(event.resourceVersion);
       this.isListing = false;
       this.hasListed = true;
       this.setResumeVersion(event.resourceVersion);

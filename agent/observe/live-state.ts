@@ -154,8 +154,9 @@ export class LiveState {
 
   /** Records the answer to an apply before its watch event arrives. */
   recordApplied(object: KubeObject, fingerprint?: Fingerprint): void {
-    for (const applied of this.listings) applied.add(formatRef(refOf(object)));
-    this.update(this.observed(object, fingerprint && (() => fingerprint)));
+    const isTaken = this.update(this.observed(object, fingerprint && (() => fingerprint)));
+    // In a restored cluster, the answer seems older than the known object, so the list must count.
+    if (isTaken) for (const applied of this.listings) applied.add(formatRef(refOf(object)));
   }
 
   recordDeleted(ref: ObjectRef, uid: string): void {
@@ -191,11 +192,16 @@ export class LiveState {
         this.listings.add(applied);
       },
       onListed: (object) => listed.set(formatRef(refOf(object)), this.observed(object)),
-      onSynced: () => {
+      onSynced: (resourceVersion) => {
         // A restored cluster has lower resource versions, so the list replaces all objects except
         // those that were applied since it started.
         for (const [name, known] of this.objects) {
           if (isWatched(known) && !applied.has(name)) this.objects.delete(name);
+        }
+        // A deletion from the lost future would hide the object when it is created again.
+        for (const [name, deletedAt] of this.deletedAt) {
+          if (name.startsWith(`${kindKey(entry.kind)} `) && isOlder(resourceVersion, deletedAt))
+            this.deletedAt.delete(name);
         }
         for (const [name, object] of listed) {
           if (!applied.has(name)) this.deletedAt.delete(name);
@@ -211,7 +217,13 @@ export class LiveState {
         else this.update(this.observed(object));
         onChange();
       },
-      onVisibilityChange: onChange,
+      onVisibilityChange: () => {
+        const apiVersion = entry.watches.get(namespace)?.servedAs;
+        // Objects whose API version has left the cluster are observed through another version.
+        if (apiVersion != null)
+          this.watchKinds(["", ...entry.namespaces].map((each) => ({ ...entry.kind, apiVersion, namespace: each })));
+        onChange();
+      },
       onForbidden: () => {
         if (namespace !== "" || entry.namespaces.size === 0) return false;
         entry.watches.clear();
@@ -234,16 +246,17 @@ export class LiveState {
     return observeObject(object, fingerprint, (bundle) => this.rules.get(bundle), now, previous);
   }
 
-  /** Ignores an object that is older than the known object, or older than its deletion. */
-  private update(object: ObservedObject): void {
+  /** Returns false, and ignores the object, if it is older than the known object or its deletion. */
+  private update(object: ObservedObject): boolean {
     const name = formatRef(object.ref);
     const known = this.objects.get(name);
-    if (known?.uid === object.uid && isOlder(object.resourceVersion, known.resourceVersion)) return;
+    if (known?.uid === object.uid && isOlder(object.resourceVersion, known.resourceVersion)) return false;
     const deletedAt = this.deletedAt.get(name);
-    if (deletedAt !== undefined && !isOlder(deletedAt, object.resourceVersion)) return;
+    if (deletedAt !== undefined && !isOlder(deletedAt, object.resourceVersion)) return false;
     this.deletedAt.delete(name);
     this.objects.set(name, object);
     if (known === undefined) this.pods.claim(name);
+    return true;
   }
 
   private remove(object: KubeObject): void {

@@ -129,7 +129,14 @@ test("a cluster that is put back to an earlier state is seen as that", NEEDS_OWN
   await until("seen", async () => (await isUpToDate("a")) && (await isUpToDate("later")));
   const newer = seen("a")?.resourceVersion;
   await putBack();
-  await until("seen as it was", async () => (await isUpToDate("a")) && seen("later") === undefined);
+  // A real cluster is never idle. Its resource version soon passes the one that the agent knows,
+  // and a resumed watch then gets events as if nothing had happened.
+  let beat = 0;
+  await until("seen as it was", async () => {
+    beat += 1;
+    const isWritten = await apply("beat", String(beat)).then(Boolean, () => false);
+    return isWritten && (await isUpToDate("a")) && seen("later") === undefined;
+  });
   expect(seen("a")?.resourceVersion).not.toBe(newer);
 });
 

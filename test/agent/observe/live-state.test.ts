@@ -191,26 +191,38 @@ describe("a watch that ends", () => {
     expect(watches).toHaveLength(2);
   });
 
-  it("counts as working once the next one is open, even without an event", async () => {
-    synced("1");
-    await pass(60_000);
-    watch().fail(new KubeError("unreachable", "cut", { status: 0, reason: "" }));
-    await pass(5_000);
-    watch().onOpen?.();
-    await pass(60_000);
-    expect(unseen()).toBeUndefined();
+  it.each([
+    ["was cut", 60_000, () => watch().fail(new KubeError("unreachable", "cut", { status: 0, reason: "" }))],
+    ["was starting", 60_000, () => watch().fail(new KubeError("throttled", "busy", { status: 429, reason: "" }))],
+    ["ended it at once", 0, () => watch().end()],
+  ])("because the server %s lists again, and notices a restored datastore", async (_, lastedMs, end) => {
+    event("added", "a", "90");
+    event("added", "b", "91");
+    synced("100");
+    event("deleted", "c", "101");
+    await pass(lastedMs);
+    end();
+    await pass(1_000);
+    expect([watches.length, watch().resourceVersion]).toEqual([2, undefined]);
+    live.recordApplied(object("a", "75"));
+    event("added", "a", "75");
+    synced("80");
+    expect(names()).toEqual(["a@75"]);
+    event("added", "c", "81");
+    expect(names()).toEqual(["a@75", "c@81"]);
   });
 
-  it("by an error makes the state unknown after a while, until it is open again", async () => {
+  it("by an error makes the state unknown after a while, until it is listed again", async () => {
     event("added", "a", "1");
     synced("1");
     watch().fail(new KubeError("unreachable", "cut", { status: 0, reason: "" }));
     await pass(10_000);
     expect(unseen()).toBeUndefined();
     await pass(1);
-    expect([watches.length, watch().resourceVersion]).toEqual([2, "1"]);
+    expect([watches.length, watch().resourceVersion]).toEqual([2, undefined]);
     expect(unseen()).toBe("kube: cut");
-    watch().onEvent({ type: "bookmark", resourceVersion: "2" });
+    event("added", "a", "1");
+    synced("2");
     expect([unseen(), names()]).toEqual([undefined, ["a@1"]]);
   });
 
