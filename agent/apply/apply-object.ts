@@ -14,7 +14,7 @@ import {
 import type { Journal } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
-import { type Kube, KubeError, type Ownership } from "../kube/kube.ts";
+import { type Kube, type KubeError, type Ownership, refusesValues } from "../kube/kube.ts";
 import { caBundlesOf, withCaBundles } from "../observe/ca-bundles.ts";
 import type { Step } from "../plan/apply-plan.ts";
 import type { InventoryRow } from "../store/store.ts";
@@ -172,7 +172,7 @@ class ObjectWriter {
           (await this.takeDefaults(applied, staleServiceAccount(applied, this.desired)));
         if (base === null) return this.result("applied", applied);
       } catch (error) {
-        if (!(error instanceof KubeError) || error.status !== 422) throw error;
+        if (!refusesValues(error)) throw error;
         if (this.ignored.length > 0 && !this.keepsIgnoredFields) {
           this.keepsIgnoredFields = true;
           base = await this.deps.kube.get(this.step.ref);

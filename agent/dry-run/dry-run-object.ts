@@ -23,7 +23,7 @@ import { refusedDefaults } from "../apply/stale-defaults.ts";
 import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
 import { withUnpinnedImages } from "../apply/unpinned-images.ts";
-import { type Applied, type Kube, KubeError } from "../kube/kube.ts";
+import { type Applied, type Kube, KubeError, refusesValues } from "../kube/kube.ts";
 import type { Moves } from "../plan/owner-of-moving-object.ts";
 import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
 import type { InventoryRow } from "../store/store.ts";
@@ -277,7 +277,7 @@ async function nullIfInvalid(answer: Promise<Applied>): Promise<Applied | null> 
   try {
     return await answer;
   } catch (error) {
-    if (error instanceof KubeError && error.status === 422) return null;
+    if (refusesValues(error)) return null;
     throw error;
   }
 }

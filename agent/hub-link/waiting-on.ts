@@ -13,10 +13,15 @@ export function blockOf(decision: Decision | null): (Blocked & { reason: BlockRe
 
 /**
  * Returns the most important reason why a bundle waits. In order, these are a refused target, the
- * plan, health, a blocked update, and an object that is yet to be deleted.
+ * plan, health, a removed API version, a blocked update, and an object that is yet to be deleted.
  */
 export function waitingReason(
-  evaluation: { plan: ApplyPlan; summary: HealthSummary; awaitedNode?: string | null } | null,
+  evaluation: {
+    plan: ApplyPlan;
+    summary: HealthSummary;
+    awaitedNode?: string | null;
+    unservedMessage?: string | null;
+  } | null,
   decision: Decision | null,
 ): string | null {
   const block = blockOf(decision);
@@ -25,6 +30,7 @@ export function waitingReason(
   if (first !== undefined && evaluation?.awaitedNode == null) return describeWaiting(first);
   const verdict = evaluation?.summary.verdict;
   if (verdict !== undefined && verdict.health !== "healthy") return verdict.reason;
+  if (evaluation?.unservedMessage != null) return evaluation.unservedMessage;
   if (block !== null) return asWaitingOn(block);
   const leftOver = evaluation?.plan.leftOver.find(
     (entry) => entry.reason !== "apply" && entry.reason !== "order" && !isKept(entry),

@@ -199,6 +199,14 @@ export class KubeError extends AppError {
   }
 }
 
+/**
+ * Returns true if the server may accept the object with other values. An admission plugin answers
+ * with 403, for example if a volume claim cannot grow.
+ */
+export function refusesValues(error: unknown): error is KubeError {
+  return error instanceof KubeError && (error.status === 422 || error.errorClass === "policy");
+}
+
 export function isMissingKind(error: unknown): boolean {
   return error instanceof KubeError && error.errorClass === "missing-kind";
 }

@@ -11,6 +11,7 @@ import type { InventoryRow, JobRecord } from "../store/store.ts";
 import type { CommittedObjects } from "./committed-objects.ts";
 import type { Moves } from "./owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "./ownership.ts";
+import type { UnservedObjects } from "./unserved-objects.ts";
 
 /**
  * Describes what to do in the cluster, as plain data. The executor makes no decisions of its own.
@@ -131,8 +132,8 @@ export type Step =
       readonly ref: ObjectRef;
       readonly gone: boolean;
       /**
-       * If the object's API version is gone, the row is stored again with this version, through
-       * which a later plan deletes the object.
+       * If an API version of the object is gone, the row is stored again with this version, so that
+       * a later plan can still delete the object.
        */
       readonly servedAs?: string;
     };
@@ -199,6 +200,8 @@ export interface PlanInput {
   ownership: OwnershipByBundle;
   /** The owners of the version's moving objects. `desired` lacks those that other bundles own. */
   moves?: Moves;
+  /** These objects cannot be written, and stay as they are. */
+  unserved?: UnservedObjects;
   /** The objects that failed in the last apply, by name. `until` is a monotonic time in ms. */
   backoff: ReadonlyMap<string, { until: number; message: string; isPermanent?: boolean }>;
   /** Drifted objects that are not healed now, by name. */

@@ -20,7 +20,7 @@ export interface ObjectContext {
 
 /** The result is in the order of the bundle's objects. */
 export function objectContexts(
-  { desired, live, health, moves }: PlanInput,
+  { desired, live, health, moves, unserved }: PlanInput,
   rows: ReadonlyMap<string, InventoryRow>,
 ): ObjectContext[] {
   return desired.objects.map((wanted, index) => {
@@ -30,7 +30,7 @@ export function objectContexts(
     // An object that comes back from another bundle has not drifted, even if it still has a row.
     const isHandedOver = observed !== undefined && observed.bundle !== desired.bundle && moves?.has(name) === true;
     const because = isHandedOver ? "changed" : applyReason(wanted, row, observed, live);
-    return { wanted, name, row, observed, verdict, because };
+    return { wanted, name, row, observed, verdict, because: unserved?.has(name) === true ? null : because };
   });
 }
 

@@ -63,12 +63,16 @@ export function prune(
     // The cluster has never accepted this object and does not show its kind, so the object was a
     // mistake in a failed version.
     const isUnknown = reached === "committed" && row.uid === null && unseenReason(input.live, ref) !== undefined;
+    const successor = successors.get(identityOf(ref));
+    // A successor that cannot be applied gets no row of its own, so it inherits this row.
+    const isInherited = successor !== undefined && input.unserved?.has(formatRef(successor)) === true;
+    const leave = isInherited ? { ...forget, servedAs: successor.apiVersion } : forget;
     return {
       name,
       ref,
       isAbandoned,
       isInTheWay: inTheWay.has(name),
-      step: isUnknown || successors.has(identityOf(ref)) ? forget : pruneStep(name, row, input),
+      step: isUnknown || successor !== undefined ? leave : pruneStep(name, row, input),
     };
   });
   const breaker = breakerOf(objects, input);
@@ -86,13 +90,11 @@ export function prune(
   return result;
 }
 
-/**
- * Returns the identities of desired objects that may be among the rows under another `apiVersion`.
- */
-function successorsOf({ desired }: PlanInput, rows: ReadonlyMap<string, InventoryRow>): ReadonlySet<string> {
+/** Returns desired objects that may be among the rows under another `apiVersion`, by identity. */
+function successorsOf({ desired }: PlanInput, rows: ReadonlyMap<string, InventoryRow>): ReadonlyMap<string, ObjectRef> {
   const names = new Set([...rows.values()].map(({ object }) => object.name));
-  return new Set(
-    desired.objects.filter(({ ref }) => names.has(ref.name) && !isJob(ref)).map(({ ref }) => identityOf(ref)),
+  return new Map(
+    desired.objects.filter(({ ref }) => names.has(ref.name) && !isJob(ref)).map(({ ref }) => [identityOf(ref), ref]),
   );
 }
 

@@ -13,6 +13,7 @@ import { withReruns } from "../plan/job-reruns.ts";
 import { type Moves, ownedPart } from "../plan/owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { plan } from "../plan/plan.ts";
+import { ALL_SERVED, unservedObjects } from "../plan/unserved-objects.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { BundleState, InventoryRow } from "../store/store.ts";
 import type { TrialState } from "./trial-state.ts";
@@ -33,6 +34,8 @@ export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
   caBundles: Record<string, CaBundles>;
   /** This is true if every object is as desired. */
   isApplied: boolean;
+  /** Names an object whose API version has left the cluster. */
+  unservedMessage: string | null;
   /** Names a node that is down, if the revision waits for nothing else. */
   awaitedNode: string | null;
   /**
@@ -77,12 +80,11 @@ export function evaluate(
   const desired = isFailedAgent ? { ...rendered, objects: [] } : ownedPart(rendered, context.moves);
   const recorded = { run: state.up === true, records: state.jobs ?? [] };
   const jobs = updates ? withReruns(recorded, desired, state, context.committed) : recorded;
-  const verdicts = healthOfObjects(
-    desired,
-    context.live,
-    recordedJobHealth(desired, jobs),
-    updates ? context.now : null,
-  );
+  // A new version must use API versions that the cluster serves. A rollback has no choice.
+  const unserved = isSettled(state) || state.up !== true ? unservedObjects(desired, context.live) : ALL_SERVED;
+  const known = new Map(recordedJobHealth(desired, jobs));
+  for (const [name, { verdict }] of unserved) known.set(name, verdict);
+  const verdicts = healthOfObjects(desired, context.live, known, updates ? context.now : null);
   const startedAt = (updates ? context.updateBeganAt : undefined) ?? Number.POSITIVE_INFINITY;
   const {
     health: observed,
@@ -107,6 +109,7 @@ export function evaluate(
     phases: isSettled(state) ? [] : (manifest.phases ?? []),
     jobs,
     caBundles,
+    unserved,
     ownDeployment: context.trial.deployment,
     pruneShare: isRollback || isFailedAgent || removesBundle ? 1 : percentToFraction(manifest.prune.share),
     allow: manifest.prune.allow ?? [],
@@ -129,6 +132,7 @@ export function evaluate(
     health,
     caBundles,
     isApplied,
+    unservedMessage: [...unserved.values()][0]?.message ?? null,
     newAgent,
     hasOwnAgent,
     refusal: newAgent !== null && context.trial.deployment === null ? NOT_UPGRADABLE : null,

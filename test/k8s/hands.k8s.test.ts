@@ -138,6 +138,16 @@ const HANDS: readonly Edit[] = [
     /the object (changed by kubectl-replace|removed)/,
   ],
   ["delete", CONFIG, "", does("delete cm/config"), /the object removed by an unknown client/],
+  ["rollout pause", DEPLOYMENT, "", does("rollout pause deploy/till"), /\.spec\.paused added by kubectl-rollout/],
+  ["set serviceaccount", DEPLOYMENT, "", does("set serviceaccount deploy/till other"), /added by kubectl-set/],
+  ["set selector", SERVICE, "", does("set selector svc/till app=other"), /\.spec\.selector\S* changed by kubectl-set/],
+  [
+    "apply set-last-applied",
+    CONFIG,
+    "",
+    does("apply set-last-applied --create-annotation -f -", { input: CONFIG }),
+    /last-applied-configuration added by kubectl/,
+  ],
   [
     "rollout undo",
     DEPLOYMENT,
@@ -192,8 +202,55 @@ it("adopts an object of another API version, and keeps fields that the bundle do
   await end();
 });
 
+it("installs a version that ignores the size of a claim that cannot grow", { timeout: 120_000 }, async () => {
+  await begin();
+  const claim = (storage: string): KubeObject => ({
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name: "files" },
+    spec: { storageClassName: namespace, accessModes: ["ReadWriteOnce"], resources: { requests: { storage } } },
+  });
+  // Like local-path, this storage class does not allow expansion.
+  const metadata = { name: namespace };
+  const storageClass = {
+    apiVersion: "storage.k8s.io/v1",
+    kind: "StorageClass",
+    metadata,
+    provisioner: "example.com/a",
+  };
+  const spec = { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"], hostPath: { path: "/tmp/none" } };
+  const volume = {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata,
+    spec: { ...spec, storageClassName: namespace },
+  };
+  await ctl(["create", "-f", "-"], { input: JSON.stringify(storageClass) + JSON.stringify(volume) });
+  await site.take(1, [claim("1Gi")]);
+  await site.take(2, [claim("2Gi")], {}, "");
+  await site.until("rolled back", () => site.state() === "reverted 1.0.0");
+  const ignore = [{ kind: "PersistentVolumeClaim", paths: ["/spec/resources/requests/storage"] }];
+  await site.take(3, [claim("2Gi"), CONFIG], { drift: { mode: "correct", ignore } });
+  const found = (await kube.get(refOf(placed(claim(""), namespace)))) ?? {};
+  expect(at(found, "spec", "resources", "requests", "storage")).toBe("1Gi");
+  await ctl(["delete", "--wait=false", `storageclass/${namespace}`, `pv/${namespace}`]);
+  await end();
+});
+
 describe("does not change what other controllers may set", { timeout: 60_000 }, () => {
   beforeEach(begin);
+
+  it("kubectl rollout restart, while a later kubectl rollout pause is undone", async () => {
+    await site.take(1, [DEPLOYMENT]);
+    const spec = async (...path: string[]) =>
+      at((await kube.get(refOf(placed(DEPLOYMENT, namespace)))) ?? {}, "spec", ...path);
+    await ctl(["rollout", "restart", "deploy/till"]);
+    const restarted = await spec("template");
+    await ctl(["rollout", "pause", "deploy/till"]);
+    await site.until("resumed", async () => (await spec("paused")) === undefined);
+    expect(await spec("template")).toEqual(restarted);
+    await end();
+  });
 
   it("kubectl scale, and kubectl rollout restart", async () => {
     await site.take(1, [DEPLOYMENT]);
