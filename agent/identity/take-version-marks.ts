@@ -8,8 +8,8 @@ import { isHigher } from "./site-backup.ts";
  *
  * The disk gets each mark before the cluster does. So a disk that runs a bundle with lower marks is
  * an old copy, and does not know which version the cluster has. The agent forgets that bundle's
- * state, and continues as after the loss of its disk: it corrects no drift and cannot roll back, and
- * the marks decide which version may start.
+ * state, and continues as after the loss of its disk: it corrects no drift and cannot roll back,
+ * and the marks decide which version may start.
  */
 export function takeVersionMarks(
   store: AgentStore,

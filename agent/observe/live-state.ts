@@ -246,7 +246,7 @@ export class LiveState {
     return observeObject(object, fingerprint, (bundle) => this.rules.get(bundle), now, previous);
   }
 
-  /** Returns false, and ignores the object, if it is older than the known object or its deletion. */
+  /** Ignores an object that is older than the known one or its deletion, and returns false. */
   private update(object: ObservedObject): boolean {
     const name = formatRef(object.ref);
     const known = this.objects.get(name);

@@ -10,9 +10,9 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import { healthOfObjects } from "../observe/observe-object.ts";
 
 /**
- * An object whose API version has left the cluster, usually with an upgrade of Kubernetes. The agent
- * reads it through another API version. It does not write it, because the same fields may have
- * another meaning there.
+ * An object whose API version has left the cluster, usually with an upgrade of Kubernetes. The
+ * agent reads it through another API version. It does not write it, because the same fields may
+ * have another meaning there.
  */
 export interface UnservedObject {
   verdict: HealthVerdict;
