@@ -104,6 +104,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
         seenBy(context).hub.read(),
         context.req.query("with") === "scope",
         context.req.query("health") === "true",
+        context.req.query("timing") === "true",
       ),
     ),
   );

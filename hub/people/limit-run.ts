@@ -16,6 +16,7 @@ export interface RunWithStatus extends AvailableVerbs {
   status: RunStatus;
   blockers?: readonly Blocker[];
   preview?: Preview;
+  isPartial?: true;
 }
 
 export interface RunLimits {
@@ -62,7 +63,7 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
   };
   const { preview: _, ...rest } = seen;
   const preview = limitPreview(limited, members);
-  return { ...rest, ...allowed, run: limited, status: statusOf(limited), ...(preview && { preview }) };
+  return { ...rest, ...allowed, run: limited, status: statusOf(limited), isPartial: true, ...(preview && { preview }) };
 }
 
 /** A person may see a run if it concerns one of their sites, or if they may see all sites. */

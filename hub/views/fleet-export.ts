@@ -1,12 +1,12 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { type FleetExport } from "../common/contract/fleet-export.ts";
+import { holdReason } from "../rollout/facts/evidence.ts";
+import { fleetPauseView } from "./fleet-pause.ts";
+import { completions, healthySince } from "./run-forecast.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 
-export function exportFleet(
-  { fleet, now, members, runs, archive, bundles }: Snapshot,
-  hasScope = false,
-  hasHealth = false,
-): FleetExport {
+export function exportFleet(snapshot: Snapshot, hasScope = false, hasHealth = false, hasTiming = false): FleetExport {
+  const { fleet, now, members, runs, archive, bundles } = snapshot;
   const versions = new Map<string, FleetExport["versions"][number]>();
   for (const run of allRuns({ runs, archive })) {
     const { bundle, version: name, digest, pair, floor } = run.target;
@@ -15,8 +15,9 @@ export function exportFleet(
   for (const [bundle, published] of bundles) {
     for (const [name, found] of published) {
       if (found.kind === "refused") continue;
-      const { digest, pair, floor, variables, scope } = found;
-      versions.set(digest, { bundle, version: name, digest, pair, floor, variables, ...(hasScope && { scope }) });
+      const { digest, pair, floor, variables, scope, publication } = found;
+      const asked = { ...(hasScope && { scope }), ...(hasTiming && { createdAt: publication.createdAt }) };
+      versions.set(digest, { bundle, version: name, digest, pair, floor, variables, ...asked });
     }
   }
   const sites = members.map(({ id, labels, bundles, floors, sets, barred, site }) => ({
@@ -28,20 +29,32 @@ export function exportFleet(
       sets: Object.fromEntries(Object.entries(sets).map(([key, names]) => [key, [...names]])),
     }),
     ...(barred !== undefined && { barred }),
-    runs: (site.report?.body.items ?? []).map(({ bundle, digest, marks, previous, jobs, state, objects }) => ({
+    ...(hasTiming && (site.presence !== "online" || holdReason(site) !== null) && { isAbsent: true as const }),
+    runs: (site.report?.body.items ?? []).map(({ bundle, digest, values, marks, previous, jobs, state, objects }) => ({
       bundle,
       digest,
       ...(marks !== undefined && { marks }),
       ...(previous !== undefined && { previous }),
       ...(jobs !== undefined && { jobs }),
       ...(hasHealth && { state, ...(objects !== undefined && { objects }) }),
+      ...(hasTiming && { values, healthySince: formatTimestamp(healthySince(site, bundle) ?? now) }),
     })),
   }));
   return {
     kind: "FleetExport/v1",
     fleet,
     at: formatTimestamp(now),
+    ...(hasTiming && { timing: timingOf(snapshot) }),
     sites: sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
     versions: [...versions.values()],
+  };
+}
+
+function timingOf(snapshot: Snapshot): NonNullable<FleetExport["timing"]> {
+  const { paused, freezes = [] } = fleetPauseView(snapshot);
+  return {
+    isPaused: snapshot.restored !== undefined || paused?.by.some(({ isFreeze }) => isFreeze !== true) === true,
+    freezes: freezes.map(({ from, until }) => ({ from, until })),
+    completed: completions(snapshot).map(({ at, ...run }) => ({ ...run, at: formatTimestamp(at) })),
   };
 }

@@ -17,6 +17,7 @@ import { aboutSites, finishSentences, joinSentences, type Sentence } from "../ro
 import { crashesOfRun, crashViews } from "./crash-views.ts";
 import { brokenLater, excusedSentences, stepForBrokenWave, stepPastUnhealthySites } from "./gate-advice.ts";
 import { knownVersions } from "./known-versions.ts";
+import { type ForecastFacts, runForecast } from "./run-forecast.ts";
 import { conditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { forbidsLogs, getsOtherValuesOnResume } from "./version-traits.ts";
@@ -26,11 +27,13 @@ import { nextOpening } from "./window-openings.ts";
  * People read these fields of a run first, in this order: how healthy its sites are, what happened
  * and why, and what to do next.
  */
-type RunSummary = Pick<RunView, "health" | "words" | "sentences" | "unapproved" | "opensAt" | "crashes" | "next">;
+type RunSummary = Pick<
+  RunView,
+  "health" | "words" | "sentences" | "unapproved" | "opensAt" | "forecast" | "crashes" | "next"
+>;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
-export interface FleetFacts extends Pick<Snapshot, "now" | "bundles" | "runs" | "rollouts"> {
-  members: ReadonlyMap<string, FleetMember>;
+export interface FleetFacts extends ForecastFacts, Pick<Snapshot, "bundles" | "rollouts"> {
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
   crashes: readonly CrashesView[];
@@ -44,11 +47,8 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
   const context = conditionContext(snapshot);
   const compute = (member: FleetMember | undefined) => (member ? siteCondition(member, context).health : null);
   return {
+    ...snapshot,
     members,
-    now: snapshot.now,
-    bundles: snapshot.bundles,
-    runs: snapshot.runs,
-    rollouts: snapshot.rollouts,
     versions: knownVersions(snapshot),
     crashes: crashViews(snapshot),
     healthOf: (site) => {
@@ -67,6 +67,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const lacksValues = hasEnded && olderValues.length > 0;
   const health = runHealth(run, fleet);
   const opensAt = nextOpening(run, fleet.members, fleet.now);
+  const forecast = runForecast(seen, fleet);
   const unapproved = unapprovedSites(run);
   const crashes = crashesOfRun(run, fleet.crashes);
   const pausing = crashes.find(({ pausedRuns }) => pausedRuns.includes(run.id));
@@ -79,7 +80,6 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     brokenLater(status, run),
     ...excusedSentences(status, run, fleet.versions),
     aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),
-    opensAt !== null && `The next window opens at ${opensAt}`,
     describeStepBack(run, fleet),
     run.keepsVersions && "This run only brings new site records, and each site keeps its version",
     lacksValues && aboutSites(olderValues, (names) => `The newest values are not at ${names}`),
@@ -99,6 +99,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     sentences,
     ...(unapproved.length > 0 && { unapproved }),
     ...(opensAt !== null && { opensAt }),
+    ...(forecast !== null && { forecast }),
     ...(crashes.length > 0 && { crashes }),
     ...(next !== "" && { next }),
   };

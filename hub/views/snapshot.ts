@@ -77,6 +77,8 @@ export interface RunSnapshot extends AvailableVerbs {
   blockers?: readonly Blocker[];
   /** This is left out if no site prepares the run's version. */
   preview?: Preview;
+  /** Is set if `run` lacks sites that the person may not see. */
+  isPartial?: true;
 }
 
 /**

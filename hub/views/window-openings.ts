@@ -1,9 +1,9 @@
 import { nextOccurrence } from "../../shared/cron.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { formatTimestamp, type Labels } from "../../shared/documents/schema-types.ts";
+import { validCron } from "../common/waves/start-times.ts";
 import { timeZoneOf, ZONE_LABEL } from "../common/waves/time-zone.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import { validCron } from "../rollout/facts/windows.ts";
 import { isFinal, type Run } from "../rollout/model/run.ts";
 import { waitsForWindow } from "../rollout/status/run-status.ts";
 

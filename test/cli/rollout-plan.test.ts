@@ -67,7 +67,8 @@ test("the printed plan is the one that the hub makes", async () => {
     const args = await planArguments(before);
     const { code, out } = await skerry(...args, "--json");
     expect(code).toBe(0);
-    expect(JSON.parse(out.join("\n"))).toEqual(world.run("pos-1").run.plan);
+    const { forecast: _, ...plan } = JSON.parse(out.join("\n"));
+    expect(plan).toEqual(world.run("pos-1").run.plan);
     expect((await skerry(...args)).out).toContain("left out s-0: it is outside the signed scope of 1.0.0");
   } finally {
     await world.end();
@@ -191,6 +192,7 @@ test("the plan shows approvals, and warns of one that protects no site", async (
     "  then 2 people must approve wave lab",
     "wave rest (sites: 1): s-2",
     "  then 1 person must approve wave rest",
+    'The run needs an approval of wave "lab", so the time of its end is not known.',
   ]);
   expect(err).toEqual([
     "warning: the approval of wave rest protects no site: it is asked for after the last wave; to approve before rest, put `approve` on wave lab",

@@ -23,7 +23,9 @@ export async function show(hub: Pick<HubPort, "read">): Promise<Shown> {
   const snapshot = hub.read();
   const { sites } = siteList(snapshot, new Map(), { selector: {}, conditions: [], waiting: false, limit: 100 });
   return {
-    rollouts: Object.fromEntries(lastRuns(snapshot).map((run) => [run.rollout, runDetails(run, null).join("\n")])),
+    rollouts: Object.fromEntries(
+      lastRuns(snapshot).map((run) => [run.rollout, runDetails(run, null, snapshot.now).join("\n")]),
+    ),
     fleet: await printed(() => runFleetStatus(snapshot)),
     sites: await printed(() => printSites(output as CliContext, sites, undefined)),
   };
@@ -31,7 +33,7 @@ export async function show(hub: Pick<HubPort, "read">): Promise<Shown> {
 
 /** By rollout: the line of `skerry rollout watch`. */
 export function watch(snapshot: Snapshot): [rollout: string, line: string][] {
-  return lastRuns(snapshot).map((run) => [run.rollout, runLine(run)]);
+  return lastRuns(snapshot).map((run) => [run.rollout, runLine(run, snapshot.now)]);
 }
 
 /** What `skerry rollout ls` says of a file that starts no run. */

@@ -18,6 +18,7 @@ export async function main(args: string[]): Promise<void> {
       count: { type: "string", default: "3" },
       plant: { type: "string" },
       weeks: { type: "boolean" },
+      calm: { type: "boolean", default: false },
       twice: { type: "boolean", default: false },
     },
   });
@@ -31,7 +32,13 @@ export async function main(args: string[]): Promise<void> {
   let events = 0;
   let seconds = 0;
   for (let seed = first; seed < first + count; seed += 1) {
-    const story = { seed, sites, ...(planted && conditionsFor(planted)), ...(values.weeks && { weeks: true }) };
+    const story = {
+      seed,
+      sites,
+      calm: values.calm,
+      ...(planted && conditionsFor(planted)),
+      ...(values.weeks && { weeks: true }),
+    };
     const began = process.cpuUsage();
     const outcome = await simulate(story);
     seconds += secondsSince(began);
@@ -113,7 +120,7 @@ function secondsSince(began: NodeJS.CpuUsage): number {
 
 /** Plays the story again and prints the relevant lines of the trace. */
 async function show(story: SimulationOptions, outcome: Outcome, bug: PlantedBug | undefined): Promise<void> {
-  const { seed, sites, weeks } = story;
+  const { seed, sites, weeks, calm } = story;
   const again = await simulate({ ...story, traced: true });
   process.stdout.write(`seed ${seed}, ${again.sites} sites: ${outcome.violation?.message}\n`);
   if (again.digest !== outcome.digest)
@@ -123,8 +130,8 @@ async function show(story: SimulationOptions, outcome: Outcome, bug: PlantedBug 
   const wanted = again.lines.filter(({ text }) => about.length === 0 || names(text));
   for (const { at, text } of wanted.slice(-LINES))
     process.stdout.write(`  +${(at / 1000).toFixed(3)}s ${pertinent(text, about)}\n`);
-  const needed = await faultsNeeded(story, outcome);
-  const size = `${sites === undefined ? "" : ` --sites ${sites}`}${weeks === true ? " --weeks" : ""}`;
+  const needed = calm ? [] : await faultsNeeded(story, outcome);
+  const size = `${sites === undefined ? "" : ` --sites ${sites}`}${weeks === true ? " --weeks" : ""}${calm ? " --calm" : ""}`;
   const plantedToo = bug === undefined ? "" : ` --plant "${bug.name}"`;
   process.stdout.write(`  faults it needs: ${needed.join(", ") || "none"}\n`);
   process.stdout.write(`  replays with \`npm run sim -- --seed ${seed}${size}${plantedToo}\`\n`);

@@ -6,6 +6,7 @@ import type { VerifiedSiteRecord } from "../../shared/verify/site-record.ts";
 import { VERSION } from "../../shared/version.ts";
 import { inMemoryAgentStore } from "../support/agent-store.ts";
 import { line, NOW, signedRoot, siteDocument, trustedRoot } from "../support/fleet.ts";
+import { CalmStory } from "./calm-story.ts";
 import { checkFinalState } from "./checks/final-state.ts";
 import { checkFreshProof } from "./checks/fresh-proof.ts";
 import { compareWithFullStep } from "./checks/incremental-step.ts";
@@ -23,6 +24,7 @@ import { FLEET, GOOD_NETWORK, type SimContext } from "./sim-context.ts";
 import { SimCluster } from "./site/sim-cluster.ts";
 import { SimSite } from "./site/sim-site.ts";
 import { Story } from "./story.ts";
+import type { StoryContext } from "./story-context.ts";
 import { Trace } from "./trace.ts";
 import { behaviourOf, type Version } from "./versions.ts";
 
@@ -32,6 +34,8 @@ export interface SimulationOptions {
   sites?: number | undefined;
   /** Left out: random. */
   weeks?: boolean | undefined;
+  /** Plays a `CalmStory`. */
+  calm?: boolean;
   /** Faults that do not happen. */
   without?: ReadonlySet<string>;
   /** Faults and requests that happen more often. */
@@ -65,13 +69,14 @@ const siteKeys: PrivateKey[] = [];
 
 /** Plays one story to its end, or to the first violation. */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
-  const { seed, traced = false, without = new Set(), often = [], rollout = {} } = options;
+  const { seed, calm = false, traced = false, without = new Set(), often = [], rollout = {} } = options;
+  const isExact = calm && seed % 2 === 0;
   const random = new Random(seed);
   const queue = new EventQueue(NOW);
   const trace = new Trace(() => queue.now - NOW, traced);
   const now = () => queue.now;
   const isLongByChance = random.chance(0.1);
-  const stretch = (options.weeks ?? isLongByChance) ? WEEKS : 1;
+  const stretch = !calm && (options.weeks ?? isLongByChance) ? WEEKS : 1;
   const gone = new Set<string>();
   const machine = {
     boot: "boot-1",
@@ -89,14 +94,15 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const versions = new Map<string, Version>();
   const sites: SimSite[] = [];
   const addSite = () => {
-    const site = makeSite(context, sites.length, { repository, hosts, versions });
+    const site = makeSite(context, sites.length, { repository, hosts, versions, isInstant: isExact });
     sites.push(site);
     return site;
   };
   const count = options.sites ?? random.integer(3, stretch === 1 ? 24 : 8);
   for (let index = 0; index < count; index += 1) addSite();
   const settings = { without, often, rollout, requestCount: 0 };
-  const story = new Story({ context, hosts, backups, repository, versions, sites, addSite, ...settings });
+  const parts = { context, hosts, backups, repository, versions, sites, addSite, ...settings };
+  const story = calm ? new CalmStory(parts, isExact) : new Story(parts);
   let faults: unknown = null;
   const onFault = (error: unknown) => {
     faults ??= error;
@@ -129,7 +135,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
     }
     await setImmediate();
     if (faults !== null) throw faults;
-    if (checker.violation === null) checkFinalState({ context, disk, hosts, sites });
+    if (checker.violation === null && !calm) checkFinalState({ context, disk, hosts, sites });
   } catch (error) {
     const words = error instanceof Error ? (error.stack ?? error.message) : String(error);
     checker.violation ??= new Violation("noFault", words, []);
@@ -144,7 +150,12 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
 function makeSite(
   context: SimContext,
   index: number,
-  { repository, hosts, versions }: { repository: SimRepository; hosts: Hosts; versions: ReadonlyMap<string, Version> },
+  {
+    repository,
+    hosts,
+    versions,
+    isInstant,
+  }: Pick<StoryContext, "repository" | "hosts" | "versions"> & { isInstant: boolean },
 ): SimSite {
   const { random } = context;
   const id = `s-${index}`;
@@ -161,7 +172,7 @@ function makeSite(
   const record = siteDocument({ fleet: FLEET, id, labels, bundles: ["pos", "web"], reportKeys: [line(key)] });
   repository.sign(record);
   const clusters = new Map<string, SimCluster>();
-  const slowness = random.chance(0.1) ? 20 : 1;
+  const slowness = isInstant ? 0 : random.chance(0.1) ? 20 : 1;
   const clusterOf = (bundle: string) => {
     const cluster =
       clusters.get(bundle) ?? new SimCluster(random, (version, values) => behaviourOf(version, id, values));

@@ -1,9 +1,12 @@
 import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
 import { crashDetails } from "../../../hub/common/texts/crash-items.ts";
+import { forecastClause, forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
 import { formatCount, standingText } from "../../../hub/common/texts/labels.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
+import { atTime, formatTime } from "../../../hub/common/texts/time-text.ts";
 import { revertEffect, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import { formatExactDuration } from "../../../shared/format-duration.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { describeSuspension } from "../../../shared/messages/suspension.ts";
 import { formatTable } from "../../output/table.ts";
@@ -25,7 +28,12 @@ function standingLines(rollout: RolloutView): string[] {
   ];
 }
 
-export function runLine({ id, bundle, version, phase, words }: RunView): string {
+/** If the run has no time, its status already says what it waits for. */
+export function runLine(run: RunView, now: number): string {
+  return whatHappened(run) + (forecastClause(run, now) === null ? "" : ` ${forecastSentence(run, now)}`);
+}
+
+function whatHappened({ id, bundle, version, phase, words }: RunView): string {
   const beginsWithPhase = words.toLowerCase().startsWith(phase);
   return `${id} ${bundle} ${version} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
 }
@@ -34,11 +42,12 @@ export function runLine({ id, bundle, version, phase, words }: RunView): string 
  * Says how healthy the sites are, what happened, and what to do next. Older hubs send only what
  * happened.
  */
-function summaryLines(run: RunView): string[] {
+function summaryLines(run: RunView, now: number): string[] {
   const { id, bundle, version, phase, health, words, next } = run;
-  const head = health ? [`${id} ${bundle} ${version} ${phase}: ${describeHealth(health)}`, words] : [runLine(run)];
+  const head = health ? [`${id} ${bundle} ${version} ${phase}: ${describeHealth(health)}`, words] : [whatHappened(run)];
   return [
     ...head,
+    ...[forecastSentence(run, now) ?? []].flat(),
     ...reasonLines(run),
     ...(run.crashes ?? []).flatMap((each) => [crashDetails(each), ...(next?.includes(each.next) ? [] : [each.next])]),
     ...(run.inCommon ?? []).map((trait) => `in common: ${trait.words}`),
@@ -50,6 +59,7 @@ function summaryLines(run: RunView): string[] {
 export function runDetails(
   run: RunView,
   revert: RevertView | null,
+  now: number,
   dryRun: readonly string[] = [],
   rollout?: RolloutView,
 ): string[] {
@@ -60,13 +70,13 @@ export function runDetails(
     waveState(run, { state }),
     `${sites.length}`,
     outcomesText({ counts, sites }),
-    `${success} healthy for ${soakSeconds} s${approvals === undefined ? "" : `, then ${formatCount(approvals, "approval")}`}`,
+    `${success} healthy${soakSeconds === 0 ? "" : ` for ${formatExactDuration(soakSeconds)}`}${approvals === undefined ? "" : `, then ${formatCount(approvals, "approval")}`}`,
   ]);
   return [
-    ...summaryLines(run),
+    ...summaryLines(run, now),
     "",
     ...(rollout === undefined ? [] : standingLines(rollout)),
-    `started ${startedAt}, ${run.phase} since ${since}${run.back ? ", a return" : ""}`,
+    `started ${atTime(startedAt, now)}, ${run.phase} since ${formatTime(since, now)}${run.back ? ", a return" : ""}`,
     ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...(run.suspended ?? []).map(({ site, ...suspension }) => `${site}: ${describeSuspension(suspension)}`),

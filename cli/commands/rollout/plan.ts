@@ -2,11 +2,13 @@ import { basename } from "node:path";
 import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../../hub/common/contract/fleet-export.ts";
 import { openRolloutFile, withLocation } from "../../../hub/common/repository/open-rollout-file.ts";
+import { forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
 import { approvalsAfter, approvalWarnings } from "../../../hub/common/waves/approvals.ts";
 import { createPlan } from "../../../hub/common/waves/create-plan.ts";
 import { jobsOfDowngrades } from "../../../hub/common/waves/finished-jobs.ts";
 import { checkHubValues } from "../../../hub/common/waves/hub-values.ts";
 import type { Plan, Target } from "../../../hub/common/waves/plan.ts";
+import { planForecast, plannedTarget } from "../../../hub/common/waves/plan-forecast.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
@@ -14,7 +16,6 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
-import { hashValues } from "../../../shared/render/values-hash.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
@@ -26,7 +27,7 @@ const MAX_SITES_SHOWN = 12;
 
 export function rolloutPlanCommand(context: CliContext): Command {
   return new Command("plan")
-    .description("show which sites each wave of a rollout file would have")
+    .description("show which sites each wave of a rollout file would have, and when the run could end")
     .argument("<file>", "rollouts/<name>.yaml")
     .option("--fleet <export.json>", "saved answer of `GET /api/v1/fleet/export` (default: the hub is asked)")
     .option("--hub <url>", "address of the hub (default: $SKERRY_HUB)")
@@ -44,7 +45,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
         ...site,
         site: { report: { body: { items: runs } } },
       }));
-      const target = targetOf(spec, published);
+      const target = plannedTarget(spec, fleet);
       let plan: Plan;
       try {
         if (published?.variables !== undefined) checkHubValues(spec, published.variables);
@@ -53,11 +54,14 @@ export function rolloutPlanCommand(context: CliContext): Command {
         throw withLocation(error, where);
       }
       context.printNotes("warning", approvalWarnings(spec, plan));
-      if (options.json === true || wantsData(options.output)) return context.printData(plan);
+      const now = Math.max(context.now, Date.parse(fleet.at));
+      const forecast = planForecast(spec, target, plan, fleet, now);
+      if (options.json === true || wantsData(options.output)) return context.printData({ ...plan, forecast });
       const planned = new Set(plan.waves.flatMap(({ sites }) => sites));
       const sites = fleet.sites.filter(({ id }) => planned.has(id));
       context.print(
         ...planLines(plan, spec, published !== undefined),
+        forecastSentence({ forecast }, now) ?? [],
         ...(await plannedChanges(context.repo(), spec, { ...fleet, sites }, hub)),
         ...jobsOfDowngrades(plan, members, target, fleet.versions).map(
           ({ job, sites: count }) => `the rollback does not undo Job ${job} (sites: ${count})`,
@@ -89,32 +93,10 @@ async function readExport(path: string): Promise<FleetExport> {
     throw new AppError("malformed", "the export is not JSON", {
       where: basename(path),
       cause,
-      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope&health=true'`",
+      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope&health=true&timing=true'`",
     });
   }
   return validate(fleetExport, value, basename(path));
-}
-
-/** A version that is not published yet counts as newer than all others. */
-function targetOf(spec: Rollout, published: FleetExport["versions"][number] | undefined): Target {
-  const unpublished = {
-    digest: "0".repeat(64),
-    pair: [Number.MAX_SAFE_INTEGER, 1],
-    floor: [1, 1],
-  } satisfies Partial<Target>;
-  const { digest, pair, floor } = published ?? unpublished;
-  const { bundle, version, values: given } = spec;
-  const scope = published?.scope;
-  return {
-    bundle,
-    version,
-    digest,
-    pair: [...pair],
-    floor: [...floor],
-    given,
-    values: hashValues(given),
-    ...(scope && { scope }),
-  };
 }
 
 function planLines(

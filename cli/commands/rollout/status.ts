@@ -83,7 +83,7 @@ export function rolloutStatusCommand(context: CliContext): Command {
     const rollout = rollouts.find((each) => each.name === name);
     const { stable, candidate, behind, warnings } = rollout ?? {};
     if (wantsData(options.output)) context.printData({ ...run, return: revert, stable, candidate, behind, warnings });
-    else context.print(runDetails(run, revert, await dryRunResults(client, run), rollout));
+    else context.print(runDetails(run, revert, context.now, await dryRunResults(client, run), rollout));
     context.setExitCode(exitCodeOf(run));
   });
 }
@@ -108,10 +108,13 @@ export async function watchRollout(
   const isLatest = (options.run ?? options.version ?? options.commit) === undefined;
   const readRun = isLatest ? () => findNextRun(client, name) : runReader(client, name, options);
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
+  const began = performance.now();
   for (let printed = ""; ; ) {
     const run = await readRun();
-    const shown = wantsData(options.output) ? JSON.stringify(run) : statusLine(run);
-    if (shown !== printed) printStatus(context, run, options);
+    // A watch can last for days, and "tomorrow" must stay true.
+    const now = context.now + performance.now() - began;
+    const shown = wantsData(options.output) ? JSON.stringify(run) : statusLine(run, now);
+    if (shown !== printed) printStatus({ ...context, now }, run, options);
     printed = shown;
     const code = typeof run === "string" ? IN_PROGRESS : exitCodeOf(run);
     context.setExitCode(code);
@@ -157,11 +160,11 @@ function withCause(run: RunView | string, { unread }: RolloutList): RunView | st
 
 function printStatus(context: CliContext, run: RunView | string, options: OutputOption): void {
   if (wantsData(options.output)) context.printRecord(typeof run === "string" ? { words: run } : run);
-  else context.print(statusLine(run));
+  else context.print(statusLine(run, context.now));
 }
 
-function statusLine(run: RunView | string): string {
-  return typeof run === "string" ? run : runLine(run);
+function statusLine(run: RunView | string, now: number): string {
+  return typeof run === "string" ? run : runLine(run, now);
 }
 
 /** Returns the latest run, or a message if the hub still waits for the version of a newer run. */

@@ -63,7 +63,7 @@ export function rolloutVerbCommands(context: CliContext): Command {
       const changed = await client.runVerb(run, verb, body).catch(explainOldHub);
       if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
       if (wantsData(output)) context.printData(changed);
-      else context.print(runLine(changed));
+      else context.print(runLine(changed, context.now));
     });
   }
   return group;

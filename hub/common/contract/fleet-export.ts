@@ -8,6 +8,7 @@ import {
   shortDigest,
   siteId,
   timestamp,
+  valuesHash,
   variableName,
   version,
   versionOrder,
@@ -23,6 +24,19 @@ export const fleetExport = z.strictObject({
   kind: z.literal("FleetExport/v1"),
   fleet: dnsLabel,
   at: timestamp,
+  /**
+   * Holds what decides when a run can go on. The hub sends this field, and the others that refer to
+   * it, only for `?timing=true`, because `skerry` before 0.8.0 refuses them.
+   */
+  timing: z.optional(
+    z.object({
+      /** Is true if runs wait for a person, because the fleet is paused or the hub was restored. */
+      isPaused: z.boolean(),
+      freezes: z.array(z.object({ from: timestamp, until: z.nullable(timestamp) })),
+      /** Lists the runs that have completed, oldest first. */
+      completed: z.array(z.object({ rollout: dnsLabel, digest: sha256, at: timestamp })),
+    }),
+  ),
   /** The sites are sorted by id. */
   sites: z.array(
     z.strictObject({
@@ -35,6 +49,8 @@ export const fleetExport = z.strictObject({
       sets: z.optional(z.record(dnsLabel, z.array(variableName))),
       /** Says why the site gets no new assignments. */
       barred: z.optional(z.string()),
+      /** Is set if the site is offline or held. See `timing`. */
+      isAbsent: z.optional(z.literal(true)),
       /**
        * Lists what the site runs. `marks` holds the highest version order that the site has had,
        * and the lowest that it may still run.
@@ -53,6 +69,9 @@ export const fleetExport = z.strictObject({
            */
           state: z.optional(z.enum(REPORTED_STATES)),
           objects: z.optional(z.strictObject({ total: count, healthy: count, drifted: count })),
+          /** These two show whether the site has already soaked a version. See `timing`. */
+          values: z.optional(valuesHash),
+          healthySince: z.optional(timestamp),
         }),
       ),
     }),
@@ -70,6 +89,8 @@ export const fleetExport = z.strictObject({
       variables: z.optional(z.record(variableName, variableDeclaration)),
       /** The hub sends this only for `?with=scope`, because `skerry` before 0.4.0 refuses it. */
       scope: z.optional(bundleManifest.shape.scope),
+      /** The signed delays of the scope begin at this time. See `timing`. */
+      createdAt: z.optional(timestamp),
     }),
   ),
 });

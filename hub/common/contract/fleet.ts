@@ -22,6 +22,7 @@ import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { commonTrait, crashesView, siteCrashes } from "./crashes.ts";
 import { dependencyView } from "./dependencies.ts";
 import { factsView } from "./facts.ts";
+import { forecast } from "./forecast.ts";
 import { networkView, settingsView } from "./network.ts";
 import { note, outcome, ranJob, runStatus, sentenceView } from "./run-status.ts";
 import { behindView, standingView } from "./standing.ts";
@@ -346,6 +347,11 @@ export const runView = z.object({
   unapproved: z.exactOptional(z.array(siteId)),
   /** Says when the next window opens, if sites of the run wait for one. */
   opensAt: z.exactOptional(timestamp),
+  /**
+   * Says when the next wave can open and when the run can end. It is left out if the run opens no
+   * further wave, for a person who sees only some of its sites, and by hubs before 0.8.0.
+   */
+  forecast: z.exactOptional(forecast),
   /**
    * Describes the current health of the run's sites. It is left out for archived runs, and by hubs
    * before 0.5.0.

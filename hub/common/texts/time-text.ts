@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const NEAR_DAYS: Readonly<Record<number, string>> = { [-1]: "yesterday", 1: "tomorrow" };
 
-/** For a column, or after "since": `23:40`, `yesterday 21:31`, `2 Jan 08:00` or `2 Jan 2025 08:00`. */
+/** For a column, or after "since": `23:40`, `yesterday 21:31` or `2 Jan 08:00`. */
 export function formatTime(at: string, now: ReaderNow): string {
   if (now === null) return formatMinute(at);
   const { day, time } = dayAndTime(at, now);

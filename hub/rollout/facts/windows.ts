@@ -1,6 +1,7 @@
-import { type Cron, lastOccurrence, parseCron } from "../../../shared/cron.ts";
+import { lastOccurrence } from "../../../shared/cron.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
 import { durationMs, type Labels } from "../../../shared/documents/schema-types.ts";
+import { validCron } from "../../common/waves/start-times.ts";
 import { timeZoneOf, ZONE_LABEL } from "../../common/waves/time-zone.ts";
 
 /** Says which windows are open at one moment. */
@@ -56,10 +57,4 @@ export function windowsAt(windows: Rollout["windows"], now: number, last: Window
   const changedSince = (before: WindowStates | null) =>
     [...(before?.byZone ?? [])].filter(([zone, end]) => closesAt({ [ZONE_LABEL]: zone }) !== end).length > 0;
   return { closesAt, byZone, minute, changedSince };
-}
-
-export function validCron(text: string): Cron {
-  const cron = parseCron(text);
-  if (typeof cron === "string") throw new TypeError(`${text}: ${cron}`);
-  return cron;
 }

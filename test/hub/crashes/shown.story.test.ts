@@ -38,7 +38,7 @@ test("both statuses and the alert say it once, and name the way back", async () 
     },
   ]);
   expect(readFileSync(join(import.meta.dirname, "../../../docs/operate/crashes.md"), "utf8")).toContain(sentence);
-  const status = runDetails(lab.view("pos-2") as RunView, null).join("\n");
+  const status = runDetails(lab.view("pos-2") as RunView, null, 0).join("\n");
   expect([status.split(sentence).length, status.split(WAY_BACK).length]).toEqual([2, 2]);
   const alert = nextAlerts(NO_ALERTS, lab.alerts(), lab.clock.now()).alerts.find(({ kind }) => kind === "crashes");
   const context = { fleet: "shops", page: null, health: fleetHealth(lab.fleet().sites) };

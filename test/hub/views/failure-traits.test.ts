@@ -78,7 +78,8 @@ test("`rollout status` says it, and counts only the sites that the person may se
     shop(index, { region: index % 2 === 0 ? "north" : "south" }, index < 14 ? { kernel: OLD_KERNEL } : {}),
   );
   const snapshot = snapshotOf({ members, runs: [seen(runWith(members, (_, index) => index < 14))] });
-  const lines = (visible: typeof snapshot) => fleetView(visible).runs.flatMap((run) => runDetails(run, null));
+  const lines = (visible: typeof snapshot) =>
+    fleetView(visible).runs.flatMap((run) => runDetails(run, null, visible.now));
   expect(lines(snapshot)).toContain("in common: all 14 failed sites have kernel 5.15; none of the 312 others has");
   expect(lines(limitSnapshot(snapshot, [{ roles: ["viewer"], sites: { region: "south" } }]))).toContain(
     "in common: all 7 failed sites have kernel 5.15; none of the 156 others has",

@@ -75,7 +75,8 @@ test("a run that waits for windows says when the first one opens, and each site 
   for (const id of lab.sites.keys())
     lab.addSite(id, { [ZONE_LABEL]: id === "s-3" ? "Asia.Tokyo" : "Europe.Berlin" }, [], 2);
   await lab.release("1.1.0", { windows: [{ cron: "0 3 1 1 *", zone: "site", for: "1h" }] });
-  expect(lab.view("pos-2")?.words).toMatch(/sites wait for their window\..* opens at 2026-12-31T18:00:00Z\.$/);
+  expect(lab.view("pos-2")?.words).toMatch(/sites wait for their window\./);
+  expect(lab.view("pos-2")?.opensAt).toBe("2026-12-31T18:00:00Z");
   expect(lab.row("s-1")?.bundles[0]?.why).toContain("the window opens at 2027-01-01T02:00:00Z");
 });
 

@@ -20,6 +20,7 @@ export const INVARIANTS = {
     "only an emergency, a return or the first installation of a stable version starts outside the window of a site",
   evidence: "a site counts as healthy only by its own report about this version, values and record",
   proof: "the hub shows a site as healthy, and itself as well, only with fresh proof",
+  forecast: "no wave opens and no run ends before the time that people were told, nor a minute later at instant sites",
   told: "an accepted request of a person is stored",
   oneWave: "no site is in two waves",
   withdrawn: "a stopped run withdraws assignments that were not acknowledged",
