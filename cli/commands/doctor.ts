@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
 import { meView } from "../../hub/common/contract/verb.ts";
+import { SOON_MS } from "../../hub/common/findings/fleet-findings.ts";
 import { dependencyFinding, isTried, usedDependencies } from "../../hub/common/texts/dependency-text.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
@@ -12,7 +13,7 @@ import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
 import type { CliContext } from "../context.ts";
 import { fetchOrigin, openRepository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
-import { RENEW, SOON_MS } from "../inspect/ends-soon.ts";
+import { RENEW } from "../inspect/ends-soon.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
 import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";

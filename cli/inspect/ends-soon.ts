@@ -1,62 +1,60 @@
+import type { FindingView } from "../../hub/common/contract/finding.ts";
 import type { JoinBatchView } from "../../hub/common/contract/joins.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import type { Finding } from "../../hub/common/findings/causes.ts";
+import { endingCertificate, SOON_MS } from "../../hub/common/findings/fleet-findings.ts";
 
-const DAY_MS = 86_400_000;
-/** This is long enough to publish a root with a new certificate, and for most sites to fetch it. */
-export const SOON_MS = 21 * DAY_MS;
-const BACKUP_MS = 2 * DAY_MS;
 export const RENEW = "renew it; a pinned one needs a new root first";
 const BACK_UP = "run `skerry-hub backup` every day";
 
-export interface EndingSoon {
+interface Seen {
+  /** These are the findings of the hub. */
+  findings: readonly FindingView[];
+  batches: readonly JoinBatchView[];
+  /** Says when the certificate that is served at the hub's address expires. */
+  shown: number | null;
+}
+
+/** Finds what ends soon, and is not among the findings of the hub. All times are in ms. */
+export function endsSeenByClient({ findings, batches, shown }: Seen, now: number): Finding[] {
+  const isOfHub = ({ facts }: Finding): boolean =>
+    findings.some(
+      (each) => each.cause === "certificate-ends" && facts && "until" in facts && each.facts?.["until"] === facts.until,
+    );
+  const open = batches.filter(
+    ({ until, revoked, asked, limit, sites = limit }) => revoked === null && Date.parse(until) > now && asked < sites,
+  );
+  return [
+    ...endingCertificate("proxy", shown, now).filter((finding) => !isOfHub(finding)),
+    ...open
+      .filter(({ until }) => Date.parse(until) - now < SOON_MS)
+      .map(({ name, until }): Finding => ({ cause: "join-files-end", facts: { batch: name, until } })),
+  ];
+}
+
+interface EndingSoon {
   what: string;
   /** Says when the item expires, or when it expired. */
   until: string;
   fix: string;
 }
 
-/**
- * Lists what an operator has to renew soon. `metrics` is the hub's Prometheus output, or empty if
- * it has none. `shown` is the expiry of the certificate that is served at the hub's address.
- */
-export function endingSoon(
-  now: number,
-  batches: readonly JoinBatchView[],
-  metrics: string,
-  shown: number | null = null,
-): EndingSoon[] {
-  const certificate = valueOf(metrics, "skerry_hub_certificate_expiry_timestamp_seconds");
-  const certificates = Object.entries({
-    "the hub": certificate,
-    "the hub's proxy": shown === certificate ? null : shown,
-  });
-  const backup = valueOf(metrics, 'skerry_hub_last_success_timestamp_seconds{of="backup"}');
-  const open = batches.filter(
-    ({ until, revoked, asked, limit, sites = limit }) => revoked === null && Date.parse(until) > now && asked < sites,
-  );
-  return [
-    ...certificates.flatMap(([owner, until]) =>
-      until !== null && until - now < SOON_MS ? [{ what: `certificate of ${owner}`, until, fix: RENEW }] : [],
-    ),
-    ...(metrics.includes("\nskerry_hub_backup_missing 1")
-      ? [{ what: "the hub has no backup", until: now, fix: BACK_UP }]
-      : []),
-    ...(backup !== null && now - backup > BACKUP_MS
-      ? [{ what: "newest backup of the hub", until: backup, fix: BACK_UP }]
-      : []),
-    ...open
-      .filter(({ until }) => Date.parse(until) - now < SOON_MS)
-      .map(({ name, until }) => ({
-        what: `join files of ${name}`,
-        until: Date.parse(until),
-        fix: "create new ones if machines still have to join",
-      })),
-  ].map(({ until, ...rest }) => ({ ...rest, until: formatTimestamp(until) }));
-}
-
-/** Converts a metric from seconds to milliseconds. Returns null if the metric is missing. */
-function valueOf(metrics: string, name: string): number | null {
-  const line = metrics.split("\n").find((each) => each.startsWith(`${name} `));
-  const seconds = Number(line?.slice(name.length + 1).split(" ")[0]);
-  return line === undefined || Number.isNaN(seconds) ? null : seconds * 1000;
+/** Returns the entry of `ending` in the JSON of `fleet status`, or null for any other finding. */
+export function endingOf(view: FindingView, now: string): EndingSoon | null {
+  const finding = view as Finding;
+  switch (finding.cause) {
+    case "certificate-ends": {
+      const what = `certificate of the hub${finding.part === "proxy" ? "'s proxy" : ""}`;
+      return { what, until: finding.facts.until, fix: RENEW };
+    }
+    case "no-backup":
+      return { what: "the hub has no backup", until: now, fix: BACK_UP };
+    case "old-backup":
+      return { what: "newest backup of the hub", until: finding.since ?? now, fix: BACK_UP };
+    case "join-files-end": {
+      const { batch, until } = finding.facts;
+      return { what: `join files of ${batch}`, until, fix: "create new ones if machines still have to join" };
+    }
+    default:
+      return null;
+  }
 }

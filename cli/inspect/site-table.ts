@@ -1,12 +1,10 @@
+import type { FindingView } from "../../hub/common/contract/finding.ts";
 import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
-import { siteCrashText } from "../../hub/common/texts/crash-text.ts";
-import { CONDITION, CONNECTION } from "../../hub/common/texts/labels.ts";
-import { reconnectText } from "../../hub/common/texts/network-text.ts";
-import { causesOf } from "../../hub/common/texts/site-health.ts";
-import { isOwnCause } from "../../hub/common/texts/site-reason.ts";
-import { hasCrashes, shownCondition } from "../../hub/common/texts/site-warnings.ts";
-import { describeSuspension } from "../../shared/messages/suspension.ts";
+import { detailOf, siteRowOf } from "../../hub/common/findings/causes.ts";
+import { STATE_LABELS, shownState, worstFirst } from "../../hub/common/findings/site-state.ts";
+import { CONNECTION } from "../../hub/common/texts/labels.ts";
+import { formatTime, type ReaderNow } from "../../hub/common/texts/time-text.ts";
 import { formatCsv, type OutputFormat } from "../../shared/output/formats.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { CliContext } from "../context.ts";
@@ -17,7 +15,7 @@ import { toned } from "../output/tone.ts";
 export function printSites(context: CliContext, sites: readonly SiteRow[], format: OutputFormat | undefined): void {
   if (format === "csv") context.print(formatCsv(csvRows(sites)));
   else if (format === "json" || format === "yaml") context.printData(sites);
-  else context.printTable(withNames(format === "wide" ? wideRows(sites) : rowsOf(sites), sites));
+  else context.printTable(withNames((format === "wide" ? wideRows : rowsOf)(sites, context.now), sites));
 }
 
 /** Inserts the display names as the second column if any site has one. */
@@ -27,53 +25,40 @@ function withNames(rows: Cell[][], sites: readonly SiteRow[]): Cell[][] {
   return rows.map((row, index) => row.toSpliced(1, 0, names[index] ?? ""));
 }
 
-function rowsOf(sites: readonly SiteRow[]): Cell[][] {
-  const rows = sites.map((site): Cell[] => [
-    site.id,
-    toned(conditionOf(site), CONDITION[shownCondition(site)].tone),
-    bundlesOf(site),
-    problemsOf(site),
-  ]);
-  return [["SITE", "CONDITION", "BUNDLES", "WHY NOT"], ...rows];
+function rowsOf(sites: readonly SiteRow[], now: number): Cell[][] {
+  const rows = sites.map((site): Cell[] => [site.id, stateCell(site), bundlesOf(site), detailsOf(site, now) || "-"]);
+  return [["SITE", "STATE", "BUNDLES", "DETAILS"], ...rows];
 }
 
-/** Joins the condition and its remarks, like kubectl's `Ready,SchedulingDisabled`. */
-export function conditionOf(site: SiteView): string {
-  const remarks = [
-    shownCondition(site) === "unhealthy" && site.condition !== "unhealthy" && "unhealthy",
-    shownCondition(site) === "rolledBack" && "rolled-back",
-    shownCondition(site) === "refused" && "refused",
-    site.held !== null && site.cause?.code !== "cloned" && "held",
-    site.suspended !== undefined && "suspended",
-    hasCrashes(site) && "crashing",
-  ];
-  return [site.condition, ...remarks].filter(Boolean).join(",");
+export function stateCell(site: SiteView): Cell {
+  const { text, tone } = STATE_LABELS[shownState(site)];
+  return toned(text, tone);
 }
 
-function wideRows(sites: readonly SiteRow[]): Cell[][] {
+function wideRows(sites: readonly SiteRow[], now: number): Cell[][] {
   const facts = factColumns(WIDE_FACTS, sites);
   const rows = sites.map((site) => [
     site.id,
-    conditionOf(site),
+    stateCell(site),
     CONNECTION[site.connection],
-    site.lastHeard ?? "-",
+    site.lastHeard === null ? "-" : formatTime(site.lastHeard, now),
     site.agent ?? "-",
     ...facts.map(([, cell]) => (site.facts && cell(site.facts)) || "-"),
     labelsOf(site) || "-",
     bundlesOf(site),
-    problemsOf(site),
+    detailsOf(site, now) || "-",
   ]);
   return [
     [
       "SITE",
-      "CONDITION",
+      "STATE",
       "CONNECTION",
       "LAST HEARD",
       "AGENT",
       ...facts.map(([title]) => title),
       "LABELS",
       "BUNDLES",
-      "WHY NOT",
+      "DETAILS",
     ],
     ...rows,
   ];
@@ -97,17 +82,21 @@ function csvRows(sites: readonly SiteRow[]): string[][] {
     ...details.map((key) => site[key] ?? ""),
     ...labels.map((name) => ownValue(site.labels, name) ?? ""),
     ...bundles.map((name) => site.bundles.find(({ bundle }) => bundle === name)?.version ?? ""),
-    reasonsOf(site),
+    detailsOf(site, null, keepsFromDesiredState),
     ...facts.map(([, cell]) => (site.facts === undefined ? "" : cell(site.facts))),
+    STATE_LABELS[shownState(site)].text,
+    site.offlineSince ?? "",
   ]);
   const own = ["site", "condition", "connection", "last heard", "agent", ...details];
   const last = ["why not", ...facts.map(([title]) => title)];
+  // Many fleets have a label `state`, whose column must keep its title.
+  const added = ["site state", "offline since"];
   // Clashing titles get a prefix, so that a reader that finds columns by name never gets the wrong
   // one.
   const labelTitles = labels.map((name) => ([...own, ...last].includes(name) ? `label ${name}` : name));
   const taken = new Set([...own, ...last, ...labels]);
   const bundleTitles = bundles.map((name) => (taken.has(name) ? `bundle ${name}` : name));
-  return [[...own, ...labelTitles, ...bundleTitles, ...last], ...rows];
+  return [[...own, ...labelTitles, ...bundleTitles, ...last, ...added], ...rows];
 }
 
 export function labelsOf({ labels }: Pick<SiteRow, "labels">): string {
@@ -128,38 +117,44 @@ export function bundleText({ bundle, version, digest, wanted }: SiteRow["bundles
 }
 
 /** Warnings come first, because a narrow terminal cuts the end. */
-function problemsOf(site: SiteRow): string {
-  const reasons = reasonsOf(site);
-  const warnings = (site.facts?.warnings ?? []).map(({ message }) => message).filter((text) => !reasons.includes(text));
-  const reconnects = site.reconnectSeconds !== undefined && reconnectText(site.reconnectSeconds);
-  const crashes = hasCrashes(site) ? site.bundles.map(siteCrashText) : [];
-  return [...warnings, reconnects, reasons, ...crashes].filter(Boolean).join("; ") || "-";
-}
-
-/** Each reason starts with its bundle's name if the site has several bundles. */
-function reasonsOf(site: SiteRow): string {
-  const { bundles } = site;
+function detailsOf(site: SiteRow, now: ReaderNow, isWanted: (finding: FindingView) => boolean = isWorthALine): string {
+  const { bundles, findings = [] } = site;
+  const own = worstFirst(findings).filter((finding) => isWanted(finding) && !isToldByBundle(finding, site));
   const ofBundles = bundles.flatMap(({ bundle, why }) =>
     why === null ? [] : [bundles.length === 1 ? why : `${bundle}: ${why}`],
   );
-  const suspensions = (site.suspended ?? [])
-    .map(describeSuspension)
-    .filter((text) => !ofBundles.some((reason) => reason.includes(text)));
-  const cause = causeOf(site);
-  // A cause that also blocks the bundles, such as a copied disk, is named only once.
-  const reasons = cause === null ? ofBundles : [cause, ...ofBundles.map((reason) => reason.replace(`: ${cause}`, ""))];
-  const lacking = (site.behind ?? []).flatMap(({ bundle, message }) =>
-    bundles.some((each) => each.bundle === bundle) || cause?.includes(message) ? [] : message,
-  );
-  return [...reasons, ...lacking, ...suspensions].join("; ");
+  const details = (isFirst: boolean): string[] =>
+    own.filter((finding) => (finding.bundle === undefined) === isFirst).map((finding) => detailOf(finding, now));
+  return [...details(true), ...ofBundles, ...details(false)].join("; ");
 }
 
-/**
- * Says why the site is not healthy. Returns null if it is healthy, or if its bundles already say
- * why.
- */
-export function causeOf(site: SiteRow): string | null {
-  const isExplained = site.bundles.some(({ why }) => why !== null);
-  const unsaid = causesOf(site).filter((cause) => !isExplained || isOwnCause(cause) || cause.code === "node");
-  return unsaid.map(({ message }) => message).join("; ") || null;
+/** These findings are the same at most sites, so a list leaves them to `site show`. */
+function isWorthALine({ cause }: FindingView): boolean {
+  return cause !== "would-refuse" && cause !== "kept";
+}
+
+/** The released column `why not` of the CSV leaves out other remarks, such as a full disk. */
+function keepsFromDesiredState(finding: FindingView): boolean {
+  return isAboutVersion(finding) || finding.cause === "suspended";
+}
+
+function isAboutVersion(finding: FindingView): boolean {
+  return siteRowOf(finding).released !== undefined || finding.cause === "ahead" || finding.cause.startsWith("behind-");
+}
+
+/** The field `why` of a bundle knows the site's place in the run, and so says more. */
+export function isToldByBundle(finding: FindingView, { bundles, findings = [] }: SiteRow): boolean {
+  const explained = bundles.filter(({ bundle, why }) => why !== null && (finding.bundle ?? bundle) === bundle);
+  if (!siteRowOf(finding).delaysBundles) {
+    const isOfBundle =
+      finding.bundle !== undefined ||
+      ("message" in finding && !siteRowOf(finding).isOfAgent && finding.cause !== "node");
+    return isOfBundle && isAboutVersion(finding) && explained.length > 0;
+  }
+  // If the bundle has failed or is unhealthy, `why` is about that, and not about a delay.
+  const hasFault = (bundle: string): boolean =>
+    findings.some(
+      (each) => each.bundle === bundle && ["failed", "unhealthy"].includes(siteRowOf(each).released?.[0] ?? ""),
+    );
+  return explained.some(({ bundle }) => !hasFault(bundle));
 }

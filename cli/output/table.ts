@@ -50,6 +50,15 @@ export function formatDetails(rows: readonly (readonly Cell[])[], terminal?: Ter
   );
 }
 
+/** Formats a text behind a prefix. In a terminal, a long text continues below with an indent. */
+export function formatParagraph(prefix: string, cell: Cell, terminal?: Terminal): string[] {
+  const indent = prefix === "" ? "" : " ".repeat(displayWidth(prefix) + GAP);
+  const availableWidth = Math.max(MIN_WIDTH, (terminal?.columns ?? Number.POSITIVE_INFINITY) - indent.length);
+  return wrap(plainText(textOf(cell)), availableWidth).map((line, index) =>
+    colour(`${index === 0 ? prefix : indent}${line}`, cell, terminal),
+  );
+}
+
 /**
  * Returns the width of a text in terminal columns. An ideograph or an emoji takes two columns, and
  * a combining accent takes none.
@@ -88,7 +97,9 @@ function cutTo(text: string, width: number): string {
 
 function wrap(text: string, width: number): string[] {
   const lines = [""];
-  for (const word of text.split(" ")) {
+  // A command between backticks stays on one line if it fits, so that it can be copied.
+  const words = text.match(/(?:`[^`]*`|[^ ])+/g) ?? [];
+  for (const word of words.flatMap((each) => (displayWidth(each) > width ? each.split(" ") : each))) {
     const line = lines.at(-1) ?? "";
     const longer = line === "" ? word : `${line} ${word}`;
     if (line === "" || displayWidth(longer) <= width) lines[lines.length - 1] = longer;

@@ -1,5 +1,13 @@
 import { ownValue } from "../../shared/own-value.ts";
-import { ALERT_KINDS, type Alert, type AlertKind, type AlertPhase, type AlertState } from "../store/alert-state.ts";
+import { SITE_ROWS } from "../common/findings/causes.ts";
+import {
+  ALERT_KINDS,
+  type Alert,
+  type AlertKind,
+  type AlertPhase,
+  type AlertState,
+  type SharedKind,
+} from "../store/alert-state.ts";
 
 export interface Problem {
   /** Says when the problem began. If it is null, the time counts from when the hub first saw it. */
@@ -10,21 +18,24 @@ export interface Problem {
 }
 
 /** Holds all current problems, by kind and then by subject. */
-export type Problems = Readonly<Record<AlertKind, ReadonlyMap<string, Problem>>>;
+export type Problems = Readonly<
+  Record<SharedKind, ReadonlyMap<string, Problem>> & Partial<Record<AlertKind, ReadonlyMap<string, Problem>>>
+>;
 
 export const NO_ALERTS: AlertState = { alerts: [], pending: {} };
 
 /**
- * An alert of these kinds waits this long for further sites. The hub notices the sites behind one
+ * An alert about sites waits this long for further sites. The hub notices the sites behind one
  * outage over several minutes, and they should share one alert.
  */
+const SITES_GROUP_MS = 5 * 60_000;
 const GROUP_MS: Partial<Record<AlertKind, number>> = {
-  offline: 5 * 60_000,
-  stuck: 5 * 60_000,
-  node: 5 * 60_000,
-  disk: 5 * 60_000,
-  clock: 5 * 60_000,
-  kubeCertificate: 5 * 60_000,
+  offline: SITES_GROUP_MS,
+  stuck: SITES_GROUP_MS,
+  node: SITES_GROUP_MS,
+  disk: SITES_GROUP_MS,
+  clock: SITES_GROUP_MS,
+  kubeCertificate: SITES_GROUP_MS,
 };
 /**
  * An alert ends when at most this share of its subjects still has the problem, and none has
@@ -39,12 +50,12 @@ export function nextAlerts(state: AlertState, problems: Problems, now: number): 
   const pending: Partial<Record<AlertKind, Record<string, number>>> = {};
   for (const kind of ALERT_KINDS) {
     const told = new Set(alerts.flatMap((alert) => (isOpen(alert, kind) ? alert.subjects : [])));
-    const waiting = [...problems[kind]].flatMap(([subject, { since, afterMs, words }]) => {
+    const waiting = [...(problems[kind] ?? [])].flatMap(([subject, { since, afterMs, words }]) => {
       if (told.has(subject)) return [];
       const from = Math.min(since ?? ownValue(state.pending[kind], subject) ?? now, now);
       return [{ subject, words, from, dueAt: from + afterMs, isTimed: since === null }];
     });
-    const group = dueGroup(waiting, GROUP_MS[kind] ?? 0, now);
+    const group = dueGroup(waiting, GROUP_MS[kind] ?? (SITE_ROWS.has(kind) ? SITES_GROUP_MS : 0), now);
     if (group.length > 0) alerts.push(newAlert(kind, group, now));
     const grouped = new Set(group);
     const rest = waiting.filter((each) => each.isTimed && !grouped.has(each));
@@ -90,7 +101,7 @@ function isOpen(alert: Alert, kind: AlertKind): boolean {
 function progressOf(alert: Alert, problems: Problems, now: number): Alert[] {
   // A site that goes offline has not shown that it is no longer stuck.
   const isUnknown = (subject: string): boolean => alert.kind === "stuck" && problems.offline.has(subject);
-  const subjects = alert.subjects.filter((subject) => problems[alert.kind].has(subject) || isUnknown(subject));
+  const subjects = alert.subjects.filter((subject) => problems[alert.kind]?.has(subject) || isUnknown(subject));
   if (subjects.length === 0) return [{ ...alert, subjects, changedAt: now, endedAt: now }];
   const changedAt = subjects.length === alert.subjects.length ? alert.changedAt : now;
   const left = { ...alert, subjects, changedAt };

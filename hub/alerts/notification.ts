@@ -2,10 +2,11 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import type { DependencyName } from "../common/contract/dependencies.ts";
 import type { HealthCounts } from "../common/contract/fleet.ts";
+import { OWN_ALERTS, SITE_ROWS } from "../common/findings/causes.ts";
 import { DEPENDENCY_TEXT, type DependencyText } from "../common/texts/dependency-text.ts";
 import { RESTORED_ADVICE, RESTORED_TITLE } from "../common/texts/freeze-text.ts";
 import { describeHealth } from "../common/texts/site-health.ts";
-import type { Alert, AlertKind, AlertPhase } from "../store/alert-state.ts";
+import type { Alert, AlertKind, AlertPhase, SharedKind } from "../store/alert-state.ts";
 import { phaseOf } from "./next-alerts.ts";
 
 /**
@@ -36,7 +37,7 @@ export interface Notification {
 const SHOWN_SUBJECTS = 20;
 const MAX_LINE = 500;
 
-const TITLES: Readonly<Record<AlertKind, (first: string, total: number) => [open: string, ended: string]>> = {
+const TITLES: Readonly<Record<SharedKind, (first: string, total: number) => [open: string, ended: string]>> = {
   paused: (first, total) => about(first, total, "rollouts", "paused"),
   crashes: (first, total) => {
     const [what, verb] = total === 1 ? [first, "crashes"] : [`${total} versions`, "crash"];
@@ -77,7 +78,7 @@ function about(first: string, total: number, many: string, state: string): [stri
 }
 
 /** Says what to do about each kind of alert. For runs and versions, the alert's text does. */
-const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
+const NEXT_STEPS: Readonly<Record<SharedKind, string | null>> = {
   paused: null,
   crashes: null,
   restored: RESTORED_ADVICE,
@@ -93,6 +94,17 @@ const NEXT_STEPS: Readonly<Record<AlertKind, string | null>> = {
   kubeCertificate: "Renew the certificates. With k3s, restart k3s on each node, servers first.",
 };
 
+function textsOf(kind: AlertKind, first: string, total: number): { open: string; ended: string; next: string | null } {
+  const own = OWN_ALERTS.get(kind);
+  if (own === undefined) {
+    const [open, ended] = TITLES[kind as SharedKind](first, total);
+    return { open, ended, next: NEXT_STEPS[kind as SharedKind] };
+  }
+  const isOfSites = SITE_ROWS.has(kind);
+  const open = isOfSites ? `${own.title} at ${total === 1 ? first : `${total} sites`}` : own.title;
+  return { open, ended: `Resolved: ${open}`, next: isOfSites ? "To see what to do, run `skerry fleet status`." : null };
+}
+
 interface NotificationContext {
   fleet: string;
   page: string | null;
@@ -103,9 +115,8 @@ interface NotificationContext {
 export function notificationOf(alert: Alert, { fleet, page, health }: NotificationContext): Notification {
   const { id, kind, subjects, first, total, words, since, endedAt } = alert;
   const state = phaseOf(alert);
-  const [open, ended] = TITLES[kind](first, total);
+  const { open, ended, next } = textsOf(kind, first, total);
   const names = listFirst(subjects, SHOWN_SUBJECTS);
-  const next = NEXT_STEPS[kind];
   const lines = [
     describeHealth(health),
     // Only the hub puts line breaks into the text about a run. Other texts can come from a site.

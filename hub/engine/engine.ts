@@ -546,7 +546,7 @@ interface EngineOptions {
   state: EngineState;
   repository: PolledRepository;
   /** Returns the part of a snapshot that describes only this moment and is never stored. */
-  observe?(): Pick<Snapshot, "connected" | "dependencies">;
+  observe?(): Pick<Snapshot, "connected" | "dependencies" | "upkeep">;
   assignKey: PrivateKey;
   /** Says how long an assignment set is valid. */
   lifetimeMs: number;

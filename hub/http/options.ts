@@ -69,6 +69,8 @@ export interface ApiOptions extends ViewSources {
   hookSecret?: Credential;
   /** Returns the answer to a Prometheus scrape. Without this function, there is no `/metrics`. */
   metrics?: () => Promise<string>;
+  /** Reads what other processes may have written, such as a backup, before the fleet is shown. */
+  refresh?: () => Promise<unknown>;
   /** `skerry-hub doctor` sends this token to read the states of the dependencies. */
   doctorToken?: string;
   /** Without this, the hub answers no questions from an external broker. */

@@ -96,7 +96,10 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
       ? problemResponse("forbidden", "the mirror has all bundles and sites, and your role is limited to some")
       : mirrorFile(context, options);
   });
-  app.get("/api/v1/fleet", (context) => json(context, currentFleet(seenBy(context))));
+  app.get("/api/v1/fleet", async (context) => {
+    await options.refresh?.();
+    return json(context, currentFleet(seenBy(context)));
+  });
   app.get("/api/v1/fleet/export", (context) =>
     json(
       context,

@@ -1,13 +1,11 @@
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
 import type { CrashesView } from "../common/contract/crashes.ts";
 import { crashViews } from "../views/crash-views.ts";
-import { isCrashing } from "../views/site-crashes.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 
 const metric = metricsOf("skerry_hub");
 
 export function crashMetrics(snapshot: Snapshot): string[] {
-  const { members, now } = snapshot;
   // One version can be listed with several values, and a series must appear only once.
   const groups = [...Map.groupBy(crashViews(snapshot), (view) => `${view.bundle} ${view.version} ${view.verdict}`)];
   const sum = (countOf: (view: CrashesView) => number): Sample[] =>
@@ -15,9 +13,7 @@ export function crashMetrics(snapshot: Snapshot): string[] {
       const [bundle = "", version = "", verdict = ""] = key.split(" ");
       return [{ bundle, version, verdict }, views.reduce((all, view) => all + countOf(view), 0)];
     });
-  const crashing = members.filter((member) => isCrashing(member, now)).length;
   return [
-    metric("sites_crashing", "gauge", "Sites with a crash in the last day.", [[{}, crashing]]),
     metric(
       "version_crashes",
       "gauge",

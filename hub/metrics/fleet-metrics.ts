@@ -1,21 +1,17 @@
 import { SITE_OUTCOMES, type SiteOutcome } from "../../shared/documents/rollout.ts";
 import { TRANSPORTS } from "../../shared/messages/site-network.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
-import { MACHINE_WARNINGS } from "../common/contract/facts.ts";
-import { CONDITIONS, SITE_CAUSES, type Verdict } from "../common/contract/fleet.ts";
+import { type Verdict } from "../common/contract/fleet.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
 import { ROLLOUT_WARNINGS } from "../common/contract/standing.ts";
 import { judgeRun } from "../common/texts/verdict.ts";
-import { reconnectSeconds } from "../fleet/reconnects.ts";
-import { holdReason } from "../rollout/facts/evidence.ts";
 import { phaseSince } from "../rollout/gates/phase.ts";
 import type { ProgressMap } from "../rollout/model/progress-map.ts";
 import { versionNames } from "../views/known-versions.ts";
-import { conditionContext, siteCondition } from "../views/site-condition.ts";
-import { machineWarnings } from "../views/site-facts.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "../views/snapshot.ts";
 import { standingView } from "../views/standing-view.ts";
 import { crashMetrics } from "./crash-metrics.ts";
+import { findingMetrics } from "./finding-metrics.ts";
 import { increment } from "./increment.ts";
 
 export const metric = metricsOf("skerry_hub");
@@ -25,18 +21,10 @@ export const metric = metricsOf("skerry_hub");
  * can invent, because each new value would create a time series.
  */
 export function fleetMetrics(snapshot: Snapshot): string {
-  const counts = countSites(snapshot);
   const last = [...new Map(snapshot.runs.map((each) => [each.run.rollout, each])).values()];
   return [
-    metric("sites", "gauge", "Sites by condition.", counts.conditions),
-    metric("sites_not_healthy", "gauge", "Sites that are not healthy, by their first cause.", counts.causes),
-    metric("sites_with_cause", "gauge", "Sites that are not healthy, by each of their causes.", counts.allCauses),
-    metric("sites_unhealthy", "gauge", "Sites that count as unhealthy, for any cause.", [[{}, counts.unhealthy]]),
-    metric("sites_with_warning", "gauge", "Sites with a warning about their machines.", counts.warnings),
-    metric("sites_held", "gauge", "Sites where people hold updates back.", [[{}, counts.held]]),
-    metric("sites_suspended", "gauge", "Sites with a suspended bundle.", [[{}, counts.suspended]]),
-    metric("sites_withheld", "gauge", "Sites whose sources may withhold updates.", [[{}, counts.withheld]]),
-    metric("bundle_sites", "gauge", "Sites by the version that they run.", counts.versions),
+    ...findingMetrics(snapshot),
+    metric("bundle_sites", "gauge", "Sites by the version that they run.", countVersions(snapshot)),
     ...crashMetrics(snapshot),
     ...networkMetrics(snapshot),
     ...rolloutMetrics(last),
@@ -44,20 +32,15 @@ export function fleetMetrics(snapshot: Snapshot): string {
   ].join("");
 }
 
-function networkMetrics({ members, now }: Snapshot): string[] {
+function networkMetrics({ members }: Snapshot): string[] {
   const counts = new Map<string, number>(TRANSPORTS.map((transport) => [transport, 0]));
-  let reconnecting = 0;
   for (const { site, retired } of members) {
     if (retired) continue;
     const network = site.report?.body.network;
     if (network !== undefined) increment(counts, network.transport);
-    if (reconnectSeconds(site, now) !== null) reconnecting += 1;
   }
   const transports = [...counts].map(([transport, count]): Sample => [{ transport }, count]);
-  return [
-    metric("sites_by_transport", "gauge", "Sites by the transport that they reported last.", transports),
-    metric("sites_reconnecting", "gauge", "Sites that reconnect all the time.", [[{}, reconnecting]]),
-  ];
+  return [metric("sites_by_transport", "gauge", "Sites by the transport that they reported last.", transports)];
 }
 
 function standingMetrics(snapshot: Snapshot): string[] {
@@ -131,48 +114,21 @@ function waitReason(status: RunStatus): string | null {
   }
 }
 
-function countSites(snapshot: Snapshot) {
-  const context = conditionContext(snapshot);
+function countVersions(snapshot: Snapshot): Sample[] {
   const names = versionNames(snapshot);
   const known = new Set([...snapshot.bundles.keys(), ...allRuns(snapshot).map(({ target }) => target.bundle)]);
-  const conditions = new Map<string, number>(CONDITIONS.map((condition) => [condition, 0]));
-  const causes = new Map<string, number>(SITE_CAUSES.map((cause) => [cause, 0]));
-  const allCauses = new Map(causes);
-  const warnings = new Map<string, number>(MACHINE_WARNINGS.map((code) => [code, 0]));
   const versions = new Map<string, Map<string, number>>();
-  let [held, suspended, withheld, unhealthy] = [0, 0, 0, 0];
-  for (const member of snapshot.members) {
-    const { condition, cause, causes: found, health } = siteCondition(member, context);
-    increment(conditions, condition);
-    if (cause !== null) increment(causes, cause.code);
-    for (const code of new Set(found.map((each) => each.code))) increment(allCauses, code);
-    if (health === "unhealthy") unhealthy += 1;
-    for (const { code } of machineWarnings(member, snapshot.now)) increment(warnings, code);
-    if (holdReason(member.site) !== null) held += 1;
-    const body = member.site.report?.body;
-    if (body === undefined) continue;
-    if (body.suspended !== undefined) suspended += 1;
-    if (body.withheld !== undefined) withheld += 1;
-    for (const { bundle, digest } of body.items) {
+  for (const { site } of snapshot.members) {
+    for (const { bundle, digest } of site.report?.body.items ?? []) {
       if (!known.has(bundle)) continue;
       const counts = versions.get(bundle) ?? new Map<string, number>();
       increment(counts, names.get(digest) ?? "unknown");
       versions.set(bundle, counts);
     }
   }
-  return {
-    conditions: [...conditions].map(([state, count]): Sample => [{ state }, count]),
-    causes: [...causes].map(([cause, count]): Sample => [{ cause }, count]),
-    allCauses: [...allCauses].map(([cause, count]): Sample => [{ cause }, count]),
-    unhealthy,
-    warnings: [...warnings].map(([of, count]): Sample => [{ of }, count]),
-    versions: [...versions].flatMap(([bundle, counts]) =>
-      [...counts].map(([version, count]): Sample => [{ bundle, version }, count]),
-    ),
-    held,
-    suspended,
-    withheld,
-  };
+  return [...versions].flatMap(([bundle, counts]) =>
+    [...counts].map(([version, count]): Sample => [{ bundle, version }, count]),
+  );
 }
 
 /** The progress of a run is immutable, so an unchanged run is counted only once. */

@@ -1,6 +1,8 @@
 import { stat } from "node:fs/promises";
+import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
+import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import { databaseFile, type HubConfig } from "../config.ts";
 import type { MetricsSources } from "../metrics/hub-metrics.ts";
 import type { Store } from "../store/store.ts";
@@ -8,6 +10,8 @@ import type { ServerCertificate } from "../tls/server-certificate.ts";
 
 /** The wait is short, so that metrics and alerts keep working while PostgreSQL is unreachable. */
 const BACKUP_WAIT_MS = 1_000;
+/** Another process makes the backups, so an open page learns of one after this time. */
+const BACKUP_KNOWN_MS = 60_000;
 
 interface HealthParts {
   store: Pick<Store, "newestBackupAt">;
@@ -15,7 +19,10 @@ interface HealthParts {
   clock: Clock;
 }
 
-type Health = Pick<MetricsSources, "databaseSize" | "backupAt" | "certificateEndsAt">;
+interface Health extends Pick<MetricsSources, "databaseSize" | "backupAt" | "certificateEndsAt"> {
+  /** Returns what was known at the last call of `backupAt`, and repeats that call now and then. */
+  upkeep(): Upkeep;
+}
 
 /**
  * Reports the database's size, the last backup and the certificate's expiry. PostgreSQL reports its
@@ -29,21 +36,27 @@ export function hubHealth(config: HubConfig, { store, certificate, clock }: Heal
       (found) => found.size,
       () => 0,
     );
-  return {
-    databaseSize: async () => (isServer ? null : (await size(file)) + (await size(`${file}-wal`))),
-    backupAt: config.store?.externalBackups === true ? async () => undefined : lastKnownBackup(store, clock),
-    certificateEndsAt: () => certificate?.facts.endsAt ?? null,
-  };
-}
-
-function lastKnownBackup(store: HealthParts["store"], clock: Clock): () => Promise<number | null> {
-  let known: number | null = null;
-  return async () => {
+  const certificateEndsAt = (): number | null => certificate?.facts.endsAt ?? null;
+  const backupMs = config.alerts && durationMs(config.alerts.backup);
+  let known: number | null | undefined;
+  let askedAt = Number.NEGATIVE_INFINITY;
+  const backupAt = async (): Promise<number | null | undefined> => {
+    if (config.store?.externalBackups === true) return undefined;
+    askedAt = clock.monotonic();
     const read = store.newestBackupAt().then(
       (at) => void (known = at),
       () => {},
     );
     await withTimeout(read, { clock, ms: BACKUP_WAIT_MS, whenLate: () => {} });
     return known;
+  };
+  return {
+    databaseSize: async () => (isServer ? null : (await size(file)) + (await size(`${file}-wal`))),
+    backupAt,
+    certificateEndsAt,
+    upkeep: () => {
+      if (clock.monotonic() - askedAt > BACKUP_KNOWN_MS) void backupAt();
+      return { backupAt: known, backupMs, certificateEndsAt: certificateEndsAt() };
+    },
   };
 }

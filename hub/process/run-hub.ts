@@ -146,6 +146,7 @@ export async function runHub(
       observe: () => ({
         connected: bus.connections(),
         dependencies: dependencyStates(dependencyFacts(), clock.now()),
+        upkeep: health.upkeep(),
       }),
       assignKey,
       lifetimeMs: durationMs(config.assignmentsExpire),
@@ -176,6 +177,7 @@ export async function runHub(
     });
     const certificate = tls && serverCertificate(tls, config.dataDir, environment);
     if (certificate !== undefined) cleanups.push(async () => certificate.close());
+    const health = hubHealth(config, { store, certificate, clock });
     const isLeading = () => leaderLease.isValid();
     const bus = await openBroker(config, {
       isLeading,
@@ -208,7 +210,7 @@ export async function runHub(
       read: () => engine.read(),
       connections: () => bus.connections(),
       counters,
-      ...hubHealth(config, { store, certificate, clock }),
+      ...health,
     };
     const metrics = () => hubMetrics(sources);
     const api = await apiServer({
@@ -230,6 +232,7 @@ export async function runHub(
       onMirrorRequest: (path) => served.onRequest(path),
       audit: (entry) => leaderLease.commit("images", { audit: [entry] }),
       metrics,
+      refresh: health.backupAt,
       ...(tls &&
         certificate && {
           https: {

@@ -34,8 +34,8 @@ export async function startAlerts(
     stored,
     receivers: await receiversOf(config, { clock: environment.clock, proxy: process.env }),
     problems: async () => {
-      const health = { backupAt: await backupAt(), refusals: counters.lastRefusals };
-      return problemsOf(read(), health, times);
+      await backupAt();
+      return problemsOf(read(), counters.lastRefusals, times);
     },
     health: () => {
       const { members, healthOf } = fleetFacts(read());

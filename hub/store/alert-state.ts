@@ -1,5 +1,7 @@
 import { DEPENDENCIES } from "../common/contract/dependencies.ts";
-export const ALERT_KINDS = [
+import { type Cause, OWN_ALERTS } from "../common/findings/causes.ts";
+
+const SHARED_KINDS = [
   "paused",
   "crashes",
   "restored",
@@ -14,7 +16,11 @@ export const ALERT_KINDS = [
   "clock",
   "kubeCertificate",
 ] as const;
-export type AlertKind = (typeof ALERT_KINDS)[number];
+export type SharedKind = (typeof SHARED_KINDS)[number];
+
+/** A cause with an alert of its own is a kind, too. */
+export type AlertKind = SharedKind | Cause;
+export const ALERT_KINDS = [...SHARED_KINDS, ...OWN_ALERTS.keys()] as readonly AlertKind[];
 
 /** A problem that people are notified of once when it begins, and once when it ends. */
 export interface Alert {

@@ -1,13 +1,13 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BehindView } from "../common/contract/standing.ts";
-import { BEHIND_TEXT } from "../common/texts/behind-reasons.ts";
-import { NOT_MISSING } from "../common/texts/site-reason.ts";
+import { type Lag, lagAdvice } from "../common/findings/behind-causes.ts";
+import { detailOf, type Finding } from "../common/findings/causes.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
-import type { Behind, BehindReason, Standing } from "../rollout/status/standing.ts";
+import type { BehindReason, Standing } from "../rollout/status/standing.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { knownVersions } from "./known-versions.ts";
 import type { Snapshot } from "./snapshot.ts";
@@ -38,14 +38,17 @@ export function laggingRollouts(snapshot: Snapshot): LaggingRollout[] {
     });
 }
 
-/** Returns an entry for each bundle in which the site is behind. */
+type LagFinding = Extract<Finding, { cause: `behind-${string}` }>;
+
+/** This released field of the API has an entry for each bundle in which the site is behind. */
 export function behindViews(member: FleetMember, rollouts: readonly LaggingRollout[]): BehindView[] {
-  const views: BehindView[] = [];
-  for (const rollout of rollouts) {
-    const behind = rollout.behind.get(member.id);
-    if (behind !== undefined) views.push(behindView(member, behind, rollout));
-  }
-  return views;
+  return rollouts.flatMap((lagging) => {
+    const [behind, lag] = [lagging.behind.get(member.id), lagOf(member, lagging)];
+    if (behind === undefined || lag === null) return [];
+    const [{ rollout, bundle }, next] = [lagging, lagAdvice(lag) ?? null];
+    const [message, { opensAt }] = [detailOf(lag, null), lag.facts];
+    return { rollout, bundle, reason: behind.reason, message, needsPerson: next !== null, next, opensAt };
+  });
 }
 
 /**
@@ -59,25 +62,34 @@ export function assignedBundles({ site, assigned }: FleetMember): string[] {
   );
 }
 
-/** Explains that the site neither runs nor has been assigned a bundle that has a stable version. */
-export function missingBundle(member: FleetMember, rollout: LaggingRollout): BehindView | null {
-  const behind = rollout.stable === null ? undefined : rollout.behind.get(member.id);
-  if (behind === undefined || NOT_MISSING.has(behind.reason)) return null;
+/** With these reasons, a person has chosen that the site has no version, or it is owed none yet. */
+const NOT_MISSING: ReadonlySet<BehindReason> = new Set(["skipped", "held", "no-stable"]);
+
+/** Finds that the site neither runs nor has been assigned a bundle that has a stable version. */
+export function missingBundle(member: FleetMember, rollout: LaggingRollout): Finding | null {
+  const lag = rollout.stable === null ? null : lagOf(member, rollout);
+  if (lag === null || NOT_MISSING.has(lag.facts.reason)) return null;
   const hasIt = assignedBundles(member).includes(rollout.bundle) || itemOf(member.site, rollout.bundle) !== undefined;
-  return hasIt ? null : behindView(member, behind, rollout);
+  return hasIt ? null : { ...lag, cause: lagAdvice(lag) === undefined ? "first-version" : "missing" };
 }
 
-function behindView(member: FleetMember, { reason, why }: Behind, lagging: LaggingRollout): BehindView {
+/** Returns null if the site is not behind in this rollout. */
+export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding | null {
+  const behind = lagging.behind.get(member.id);
+  if (behind === undefined) return null;
   const { rollout, bundle, candidate } = lagging;
-  const wanted = wantedVersion(member, reason, lagging);
-  const opensAt = reason === "window" ? lagging.opensAt(member.labels) : null;
-  const facts = { site: member.id, rollout, candidate: candidate?.target.version ?? "", opensAt };
-  const isAway = (reason === "updating" || reason === "rolling-back") && member.site.presence === "offline";
-  const { cause, next } = BEHIND_TEXT[isAway ? "offline" : reason];
+  const wanted = wantedVersion(member, behind.reason, lagging);
+  const isMoving = behind.reason === "updating" || behind.reason === "rolling-back";
+  const reason = isMoving && member.site.presence === "offline" ? "offline" : behind.reason;
   const mayHaveFailed = wanted !== undefined && (reason === "failed" || reason === "not-ready");
-  const detail = why ?? (mayHaveFailed ? siteExplanation(member, bundle, shortenDigest(wanted.digest)) : null);
-  const message = `${difference(member, wanted, lagging)}, because ${cause(facts)}${detail === null ? "" : `: ${detail}`}`;
-  return { rollout, bundle, reason, message, needsPerson: next !== undefined, next: next?.(facts) ?? null, opensAt };
+  const words = behind.why ?? (mayHaveFailed ? siteExplanation(member, bundle, shortenDigest(wanted.digest)) : null);
+  const facts = {
+    reason,
+    ...difference(member, wanted, lagging),
+    candidate: candidate?.target.version ?? "",
+    opensAt: reason === "window" ? lagging.opensAt(member.labels) : null,
+  };
+  return { cause: `behind-${reason}`, site: member.id, rollout, bundle, words: words ?? undefined, facts };
 }
 
 function wantedVersion(
@@ -95,13 +107,12 @@ function difference(
   { site }: FleetMember,
   wanted: Target | undefined,
   { bundle, nameOf, removals }: LaggingRollout,
-): string {
+): Pick<Lag, "runs" | "wanted" | "removes"> {
   const item = itemOf(site, bundle);
   if (item === undefined || (removals.has(item.digest) && !wanted?.removes))
-    return `lacks the bundle ${bundle}${wanted === undefined ? "" : ` ${wanted.version}`}`;
-  const runs = `runs ${bundle} ${nameOf(item.digest)}`;
-  if (wanted === undefined || versionKey(wanted) === versionKey(item)) return runs;
-  return wanted.digest.startsWith(item.digest)
-    ? `${runs} with other values than its rollout`
-    : `${runs} instead of ${wanted.version}`;
+    return { runs: null, wanted: wanted?.version ?? null };
+  const runs = nameOf(item.digest);
+  if (wanted === undefined || versionKey(wanted) === versionKey(item)) return { runs, wanted: null };
+  if (wanted.digest.startsWith(item.digest)) return { runs, wanted: runs };
+  return { runs, wanted: wanted.version, ...(wanted.removes && { removes: true }) };
 }

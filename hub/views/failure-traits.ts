@@ -4,7 +4,7 @@ import type { FleetMember } from "../fleet/site.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import { type CommonTrait, commonTraits, type SiteResult, type Trait } from "./common-traits.ts";
-import { diskProblem, nodeProblem } from "./site-facts.ts";
+import { fullDisks, troubledNodes } from "./site-facts.ts";
 
 /**
  * Node facts are compared only if at least this share of the sites reports them. Otherwise, the
@@ -52,8 +52,8 @@ function traitsOf({ labels, site }: FleetMember, usesFacts: boolean): Trait[] {
   if (!usesFacts || facts === undefined) return traits;
   for (const [kind, valuesOf] of NODE_VALUES)
     for (const value of new Set(facts.nodes.flatMap(valuesOf))) if (value !== "") traits.push([kind, value]);
-  if (nodeProblem(facts) !== null) traits.push(["a node that is not ready or under pressure", ""]);
-  if (diskProblem(facts) !== null) traits.push(["a nearly full disk", ""]);
+  if (troubledNodes(facts).length > 0) traits.push(["a node that is not ready or under pressure", ""]);
+  if (fullDisks(facts).length > 0) traits.push(["a nearly full disk", ""]);
   return traits;
 }
 

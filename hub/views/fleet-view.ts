@@ -2,13 +2,14 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { DependencyName, DependencyView } from "../common/contract/dependencies.ts";
 import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "../common/contract/fleet.ts";
+import { healthOfState, shownState } from "../common/findings/site-state.ts";
 import { dependencyText } from "../common/texts/dependency-text.ts";
-import { healthOf } from "../common/texts/site-health.ts";
 import type { JoinPort } from "../joins/join-port.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { hasEnded, isFinal } from "../rollout/model/run.ts";
 import type { StoredEvent } from "../store/store.ts";
 import { crashViews } from "./crash-views.ts";
+import { hubFindings } from "./findings/hub-findings.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
 import { fleetFacts } from "./run-summary.ts";
 import { archivedRunView, runView } from "./run-view.ts";
@@ -50,7 +51,7 @@ export function fleetView(
   const images = runningImages(snapshot);
   const crashes = crashViews(snapshot);
   const sites = members.map((member) => viewOf(member, context));
-  const health = new Map(sites.map((site) => [site.id, healthOf(site, site.bundles)]));
+  const health = new Map(sites.map((site) => [site.id, healthOfState(shownState(site), site.bundles)]));
   return {
     fleet,
     now: formatTimestamp(now),
@@ -63,6 +64,7 @@ export function fleetView(
     ),
     rollouts: rollouts.filter(({ name }) => !removed.has(name)),
     ...(Object.keys(images).length > 0 && { images }),
+    findings: hubFindings(snapshot, rollouts),
     ...(crashes.length > 0 && { crashes }),
     dependencies,
     problems: dependencies.flatMap(({ name, state, message }) => (state === "failed" ? { code: name, message } : [])),
@@ -72,11 +74,12 @@ export function fleetView(
 }
 
 export function dependencyViews({ dependencies = [] }: Snapshot): DependencyView[] {
-  return dependencies.map(({ name, state, message, untried }) => ({
+  return dependencies.map(({ name, state, message, untried, readAt }) => ({
     name,
     state,
     message,
     ...(untried && { untried }),
+    ...(readAt !== undefined && { readAt }),
   }));
 }
 

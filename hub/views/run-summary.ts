@@ -2,6 +2,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { CrashesView } from "../common/contract/crashes.ts";
 import type { HealthCounts, RunView } from "../common/contract/fleet.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import { healthOfState } from "../common/findings/site-state.ts";
 import { hasNotStarted } from "../common/texts/code-text.ts";
 import { countHealth, type Health } from "../common/texts/site-health.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
@@ -15,10 +16,11 @@ import { describePause, describeRevert, stepAfterPause } from "../rollout/status
 import { describeSuccessor, type StatusDetails, statusSentences } from "../rollout/status/run-status.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/status/sentences.ts";
 import { crashesOfRun, crashViews } from "./crash-views.ts";
+import { fleetContext } from "./findings/detector.ts";
+import { siteFindings } from "./findings/site-findings.ts";
 import { brokenLater, excusedSentences, stepForBrokenWave, stepPastUnhealthySites } from "./gate-advice.ts";
 import { knownVersions } from "./known-versions.ts";
 import { type ForecastFacts, runForecast } from "./run-forecast.ts";
-import { conditionContext, siteCondition } from "./site-condition.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { forbidsLogs, getsOtherValuesOnResume } from "./version-traits.ts";
 import { nextOpening } from "./window-openings.ts";
@@ -44,8 +46,9 @@ export interface FleetFacts extends ForecastFacts, Pick<Snapshot, "bundles" | "r
 /** `known` has the health of sites that the caller has computed already. */
 export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | null>()): FleetFacts {
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
-  const context = conditionContext(snapshot);
-  const compute = (member: FleetMember | undefined) => (member ? siteCondition(member, context).health : null);
+  const context = fleetContext(snapshot);
+  const compute = (member: FleetMember | undefined) =>
+    member ? healthOfState(siteFindings(member, context).state, member.site.report?.body.items ?? []) : null;
   return {
     ...snapshot,
     members,

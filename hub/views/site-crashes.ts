@@ -25,17 +25,6 @@ export function siteCrashesView(
   return { total, lastDay: recent.crashes, last: { ...crash, at, ...(version && { version }) } };
 }
 
-/** Whether a version that the site runs has crashed there in the last day. */
-export function isCrashing({ site, retired }: FleetMember, now: number, bundle?: string): boolean {
-  return (site.report?.body.items ?? []).some(
-    (item) =>
-      retired !== true &&
-      (bundle ?? item.bundle) === item.bundle &&
-      (item.crashes?.day.crashes ?? 0) > 0 &&
-      presentCrashes(site, item, now)?.recent.crashes !== 0,
-  );
-}
-
 /** Adds up, by short digest, the crashes of the last versions that each site has run. */
 export function crashRates(bundle: string, members: readonly FleetMember[], now: number): Map<string, CrashRate> {
   const rates = new Map<string, CrashRate>();

@@ -2,26 +2,26 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { versionsWithImage } from "../../shared/image-search.ts";
 import type { SiteConnection } from "../broker/bus.ts";
-import type { BundleView, Condition, ListedState, SiteView } from "../common/contract/fleet.ts";
+import type { BundleView, SiteCause, SiteView } from "../common/contract/fleet.ts";
 import type { SiteList, SiteRow } from "../common/contract/site.ts";
 import type { BehindView } from "../common/contract/standing.ts";
+import { matchesFilter, type SiteFilter } from "../common/findings/site-filter.ts";
 import { reasonByAssignment } from "../common/texts/site-reason.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { BehindReason } from "../rollout/status/standing.ts";
+import { fleetContext } from "./findings/detector.ts";
+import { releasedCauses } from "./findings/released-fields.ts";
+import { type SiteFindings, siteFindings } from "./findings/site-findings.ts";
 import { knownVersions } from "./known-versions.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
-import { conditionContext, type SiteCondition, siteCondition } from "./site-condition.ts";
-import { isCrashing } from "./site-crashes.ts";
 import { revertedReasons, siteReasons } from "./site-reasons.ts";
 import { siteContext, siteView } from "./site-view.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "./version-traits.ts";
 
-export interface SiteQuery {
+export interface SiteQuery extends SiteFilter {
   selector: LabelSelector;
-  /** An empty list selects all conditions. */
-  conditions: readonly ListedState[];
   /** Selects the sites that run this bundle or should. With `version`, they must be running it. */
   bundle?: string | undefined;
   version?: string | undefined;
@@ -38,26 +38,24 @@ export interface SiteQuery {
 
 type Connections = ReadonlyMap<string, SiteConnection | null>;
 
-interface Found extends SiteCondition {
+interface Found extends SiteFindings {
   member: FleetMember;
 }
 
 /** All sites are filtered and counted, but views are built only for the sites on the page. */
 export function siteList(snapshot: Snapshot, connections: Connections, query: SiteQuery): SiteList {
-  const { selector, conditions, waiting, cursor = "", limit, by } = query;
-  const context = conditionContext(snapshot);
+  const { selector, waiting, cursor = "", limit, by } = query;
+  const context = fleetContext(snapshot);
   const rowOf = siteRows(snapshot, connections);
   const hasBundle = bundleFilter(snapshot, query);
   const hasImage = imageFilter(snapshot, query);
-  const isInState = (site: Found, wanted: ListedState) =>
-    wanted === "crashing" ? isCrashing(site.member, snapshot.now, query.bundle) : isInCondition(site, wanted);
   const found = snapshot.members
     .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
-    .map((member): Found => ({ member, ...siteCondition(member, context) }))
-    .filter((site) => conditions.length === 0 || conditions.some((wanted) => isInState(site, wanted)))
+    .map((member): Found => ({ member, ...siteFindings(member, context) }))
+    .filter((site) => matchesFilter(site, query, snapshot.now))
     .filter(
-      ({ member, causes }) =>
-        !waiting || causes.some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),
+      ({ member, findings }) =>
+        !waiting || releasedCauses(findings).some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),
     );
   const following = found.map(({ member }) => member).filter(({ id }) => id > cursor);
   const page = following.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, limit);
@@ -69,14 +67,9 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   };
 }
 
-/** A site whose first cause is a failure can be unhealthy, offline or unknown as well. */
-function isInCondition({ condition, health }: SiteCondition, wanted: Condition): boolean {
-  return wanted === condition || (wanted === health && health !== "healthy");
-}
-
 /** The cause is checked too, because a missing bundle has no row that could have a `why`. */
-function isBehind(cause: SiteCondition["cause"]): boolean {
-  return cause?.code === "missing" || cause?.code === "updating" || cause?.code === "delayed";
+function isBehind({ code }: { code: SiteCause }): boolean {
+  return code === "missing" || code === "updating" || code === "delayed";
 }
 
 /** Returns a function that builds the row of a site. */

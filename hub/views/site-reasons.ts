@@ -20,7 +20,7 @@ import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import { describePause } from "../rollout/status/pause-text.ts";
 import { describeStatus } from "../rollout/status/run-status.ts";
 import { siteExplanation } from "./failure-reasons.ts";
-import type { ConditionContext } from "./site-condition.ts";
+import type { FleetContext } from "./findings/detector.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 import { windowOpenings } from "./window-openings.ts";
 
@@ -31,7 +31,7 @@ export type ReasonOf = (bundle: BundleView, site: SiteView, member: FleetMember)
  * Returns a function that finds the run responsible for a bundle at a site, and explains the site's
  * state in that run. `runs` holds the runs that may still assign a version, oldest first.
  */
-export function siteReasons({ runs, rollbacks, now }: Pick<ConditionContext, "runs" | "rollbacks" | "now">): ReasonOf {
+export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" | "rollbacks" | "now">): ReasonOf {
   const newestFirst = runs.toReversed().map(({ run, status, openWave }) => ({
     run,
     openWave,

@@ -1,28 +1,27 @@
-import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
-import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
+import { delegationFor } from "../../shared/documents/root.ts";
+import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
+import type { Finding } from "../common/findings/causes.ts";
 import { reconnectSeconds } from "../fleet/reconnects.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
 import { assignedBundles, behindViews } from "./behind.ts";
 import { siteExplanation } from "./failure-reasons.ts";
+import { type FleetContext, fleetContext } from "./findings/detector.ts";
+import { causeViews, machineWarnings } from "./findings/released-fields.ts";
+import { siteFindings } from "./findings/site-findings.ts";
+import { offlineSince } from "./findings/state-detectors.ts";
 import { withEarlierTrouble } from "./gate-advice.ts";
-import { knownVersions } from "./known-versions.ts";
 import { settingsView } from "./network-settings.ts";
-import { type ConditionContext, conditionContext, siteCondition } from "./site-condition.ts";
 import { siteCrashesView } from "./site-crashes.ts";
 import { factsView } from "./site-facts.ts";
-import type { RunSnapshot } from "./snapshot.ts";
 import { type Snapshot } from "./snapshot.ts";
 import { digestsWith, hasRemoved } from "./version-traits.ts";
 import { isForOtherSites, wantedRefusals } from "./wanted-refusals.ts";
 
-export interface SiteContext extends ConditionContext {
-  root: RootDocument | null;
-  /** Maps short digests to version names. */
-  versions: ReadonlyMap<string, string>;
+export interface SiteContext extends FleetContext {
   /** Holds the short digests of the versions that remove their bundle. */
   removals: ReadonlySet<string>;
   /**
@@ -32,29 +31,31 @@ export interface SiteContext extends ConditionContext {
 }
 
 export function siteContext(snapshot: Snapshot, connections: SiteContext["connections"]): SiteContext {
-  const [versions, removals] = [knownVersions(snapshot), digestsWith("removes", snapshot)];
-  return { ...conditionContext(snapshot), root: snapshot.root, versions, removals, connections };
+  return { ...fleetContext(snapshot), removals: digestsWith("removes", snapshot), connections };
 }
 
 export function siteView(member: FleetMember, context: SiteContext): SiteView {
   const { site } = member;
-  const { condition, cause, causes, connection, isStale } = siteCondition(member, context);
+  const { findings, state, condition, connection, isStale } = siteFindings(member, context);
+  const causes = causeViews(findings);
   const body = site.report?.body;
   const heldAt = site.cloned?.since ?? site.hold?.at;
   const { displayName, address } = member.description ?? {};
   const networkSettings = settingsView(member);
-  const facts = factsView(member, context.now);
+  const facts = factsView(site, machineWarnings(findings));
   const reconnects = reconnectSeconds(site, context.now);
   return {
     id: member.id,
     ...(displayName && { displayName }),
     ...(address && { address }),
     labels: member.labels,
+    state,
+    findings,
     condition,
-    cause,
+    cause: causes[0] ?? null,
     causes,
     connection,
-    offlineSince: connection === "offline" ? formatTimestamp(Math.max(site.heardAt, site.offlineAt ?? 0)) : null,
+    offlineSince: connection === "offline" ? formatTimestamp(offlineSince(site)) : null,
     lastHeard: site.heardAt === 0 ? null : formatTimestamp(site.heardAt),
     agent: site.agent,
     reportAgeSeconds: site.report === null ? null : Math.max(0, Math.floor((context.now - site.report.at) / 1000)),
@@ -74,13 +75,13 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     ...(networkSettings && { networkSettings }),
     ...(reconnects !== null && { reconnectSeconds: reconnects }),
     ...(facts && { facts }),
-    bundles: bundlesOf(member, context),
+    bundles: bundlesOf(member, context, findings),
     ...(body?.kept !== undefined && { kept: body.kept }),
     behind: behindViews(member, context.lagging),
   };
 }
 
-function bundlesOf(member: FleetMember, context: SiteContext): BundleView[] {
+function bundlesOf(member: FleetMember, context: SiteContext, findings: readonly Finding[]): BundleView[] {
   const body = member.site.report?.body;
   const names = [
     ...(body?.items ?? []).map((item) => item.bundle),
@@ -89,10 +90,15 @@ function bundlesOf(member: FleetMember, context: SiteContext): BundleView[] {
     ...assignedBundles(member),
   ];
   const present = [...new Set(names)].filter((bundle) => !hasRemoved(member, bundle, context.removals));
-  return present.toSorted().map((bundle) => bundleView(bundle, member, context));
+  return present.toSorted().map((bundle) => bundleView(bundle, member, context, findings));
 }
 
-function bundleView(bundle: string, member: FleetMember, { versions, root, runs, now }: SiteContext): BundleView {
+function bundleView(
+  bundle: string,
+  member: FleetMember,
+  { versions, root, runs, now }: SiteContext,
+  findings: readonly Finding[],
+): BundleView {
   const body = member.site.report?.body;
   const item = itemOf(member.site, bundle);
   const assigned = ownValue(member.assigned, bundle);
@@ -142,7 +148,7 @@ function bundleView(bundle: string, member: FleetMember, { versions, root, runs,
       .map(({ digest, code }) => ({ ...withVersion(digest), code, words: siteExplanation(member, bundle, digest) })),
     flags: item?.flags ?? [],
     epoch: delegation?.epoch ?? null,
-    ahead: aheadOf(bundle, member, runs),
+    ahead: aheadOf(bundle, findings),
   };
 }
 
@@ -154,16 +160,7 @@ function blockedView({ site, assigned }: FleetMember, bundle: string): BundleVie
   return isAssigned || itemOf(site, bundle) !== undefined ? blocked : undefined;
 }
 
-/**
- * The versions are compared again, because a run also counts a site as `ahead` if another rollout
- * has given it an older version.
- */
-function aheadOf(bundle: string, { id, site }: FleetMember, runs: readonly RunSnapshot[]): BundleView["ahead"] {
-  const ahead = runs.findLast(({ run: { target, sites } }) => {
-    if (target.bundle !== bundle || sites.get(id)?.outcome !== "ahead") return false;
-    const item = itemOf(site, bundle);
-    const known = item && runs.find(({ run }) => run.target.digest.startsWith(item.digest));
-    return compareVersionOrder(known?.run.target.pair ?? item?.marks?.[0] ?? target.pair, target.pair) > 0;
-  });
-  return ahead === undefined ? null : { version: ahead.run.target.version, run: ahead.run.id };
+function aheadOf(bundle: string, findings: readonly Finding[]): BundleView["ahead"] {
+  const found = findings.find((finding) => finding.cause === "ahead" && finding.bundle === bundle);
+  return found?.cause === "ahead" ? found.facts : null;
 }

@@ -3,6 +3,7 @@ import type { Diff } from "../../shared/messages/diff.ts";
 import type { SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
+import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
@@ -62,6 +63,7 @@ export interface Snapshot {
   /** Holds the sites connected to this hub. If it is left out, their stored presence is used. */
   connected?: Pick<ReadonlySet<string>, "has">;
   dependencies?: readonly Dependency[];
+  upkeep?: Upkeep | undefined;
 }
 
 /** Returns the archived and the current runs, oldest first. */

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { endingSoon } from "../../cli/inspect/ends-soon.ts";
+import { endingOf, endsSeenByClient } from "../../cli/inspect/ends-soon.ts";
+import { fleetWithFindings } from "../../cli/inspect/older-hub.ts";
 import type { JoinBatchView } from "../../hub/common/contract/joins.ts";
 
 const NOW = Date.parse("2026-11-02T08:00:00Z");
@@ -19,6 +20,17 @@ const batch = (name: string, until: string, revoked: JoinBatchView["revoked"] = 
   asked: 3,
   waiting: 0,
 });
+
+/** A hub before 0.8.0 has its backup and its certificate only in its metrics. */
+function endingSoon(time: number, batches: JoinBatchView[], text: string, shown: number | null = null) {
+  const now = "2026-11-02T08:00:00Z";
+  const { findings = [] } = fleetWithFindings(
+    { fleet: "shops", now, root: 1, sites: [], runs: [], rollouts: [] },
+    text,
+  );
+  const all = [...findings, ...endsSeenByClient({ findings, batches, shown }, time)];
+  return all.flatMap((finding) => endingOf(finding, now) ?? []);
+}
 
 test("nothing ends soon", () => {
   expect(endingSoon(NOW, [batch("spring", "2027-03-01T00:00:00Z")], metrics(90, 1))).toEqual([]);
@@ -40,7 +52,7 @@ test("a certificate, a backup and join files that somebody has to renew", () => 
 
 test("a hub without any backup, behind a proxy whose certificate has ended", () => {
   const found = endingSoon(NOW, [], "# HELP x\nskerry_hub_backup_missing 1\n", NOW - 30 * DAY);
-  expect(found.map(({ what }) => what)).toEqual(["certificate of the hub's proxy", "the hub has no backup"]);
+  expect(found.map(({ what }) => what)).toEqual(["the hub has no backup", "certificate of the hub's proxy"]);
   expect(endingSoon(NOW, [], metrics(5, 1), NOW + 5 * DAY)).toHaveLength(1);
 });
 

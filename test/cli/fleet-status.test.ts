@@ -1,4 +1,8 @@
 import { expect, test } from "vitest";
+import { statusLines } from "../../cli/commands/fleet/status-text.ts";
+import { fleetWithFindings } from "../../cli/inspect/older-hub.ts";
+import type { FleetView } from "../../hub/common/contract/fleet.ts";
+import { allFindings, cardsOf } from "../../hub/common/findings/cards.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
 import { show } from "../promises/terminal.ts";
 
@@ -6,79 +10,82 @@ async function status(lab: ShopLab): Promise<string> {
   return (await show(lab.hub)).fleet;
 }
 
-function linesWith(site: string, text: string): string[] {
-  return text.split("\n").filter((line) => line.includes(site));
+function textOf(fleet: FleetView, columns?: number): string {
+  const cards = cardsOf(allFindings(fleet), fleet, Date.parse(fleet.now));
+  return statusLines(fleet, cards, columns === undefined ? undefined : { columns, hasColour: false }).join("\n");
 }
 
-/** An entry is a line together with the lines that are indented under it. */
-function entriesWith(site: string, text: string): string[] {
-  return text.split(/\n(?! {4})/).filter((entry) => entry.includes(site));
+/** An entry is a line with a mark, together with the lines that are indented under it. */
+function entriesOf(text: string): string[] {
+  return text.match(/^[✗!·] .*(\n {4}.*)*/gm) ?? [];
 }
+
+async function pausedByFailure(): Promise<ShopLab> {
+  const lab = await ShopLab.running();
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.release("1.1.0", SOAKING);
+  return lab;
+}
+
+test("a fleet without trouble needs two lines and the table of rollouts", async () => {
+  expect((await status(await ShopLab.running())).split("\n")).toEqual([
+    "shops: Nothing needs you.",
+    "4 sites: 4 healthy",
+    "",
+    "ROLLOUT  VERSION  UPDATED  STATE",
+    "pos      1.0.0    4 of 4   completed",
+  ]);
+});
 
 test("the headline does not call a fleet well whose sites cannot roll back", async () => {
   const lab = await ShopLab.running();
   await lab.ask("revert", "pos-1");
   const text = await status(lab);
-  expect(text).toMatch(/^4 of 4 sites have failed, and none is offline\.\n/);
-  expect(text).toMatch(/^sites +4: 4 failed$/m);
-  expect(linesWith("s-2", text)).toHaveLength(1);
+  expect(text).toMatch(/^shops: 4 sites cannot roll back\.\n4 sites: 4 cannot roll back\n/);
+  expect(entriesOf(text)).toEqual([expect.stringMatching(/: s-1, s-2, s-3, s-4\n.*release a fix$/)]);
 });
 
-test("a site is named once, with all that is wrong there", async () => {
+test("a cause is named once, and a site that is behind because of it gets no second entry", async () => {
   const lab = await ShopLab.running();
   for (const site of ["s-2", "s-3"]) await lab.hub.actOnSite({ site, verb: "hold", ...BY_ADA });
   await lab.disconnect("s-4");
   await lab.release("1.1.0", { quorum: "10%" });
+  expect(entriesOf(await status(lab))).toEqual([
+    expect.stringMatching(/^! 2 sites are held from the hub \(since 08:00\): s-2, s-3\n {4}wrong prices/),
+    "· 1 site is behind in rollout pos\n    s-4: runs pos 1.0.0 instead of 1.1.0, because it is offline",
+  ]);
+});
+
+test("the sites whose failures have paused a run are listed under it, with the safe step first", async () => {
+  const lab = await pausedByFailure();
   const text = await status(lab);
-  expect(linesWith("s-2", text)).toEqual([expect.stringMatching(/s-2, s-3: updates are held: wrong prices/)]);
-  expect(linesWith("s-4", text)).toEqual(["  s-4: runs pos 1.0.0 instead of 1.1.0, because it is offline"]);
-  expect(text).toContain("1 more site is behind:");
-});
-
-test("a site whose failure has paused the run is named only in the item of the run", async () => {
-  const lab = await ShopLab.running();
-  lab.site("s-1").sick.add("1.1.0");
-  await lab.release("1.1.0", SOAKING);
-  expect(linesWith("s-1", await status(lab))).toEqual([
-    expect.stringMatching(/^ {4}Paused/),
-    expect.stringContaining("To see the logs"),
+  expect(text).toMatch(/^shops: pos 1.1.0 is paused\.\n4 sites: 3 healthy, 1 rolled back\n/);
+  expect(entriesOf(text).map((entry) => entry.split("\n"))).toEqual([
+    [
+      "✗ pos 1.1.0 is paused, because it failed at 1 of 1 sites in wave lab (since 08:00)",
+      "    1 site has rolled back from pos 1.1.0 to 1.0.0: s-1",
+      "      the objects did not become healthy",
+      expect.stringMatching(/^ {4}Release a fix, or run `skerry rollout revert pos/),
+    ],
   ]);
+  expect(lab.attention()[0]?.steps[0]).toEqual({ kind: "run", verb: "revert", run: "pos-2" });
 });
 
-test("the other problems of such a site are in that item, too", async () => {
-  const lab = await ShopLab.running();
-  lab.site("s-1").sick.add("1.1.0");
-  await lab.release("1.1.0", SOAKING);
+test("another cause at such a site has an entry of its own", async () => {
+  const lab = await pausedByFailure();
   await lab.hub.actOnSite({ site: "s-1", verb: "hold", ...BY_ADA });
-  const [, items = ""] = (await status(lab)).split("\n\n");
-  expect(items.split("\n")).toEqual([
-    "needs you:",
-    "  pos 1.1.0 is paused",
-    expect.stringMatching(/^ {4}Paused .* s-1 has rolled back/),
-    expect.stringMatching(/^ {4}Also at s-1: updates are held: wrong prices/),
-    expect.stringMatching(/^ {4}Release a fix/),
+  expect(entriesOf(await status(lab))).toEqual([
+    expect.stringMatching(/^✗ pos 1.1.0 is paused/),
+    expect.stringMatching(/^! 1 site is held from the hub .*: s-1\n/),
   ]);
 });
 
-test("all sites with a conflict are in the item of their run", async () => {
+test("all sites with a conflict are listed under their run", async () => {
   const lab = await ShopLab.running();
   for (const site of lab.sites.values()) site.conflict = { message: "it belongs to bundle till", isTemporary: false };
   await lab.release("1.1.0");
-  const text = await status(lab);
-  expect(text.match(/^ {2}\S.*/gm)).toEqual(["  pos 1.1.0 conflicts with another bundle"]);
-  expect(text).toMatch(/^ {4}Also at s-1, s-2, s-3, s-4: .*belongs to another bundle$/m);
-});
-
-test("the table leaves out what it has said about a site, and keeps what a person wrote about it", async () => {
-  const lab = await ShopLab.running();
-  await lab.release("1.1.0");
-  await lab.disconnect("s-4");
-  await lab.hub.act({ run: "pos-2", verb: "revert", who: "ada", reason: "Wrong prices. Seen at s-4" });
-  await lab.pass(8);
-  expect(lab.view("pos-2")?.words).toContain("The run waits for s-4");
-  expect(linesWith("s-4", await status(lab))).toEqual([
-    expect.stringMatching(/^ {2}s-4: .* offline$/),
-    expect.stringMatching(/^pos .* by ada: Wrong prices\. Seen at s-4\. 3 of 4 sites have confirmed the rollback\.$/),
+  expect(entriesOf(await status(lab))).toEqual([
+    expect.stringMatching(/^✗ pos 1.1.0 conflicts with another bundle.*: s-1, s-2, s-3, s-4\n.*belongs to/s),
   ]);
 });
 
@@ -91,20 +98,19 @@ test("two rollouts of one bundle can be told apart", async () => {
   await lab.push(files("1.0.0"));
   for (const site of ["s-1", "s-2"]) lab.site(site).sick.add("1.1.0");
   await lab.push(files("1.1.0"));
-  expect(linesWith("is paused", await status(lab))).toEqual([
-    "  pos 1.1.0 is paused in rollout lab",
-    "  pos 1.1.0 is paused in rollout shops",
+  expect(entriesOf(await status(lab))).toEqual([
+    expect.stringMatching(/^✗ pos 1.1.0 is paused in rollout lab,.*: s-1\n/s),
+    expect.stringMatching(/^✗ pos 1.1.0 is paused in rollout shops,.*: s-2\n/s),
   ]);
 });
 
-test("the warning about a deleted file does not name the site that has paused its run again", async () => {
-  const lab = await ShopLab.running();
-  lab.site("s-1").sick.add("1.1.0");
-  await lab.release("1.1.0", SOAKING);
+test("a failure comes before the warning about a deleted file that names the same site", async () => {
+  const lab = await pausedByFailure();
   await lab.push({});
-  const text = await status(lab);
-  expect(text).toContain("Rollout pos has no file, but still serves 4 sites");
-  expect(entriesWith("s-1", text)).toEqual([expect.stringMatching(/^ {2}pos 1.1.0 is paused/)]);
+  expect(entriesOf(await status(lab))).toEqual([
+    expect.stringMatching(/^✗ pos 1.1.0 is paused/),
+    expect.stringMatching(/^! Rollout pos has no file, but still serves 4 sites/),
+  ]);
 });
 
 test("a restored hub gives its reason once, however many rollouts it has paused", async () => {
@@ -118,11 +124,11 @@ test("a restored hub gives its reason once, however many rollouts it has paused"
   await lab.start();
   await lab.pass(8);
   const text = await status(lab);
-  expect(linesWith("may have been lost", text)).toHaveLength(1);
-  expect(linesWith("Paused after the restore of the hub.", text)).toHaveLength(2);
+  expect(text.match(/may have been lost/g)).toHaveLength(1);
+  expect(entriesOf(text)).toEqual([expect.stringMatching(/is paused in rollout lab\n.*is paused in rollout shops\n/)]);
 });
 
-test("a site that has paused the runs of two bundles is in one item, with both failures", async () => {
+test("a site that has paused the runs of two bundles is listed under each of them", async () => {
   const lab = await ShopLab.open();
   for (const seq of [1, 2])
     lab.repository.commit("bundles/pos-menu", lab.bundleFiles(seq, { name: "pos-menu" }), `menu ${seq}`);
@@ -130,9 +136,34 @@ test("a site that has paused the runs of two bundles is in one item, with both f
   await lab.push(files("1.0.0"));
   lab.site("s-1").sick.add("1.1.0");
   await lab.push(files("1.1.0"));
-  const text = await status(lab);
-  expect(linesWith("is paused", text)).toHaveLength(2);
-  expect(entriesWith("s-1", text.replaceAll(/To see the logs.*/g, ""))).toEqual([
-    expect.stringMatching(/^ {2}pos-menu 1.1.0 is paused\n.*At s-1.*\n {4}Also at s-1: pos failed with 1.1.0/),
+  expect(entriesOf(await status(lab)).toSorted()).toEqual([
+    expect.stringMatching(/^✗ pos 1.1.0 is paused.*\n.*rolled back from pos 1.1.0 to 1.0.0: s-1/),
+    expect.stringMatching(/^✗ pos-menu 1.1.0 is paused.*\n.*rolled back from pos-menu 1.1.0 to 1.0.0: s-1/),
   ]);
+});
+
+test.each([60, 80])("the status fits a terminal of %i columns, and breaks no command", async (columns) => {
+  const text = textOf((await pausedByFailure()).fleet(), columns);
+  expect(text.split("\n").filter((line) => line.length > columns)).toEqual([]);
+  expect(text).toContain("`skerry rollout revert pos --reason TEXT`");
+});
+
+test("with a hub that has no findings, the status has the same states and names the same trouble", async () => {
+  const lab = await pausedByFailure();
+  await lab.hub.actOnSite({ site: "s-2", verb: "hold", ...BY_ADA });
+  await lab.disconnect("s-4");
+  const { findings: _, ...fleet } = lab.fleet();
+  const sites = fleet.sites.map(({ findings: _findings, state: _state, ...released }) => released);
+  const text = textOf(fleetWithFindings({ ...fleet, sites }, ""));
+  expect(text).toMatch(/^shops: pos 1.1.0 is paused\.\n4 sites: 2 healthy, 1 offline, 1 rolled back\n/);
+  expect(text).toMatch(/failed at 1 of 1 sites.*rollout revert pos.*held from the hub: s-2/s);
+});
+
+test("a cause and a state of a newer hub are shown, although this program does not know them", async () => {
+  const fleet = (await ShopLab.running()).fleet();
+  const findings = [{ cause: "flooded", site: "s-1", words: "water in the rack" }];
+  const sites = fleet.sites.map((site) => (site.id === "s-1" ? { ...site, state: "wet", findings } : site));
+  expect(textOf({ ...fleet, sites })).toMatch(
+    /1 unknown\n\n! 1 site has the problem "flooded": s-1\n +water in the rack/,
+  );
 });

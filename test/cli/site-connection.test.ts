@@ -53,7 +53,7 @@ test("a site that reconnects all the time is named, until it has been calm for 1
   await reconnect(9, 75);
   expect(await answer("fleet status")).not.toContain("reconnect");
   await reconnect(1, 75);
-  expect(await answer("fleet status")).toMatch(/1 site reconnecting all the time\n +s-1: reconnects about every 75 s/);
+  expect(await answer("fleet status")).toMatch(/1 site reconnects all the time\n +s-1: reconnects about every 75 s/);
   for (const command of ["site ls", "site show s-1"])
     expect(await answer(command)).toContain("reconnects about every 75 s");
   expect(metrics()).toContain("skerry_hub_sites_reconnecting 1");
@@ -80,15 +80,15 @@ test("a failed proxy, settings that were given up and a node without images need
   await report({ network: { ...network, failedProxy: "proxy.shop:3128", proxyProblem } });
   for (const command of ["fleet status", "network status", "site show s-1"])
     expect(await answer(command)).toContain(proxyProblem);
-  expect(await answer("fleet status")).toMatch(/1 site with a proxy that has failed.*repair the proxy/s);
+  expect(await answer("fleet status")).toMatch(/The proxy has failed at 1 site.*repair the proxy/s);
   expect(await answer("site show s-1")).toContain("repair the proxy");
 
   await report({ network: { ...network, settings: { id: "", state: "given-up", text: "the proxy answers 407" } } });
-  expect(await answer("fleet status")).toMatch(/network settings that do not work.*s-1: .*407.*skerry network set/s);
+  expect(await answer("fleet status")).toMatch(/network settings do not work at 1 site: s-1.*407.*skerry network set/s);
 
   const images = [{ bundle: "pos", digest: "0".repeat(32), state: "downloading", message: "run it", needsSetUp: true }];
   await report({ network, images });
-  expect(await answer("fleet status")).toMatch(/a node that cannot get its images.*s-1: .*run it/s);
+  expect(await answer("fleet status")).toMatch(/A node cannot get the images of pos at 1 site: s-1\n +run it/);
 
   await report({ network });
   expect(await answer("fleet status")).not.toMatch(/proxy|network|images/);

@@ -7,7 +7,7 @@ import type { SiteFacts } from "../../shared/messages/facts.ts";
 import { nodeOf } from "../support/facts.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 
-const DEAD = "node box-2 is not ready since 2026-11-02T08:55:00Z";
+const DEAD = "node box-2 is not ready since 08:55";
 const FULL = "the disk of node box-1 is nearly full: 5 to 10 % free";
 
 let fleet: DailyFleet;
@@ -41,11 +41,12 @@ test("a dead node, a full disk, a wrong clock and a certificate that ends are na
   const list = await answer("site ls");
   expect(list).toMatch(new RegExp(`^s-1 +unhealthy +pos 1.1.0 +${DEAD}$`, "m"));
   expect(list).toContain(
-    `${FULL}; its clock is 10 min behind the hub's; a certificate of its API server or kubelets ends at`,
+    `${FULL}; its clock is 10 min behind the hub's; a certificate of its API server or kubelets ends on 20 Nov`,
   );
   const status = await answer("fleet status");
   expect(status).toContain(`s-1: ${DEAD}`);
-  expect(status).toMatch(new RegExp(`s-3: ${FULL}; also: a certificate .*; also: its clock is 10 min behind`));
+  expect(status).toContain("The disk of 1 site is nearly full (5 to 10 % free): s-3");
+  expect(status).toMatch(/s-3: its clock is 10 min behind.*s-3: a certificate /s);
   expect(status).not.toContain("unhealthy objects");
   const details = await answer("site show s-3");
   expect(details).toMatch(/node +box-1, ready, disk 5 to 10 % free\n +Kubernetes v1.33.4\+k3s1, Ubuntu 24.04.3 LTS/);
@@ -53,16 +54,19 @@ test("a dead node, a full disk, a wrong clock and a certificate that ends are na
   const snapshot = fleet.lab.hub.read();
   for (const of of ["node", "disk", "clock", "kubeCertificate"])
     expect(fleetMetrics(snapshot)).toContain(`skerry_hub_sites_with_warning{of="${of}"} 1`);
-  const hub = { refusals: new Map(), backupAt: undefined };
-  const { node, disk, stuck } = problemsOf(snapshot, hub, { offline: 0, stuck: 0, backup: 0 });
-  expect([node.get("s-1")?.words, disk.get("s-3")?.words]).toEqual([`s-1: ${DEAD}`, `s-3: ${FULL}`]);
+  const { node, disk, stuck } = problemsOf(snapshot, new Map(), { offline: 0, stuck: 0, backup: 0 });
+  expect([node.get("s-1")?.words, disk.get("s-3")?.words]).toEqual([
+    "s-1: node box-2 is not ready since 2026-11-02 08:55 UTC",
+    `s-3: ${FULL}`,
+  ]);
   expect(stuck.has("s-1")).toBe(false);
 });
 
 test("the CSV keeps its columns at their places, and has the facts after them", async () => {
   const csv = await answer("site ls -o csv");
   const [titles = []] = oldCsv;
-  expect(parse(csv)[0]?.slice(0, titles.length)).toEqual(titles);
+  expect(parse(csv)[0]?.slice(0, titles.length - 2)).toEqual(titles.slice(0, -2));
+  expect(parse(csv)[0]?.slice(-2)).toEqual(["site state", "offline since"]);
   expect(parse(csv, { columns: true })).toMatchObject([
     { site: "s-1", "node count": "2", "nodes not ready": "box-2", "node kernel": "6.8.0-79-generic" },
     { site: "s-2", "node count": "" },

@@ -29,9 +29,9 @@ const answer = async (command: string) => (await fleet.skerry(...command.split("
 
 test("the name, the address and the machine of a site", async () => {
   expect((await answer("site ls")).slice(0, 3)).toEqual([
-    expect.stringMatching(/^SITE +NAME +CONDITION/),
+    expect.stringMatching(/^SITE +NAME +STATE/),
     expect.stringMatching(/^s-1 +Köln Süd +healthy/),
-    expect.stringMatching(/^s-2 +- +failed/),
+    expect.stringMatching(/^s-2 +- +rolled back/),
   ]);
   expect((await answer("site ls -o csv"))[1]).toContain(",Köln Süd,Ring 1,");
   expect((await answer("site show s-1")).slice(1, 5)).toEqual([

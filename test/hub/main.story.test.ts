@@ -12,7 +12,6 @@ import { SiteConnector } from "../../agent/network/site-connector.ts";
 import { runSkerry } from "../../cli/program.ts";
 import { askForDependencies, isRunning } from "../../hub/admin/local-hub.ts";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
-import { attentionItems } from "../../hub/common/texts/attention.ts";
 import type { HubConfig } from "../../hub/config.ts";
 import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
 import { connectPassword } from "../../shared/crypto/connect-password.ts";
@@ -48,6 +47,7 @@ import { PATIENCE_MS, waitFor, waitUntil } from "../support/wait.ts";
 import { recordingServer } from "./alerts/recording-server.ts";
 import { FakeSite, FLEET } from "./engine/fake-site.ts";
 import { samplesOf } from "./metrics/samples.ts";
+import { attentionOf } from "./views/shown.ts";
 
 const ROOT = signedRoot();
 const AT_ONCE = { firstSpreadMs: 0, baseMs: 50, maxMs: 200 };
@@ -590,5 +590,5 @@ test("a hub that cannot connect to its external broker says so, with the reason"
   config = { ...config, broker: { url: `mqtt://127.0.0.1:${await freePort()}` } };
   hub = await start();
   const item = { title: "The hub cannot connect to the MQTT broker", reason: expect.stringContaining("ECONNREFUSED") };
-  await waitFor(async () => expect(attentionItems(await view(), [])[0]).toMatchObject(item));
+  await waitFor(async () => expect(attentionOf(await view())[0]).toMatchObject(item));
 });

@@ -13,7 +13,7 @@ import type * as changeOf from "../../hub/rollout/requests/file-change.ts";
 import type * as startOf from "../../hub/rollout/requests/start-run.ts";
 import type * as successionOf from "../../hub/rollout/requests/succession.ts";
 import type * as verbOf from "../../hub/rollout/requests/verb-rules.ts";
-import type * as conditionOf from "../../hub/views/site-condition.ts";
+import type * as findingsOf from "../../hub/views/findings/site-findings.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
 import type * as orderOf from "../../shared/version-order.ts";
 import type { PROPERTIES } from "./oracle/properties.ts";
@@ -224,12 +224,12 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a failure with an older record counts for the newer one",
     promise: 6,
     sequence: "failed, pause: repair, new record, retry",
-    functions: replacing<typeof conditionOf.siteCondition>(
-      "hub/views/site-condition.ts siteCondition",
+    functions: replacing<typeof findingsOf.siteFindings>(
+      "hub/views/findings/site-findings.ts siteFindings",
       (real) => (member, context) => {
         const [item] = member.site.report?.body.items ?? [];
         const found = real(member, context);
-        return item !== undefined && item.failed?.digest === item.digest ? { ...found, condition: "failed" } : found;
+        return item !== undefined && item.failed?.digest === item.digest ? { ...found, state: "rolled-back" } : found;
       },
     ),
   },

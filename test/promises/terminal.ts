@@ -5,13 +5,17 @@ import { HubClient } from "../../cli/hub-client.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";
 import { formatDetails, formatTable } from "../../cli/output/table.ts";
 import type { RunView } from "../../hub/common/contract/fleet.ts";
+import { STATE_LABELS, shownState } from "../../hub/common/findings/site-state.ts";
+import { findingMetrics } from "../../hub/metrics/finding-metrics.ts";
 import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";
 import { siteList } from "../../hub/views/site-list.ts";
 import type { HubPort, Snapshot } from "../../hub/views/snapshot.ts";
 import type { Shown } from "./oracle/facts.ts";
 
 let lines: string[] = [];
-const output: Pick<CliContext, "print" | "printTable" | "printDetails"> = {
+const output: Pick<CliContext, "now" | "print" | "printAsIs" | "printTable" | "printDetails"> = {
+  now: 0,
+  printAsIs: (text) => lines.push(text),
   print: (...texts) => lines.push(...texts.flat()),
   printTable: (rows) => lines.push(...formatTable(rows)),
   printDetails: (rows) => lines.push(...formatDetails(rows)),
@@ -21,13 +25,34 @@ const fleetStatus = fleetStatusCommand(output as CliContext);
 /** What the commands print. They get the hub's answers without HTTP. */
 export async function show(hub: Pick<HubPort, "read">): Promise<Shown> {
   const snapshot = hub.read();
-  const { sites } = siteList(snapshot, new Map(), { selector: {}, conditions: [], waiting: false, limit: 100 });
+  const { sites } = siteList(snapshot, new Map(), { selector: {}, waiting: false, limit: 100 });
   return {
     rollouts: Object.fromEntries(
       lastRuns(snapshot).map((run) => [run.rollout, runDetails(run, null, snapshot.now).join("\n")]),
     ),
     fleet: await printed(() => runFleetStatus(snapshot)),
-    sites: await printed(() => printSites(output as CliContext, sites, undefined)),
+    sites: await printed(() => printSites({ ...output, now: snapshot.now } as CliContext, sites, undefined)),
+    ...otherScreens(snapshot),
+  };
+}
+
+/** Reads the state of each site from the view of the page, from `--state`, and from the metrics. */
+function otherScreens(snapshot: Snapshot): Pick<Shown, "states" | "stateMetrics"> {
+  const { sites } = fleetView(snapshot);
+  const selected = [...new Set(sites.map(shownState))].map((state) => {
+    const list = siteList(snapshot, new Map(), { selector: {}, states: [state], waiting: false, limit: 100 });
+    return { word: STATE_LABELS[state].text, ids: list.sites.map(({ id }) => id) };
+  });
+  const samples = findingMetrics(snapshot)
+    .join("")
+    .matchAll(/^skerry_hub_sites_by_state\{state="(.*)"\} ([1-9]\d*)$/gm);
+  return {
+    states: sites.map((site) => ({
+      site: site.id,
+      page: STATE_LABELS[shownState(site)].text,
+      selectedBy: selected.flatMap(({ word, ids }) => (ids.includes(site.id) ? word : [])),
+    })),
+    stateMetrics: Array.from(samples, ([, state = "", count]) => `${count} ${state.replaceAll("-", " ")}`),
   };
 }
 
@@ -47,14 +72,13 @@ export function lastRuns(snapshot: Snapshot): RunView[] {
 
 /** Other tests of this process use the real client, so it gets its methods back afterwards. */
 async function runFleetStatus(snapshot: Snapshot): Promise<void> {
-  const { sites, joins, metrics } = HubClient.prototype;
+  const { sites, joins } = HubClient.prototype;
   HubClient.prototype.sites = async () => fleetView(snapshot);
   HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
-  HubClient.prototype.metrics = async () => "";
   try {
     await fleetStatus.parseAsync([], { from: "user" });
   } finally {
-    Object.assign(HubClient.prototype, { sites, joins, metrics });
+    Object.assign(HubClient.prototype, { sites, joins });
   }
 }
 

@@ -34,7 +34,7 @@ export const REPLACEABLE: Functions = {
   "hub/rollout/progress/site-next-check.ts": ["nextSiteCheck"],
   "hub/rollout/facts/windows.ts": ["windowsAt"],
   "hub/views/dependency-states.ts": ["dependencyStates"],
-  "hub/views/site-condition.ts": ["conditionContext"],
+  "hub/views/findings/detector.ts": ["fleetContext"],
   "shared/crypto/signed-message.ts": ["encodeFrame", "openFrame", "openFrameInBackground", "parseWireKey"],
   "shared/messages/report.ts": ["isReportOf"],
   "shared/user-roles.ts": ["isPermitted"],

@@ -1,5 +1,8 @@
 import { Command } from "commander";
-import { LISTED_STATES, type ListedState } from "../../../hub/common/contract/fleet.ts";
+import { SITE_STATES } from "../../../hub/common/contract/finding.ts";
+import { CAUSE_WORDS, STATE_WORDS } from "../../../hub/common/findings/site-filter.ts";
+import { closestMatch } from "../../../shared/closest-match.ts";
+import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { type OutputOption, outputOption } from "../../../shared/output/option.ts";
@@ -12,7 +15,9 @@ import { withHubAddress } from "../options.ts";
 
 interface ListOptions extends HubOptions, OutputOption {
   selector?: string;
-  state?: ListedState[];
+  state?: string[];
+  cause?: string[];
+  offlineFor?: number;
   version?: string;
   image?: string;
   waiting?: true;
@@ -23,11 +28,13 @@ export function siteLsCommand(context: CliContext): Command {
     .option("-l, --selector <labels>", "only sites with these labels, as for kubectl: ring=lab,region in (north,south)")
     .option("--version <version>", "only sites that run this version: 1.4.0 or pos@1.4.0")
     .option("--image <image>", "only sites that run this image: till or registry.example.com/till:1.2.0", parseImage)
-    .option("--state <states>", `only sites in these conditions: ${LISTED_STATES.join(", ")}`, parseConditions)
+    .option("--state <states>", `only sites in these states: ${SITE_STATES.join(", ")}`, listOf("state", STATE_WORDS))
+    .option("--cause <causes>", "only sites with these findings, such as disk or behind", listOf("cause", CAUSE_WORDS))
+    .option("--offline-for <duration>", "only sites that have been offline for more than this: 7d", parseSeconds)
     .option("--waiting", "list the machines that ask to join instead")
     .addOption(outputOption())
     .action(async (options: ListOptions) => {
-      const { selector, state: conditions, image } = options;
+      const { selector, state: states, cause: causes, offlineFor, image } = options;
       const hub = new HubClient(context, options);
       if (options.waiting) {
         // This module includes a list of 2,048 words, which an ordinary `site ls` should not load.
@@ -35,7 +42,8 @@ export function siteLsCommand(context: CliContext): Command {
         return printWaiting(context, await hub.joins(), options);
       }
       const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
-      printSites(context, await querySites(hub, { selector, conditions, bundle, version, image }), options.output);
+      const sites = await querySites(hub, { selector, states, causes, offlineFor, bundle, version, image });
+      printSites(context, sites, options.output);
     });
 }
 
@@ -44,10 +52,19 @@ function parseImage(text: string): string {
   throw new AppError("usage", `--image ${text} is not an image`, { fix: "write NAME, NAME:TAG or NAME@sha256:..." });
 }
 
-function parseConditions(text: string): ListedState[] {
-  return text.split(",").map((word) => {
-    const condition = LISTED_STATES.find((known) => known === word.trim());
-    if (condition !== undefined) return condition;
-    throw new AppError("usage", `--state ${word} is not a condition`, { fix: `use ${LISTED_STATES.join(", ")}` });
-  });
+function parseSeconds(text: string): number {
+  if (duration.safeParse(text).success) return durationMs(text) / 1000;
+  throw new AppError("usage", `--offline-for ${text} is not a duration`, { fix: "write it as in 30m, 12h or 7d" });
+}
+
+/** A state may be typed as it is printed, with spaces. */
+function listOf(noun: "state" | "cause", known: readonly string[]): (text: string) => string[] {
+  return (text) =>
+    text.split(",").map((typed) => {
+      const word = typed.trim().replaceAll(" ", "-");
+      if (known.includes(word)) return word;
+      const similar = closestMatch(word, known);
+      const fix = similar === undefined ? `use ${known.join(", ")}` : `did you mean ${similar}?`;
+      throw new AppError("usage", `--${noun} ${typed} is not a ${noun}`, { fix });
+    });
 }

@@ -9,25 +9,27 @@ import {
   siteDetails,
   siteObjectList,
 } from "../../../hub/common/contract/site.ts";
+import { cardOf } from "../../../hub/common/findings/cards.ts";
+import type { Severity } from "../../../hub/common/findings/cause.ts";
+import { detailOf, siteRowOf } from "../../../hub/common/findings/causes.ts";
+import { worstFirst } from "../../../hub/common/findings/site-state.ts";
 import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts/crash-text.ts";
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
-import { keptText } from "../../../hub/common/texts/kept-objects.ts";
-import { CONDITION, CONNECTION, flagText, headText, podText } from "../../../hub/common/texts/labels.ts";
-import { connectionProblems } from "../../../hub/common/texts/network-problems.ts";
-import { networkRows, reconnectText } from "../../../hub/common/texts/network-text.ts";
-import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
+import { CONNECTION, flagText, headText, podText, STATE } from "../../../hub/common/texts/labels.ts";
+import { networkRows } from "../../../hub/common/texts/network-text.ts";
+import { formatTime } from "../../../hub/common/texts/time-text.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { describeImages } from "../../../shared/messages/report.ts";
-import { describeSuspension } from "../../../shared/messages/suspension.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { withFindings } from "../../inspect/older-hub.ts";
 import { querySites } from "../../inspect/site-query.ts";
-import { bundleText, causeOf, conditionOf, labelsOf } from "../../inspect/site-table.ts";
+import { bundleText, isToldByBundle, labelsOf, stateCell } from "../../inspect/site-table.ts";
 import { eventRow } from "../../output/event-row.ts";
-import type { Cell } from "../../output/table.ts";
+import type { Cell, Tone } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
 import { withHubOptions } from "../options.ts";
 
@@ -55,9 +57,9 @@ export function siteShowCommand(context: CliContext): Command {
     const last = events.slice(0, SHOWN_EVENTS).toReversed();
     if (wantsData(options.output)) return context.printData({ ...site, objects, events: last });
     context.printDetails([
-      ...siteRows(site),
-      ...machineRows(site),
-      ...site.bundles.flatMap((bundle) => bundleRows(bundle, site)),
+      ...siteRows(site, context.now),
+      ...machineRows(site, context.now),
+      ...site.bundles.flatMap((bundle) => bundleRows(bundle, context.now)),
     ]);
     if (objects !== null) {
       const rows = objectRows(objects, site);
@@ -73,7 +75,7 @@ export function siteShowCommand(context: CliContext): Command {
 /** Throws `not-found` with a suggestion of the site that was probably meant. */
 export async function findSite(hub: HubClient, id: string): Promise<Site> {
   try {
-    return await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(id)}`);
+    return withFindings(await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(id)}`));
   } catch (error) {
     if (!(error instanceof AppError) || (error.code !== "not-found" && error.code !== "unsupported")) throw error;
     const sites = await querySites(hub, {});
@@ -129,9 +131,32 @@ function moreRow(indent: string, count: number): Cell[][] {
   return count > 0 ? [[`${indent}and ${count} more`, ""]] : [];
 }
 
-function siteRows(site: Site): Cell[][] {
-  const { id, connection, lastHeard, agent, held, barred, record } = site;
-  const [head, cause] = [headText(site), causeOf(site)];
+const FINDING_TITLES: Readonly<Record<Severity, [title: string, Tone]>> = {
+  critical: ["problem", "bad"],
+  error: ["problem", "bad"],
+  warning: ["warning", "warn"],
+  notice: ["note", "quiet"],
+  normal: ["note", "quiet"],
+};
+
+/** The rows of a bundle have its crashes, and say why it is not in the desired state. */
+function findingRows(site: Site, now: number): Cell[][] {
+  const findings = worstFirst(site.findings);
+  const rows = findings
+    .filter((finding) => siteRowOf(finding).delaysBundles || !isToldByBundle(finding, site))
+    .filter(({ cause }) => cause !== "crashed")
+    .map((finding): Cell[] => {
+      const [title, tone] = FINDING_TITLES[siteRowOf(finding).severity];
+      return [title, { text: detailOf(finding, now), tone }];
+    });
+  const fleet = { runs: [], rollouts: [] };
+  const advice = findings.flatMap((finding) => cardOf([finding], { explains: [], fleet, now }).next ?? []);
+  return [...rows, ...[...new Set(advice)].map((next) => ["to do", next])];
+}
+
+function siteRows(site: Site, now: number): Cell[][] {
+  const { id, connection, lastHeard, agent, record, withheld } = site;
+  const head = withheld === null ? headText(site) : null;
   return [
     ["site", id],
     ...Object.entries({
@@ -141,72 +166,76 @@ function siteRows(site: Site): Cell[][] {
       "serial number": record?.serial,
     }).flatMap(([title, text]) => (text === undefined ? [] : [[title, text]])),
     ["labels", labelsOf(site) || "none"],
-    ["condition", toned(conditionOf(site), CONDITION[shownCondition(site)].tone)],
-    ...(cause === null || cause === held || isBehindText(site, cause) ? [] : [["cause", cause]]),
-    ...(site.facts?.warnings ?? []).flatMap(({ message: text }) =>
-      text === cause ? [] : [["warning", { text, tone: "warn" as const }]],
-    ),
-    ...(site.behind ?? []).flatMap(({ message, next }) => [
-      ["behind", { text: message, tone: "warn" as const }],
-      ...(next === null ? [] : [["", next]]),
-    ]),
-    ["connection", `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${lastHeard}`}`],
-    ...(site.reconnectSeconds === undefined ? [] : [["warning", toned(reconnectText(site.reconnectSeconds), "warn")]]),
+    ["state", stateCell(site)],
+    ...findingRows(site, now),
+    [
+      "connection",
+      `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${formatTime(lastHeard, now)}`}`,
+    ],
     ...networkRows(site),
-    ...connectionProblems(site).map(({ next }) => ["to do", toned(next, "warn")]),
     ["agent", agent ?? "unknown"],
     ...(record === undefined
       ? []
       : [["site record", `${record.number}, for the bundles ${record.bundles.join(", ")}`]]),
-    ...(held === null ? [] : [["held", held]]),
-    ...(site.suspended ?? []).map((each) => ["suspended", { text: describeSuspension(each), tone: "warn" as const }]),
-    ...(site.kept ?? []).map((each) => ["kept", keptText(each)]),
-    ...(barred === null ? [] : [["gets nothing new", barred]]),
     ...(head === null ? [] : [["versions", head]]),
   ];
 }
 
-function machineRows({ facts }: Site): Cell[][] {
+function machineRows({ facts }: Site, now: number): Cell[][] {
   if (facts === undefined) return [];
   const nodes = facts.nodes.flatMap((node): Cell[][] => [
-    ["node", `${node.name}, ${nodeState(node)}, disk ${diskText(node.diskFree)}`],
+    ["node", `${node.name}, ${nodeState(node, now)}, disk ${diskText(node.diskFree)}`],
     ["", `Kubernetes ${node.kubernetes}, ${node.os}, kernel ${node.kernel}, ${node.architecture}`],
   ]);
   return [["", ""], ...nodes, ...siteFactRows(facts)];
 }
 
-/** Such a text has a row of its own, which also says what to do. */
-function isBehindText({ behind = [] }: Site, text: string): boolean {
-  return behind.some(({ message }) => message === text);
-}
-
-function bundleRows(bundle: Bundle, site: Site): Cell[][] {
-  const { state, since, objects, images, why, flags, epoch, lastFailure, history = [], actions = [] } = bundle;
+function bundleRows(bundle: Bundle, now: number): Cell[][] {
+  const { objects, images, why, flags, epoch, lastFailure, history = [], actions = [] } = bundle;
   const before = history.find(({ until }) => until !== null);
   return [
     ["", ""],
-    ["bundle", `${bundleText(bundle)}, ${state}${since === null ? "" : ` since ${since}`}`],
-    ...(why === null || isBehindText(site, why) ? [] : [["  why not", { text: why, tone: "bad" as const }]]),
+    ["bundle", versionText(bundle, now)],
+    ...(why === null ? [] : [["  status", { text: why, tone: "bad" as const }]]),
     ...(objects === null
       ? []
       : [["  objects", `${objects.healthy} of ${objects.total} healthy, ${objects.drifted} changed by others`]]),
-    ...crashRows(bundle),
-    ...(images === undefined || why?.includes(images.message) ? [] : [["  images", describeImages(images)]]),
-    ...flags.map((flag) => ["  note", flagText(flag, epoch)]),
-    ...(lastFailure == null ? [] : [["  last failure", failureText(lastFailure)]]),
-    ...(before === undefined ? [] : [["  ran before", `${before.version ?? before.digest} until ${before.until}`]]),
+    ...crashRows(bundle, now),
+    ...(images === undefined ? [] : [["  images", describeImages(images)]]),
+    ...flags.filter((flag) => flag === "no-return").map((flag) => ["  note", flagText(flag, epoch)]),
+    ...(lastFailure == null ? [] : [["  last failure", failureText(lastFailure, now)]]),
+    ...(before === undefined
+      ? []
+      : [["  ran before", `${before.version ?? before.digest} until ${formatTime(before.until ?? "", now)}`]]),
     ...actions.map((action) => ["  action", actionText(action)]),
     ...(bundle.actionsRefused === undefined ? [] : [["  note", `no action can start: ${bundle.actionsRefused}`]]),
   ];
 }
 
-function crashRows({ crashes }: Bundle): Cell[][] {
+/** The state and its time are those of the running version, so they stand before the wanted one. */
+function versionText(bundle: Bundle, now: number): string {
+  const { state, since, wanted, digest } = bundle;
+  const running = `${bundleText({ ...bundle, wanted: null })}, ${STATE[state]}${since === null ? "" : ` since ${formatTime(since, now)}`}`;
+  return wanted === null || wanted.digest === digest
+    ? running
+    : `${running}; should run ${wanted.version ?? wanted.digest.slice(0, 12)}`;
+}
+
+function crashRows({ crashes }: Bundle, now: number): Cell[][] {
   if (crashes === undefined || (crashes.total === 0 && crashes.last === undefined)) return [];
   const { total, lastDay, last } = crashes;
-  const counts = `${lastDay} in the last day, ${total} with this version`;
+  const counts =
+    total === 0 ? "none with this version" : `${total} with this version, ${lastDay} of them in the last day`;
   return [
     ["  crashes", lastDay === 0 ? counts : toned(counts, "warn")],
-    ...(last ? [["  last crash", `${last.at}${last.version ? ` with ${last.version}` : ""}: ${crashText(last)}`]] : []),
+    ...(last
+      ? [
+          [
+            "  last crash",
+            `${formatTime(last.at, now)}${last.version ? ` with ${last.version}` : ""}: ${crashText(last)}`,
+          ],
+        ]
+      : []),
   ];
 }
 
@@ -218,8 +247,11 @@ function actionText({ name, description, parameters }: ActionView): string {
   return [name, ...options].join(" ") + (description === undefined ? "" : `: ${description}`);
 }
 
-function failureText({ at, version, code, object, message }: NonNullable<BundleDetails["lastFailure"]>) {
-  return [`${at} with ${version ?? "an unknown version"}`, code, object, message]
+function failureText(
+  { at, version, code, object, message }: NonNullable<BundleDetails["lastFailure"]>,
+  now: number,
+): string {
+  return [`${formatTime(at, now)} with ${version ?? "an unknown version"}`, code, object, message]
     .filter((part) => part !== null)
     .join(": ");
 }

@@ -22,6 +22,7 @@ import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { commonTrait, crashesView, siteCrashes } from "./crashes.ts";
 import { dependencyView } from "./dependencies.ts";
 import { factsView } from "./facts.ts";
+import { findingView } from "./finding.ts";
 import { forecast } from "./forecast.ts";
 import { networkView, settingsView } from "./network.ts";
 import { note, outcome, ranJob, runStatus, sentenceView } from "./run-status.ts";
@@ -50,9 +51,6 @@ export const CONDITIONS = [
   "unhealthy", // something that the site runs is unhealthy, or the site lacks a bundle
   "healthy",
 ] as const;
-
-/** Sites can be listed by these states. A `crashing` site has had a crash in the last day. */
-export const LISTED_STATES = [...CONDITIONS, "crashing"] as const;
 
 /**
  * These codes say why a site is not healthy. Newer hubs may add codes, so the schemas accept any
@@ -173,6 +171,13 @@ export const siteView = z.object({
   displayName: z.optional(z.string()),
   address: z.optional(z.string()),
   labels,
+  /**
+   * This is the word that people see, such as `rolled-back`. Newer hubs may add states, and hubs
+   * before 0.8.0 leave it out.
+   */
+  state: z.optional(z.string()),
+  /** Lists all that the hub has noticed about the site. Hubs before 0.8.0 leave it out. */
+  findings: z.optional(z.array(findingView)),
   condition: z.enum(CONDITIONS),
   /** This is null for a healthy, empty or retired site. Hubs before 0.3.0 leave it out. */
   cause: z.optional(z.nullable(cause)),
@@ -474,6 +479,8 @@ export const fleetView = z.object({
    * 0.4.0 leave it out.
    */
   images: z.optional(z.record(shortDigest, z.array(z.string()))),
+  /** Lists the findings that are not about a site. Hubs before 0.8.0 leave it out. */
+  findings: z.optional(z.array(findingView)),
   /** Lists the versions that crash more than before. It is left out if there are none. */
   crashes: z.optional(z.array(crashesView)),
   /** Gives the state of everything that the hub depends on. Hubs before 0.6.0 leave it out. */
@@ -547,7 +554,6 @@ export const eventList = z.object({ events: z.array(eventView), next: z.nullable
 
 export type Connection = (typeof CONNECTIONS)[number];
 export type Condition = (typeof CONDITIONS)[number];
-export type ListedState = (typeof LISTED_STATES)[number];
 export type SiteCause = (typeof SITE_CAUSES)[number];
 export type BundleState = (typeof BUNDLE_STATES)[number];
 export type BundleView = z.infer<typeof bundleView>;

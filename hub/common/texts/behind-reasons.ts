@@ -2,6 +2,7 @@ export interface BehindFacts {
   site: string;
   rollout: string;
   candidate: string;
+  /** This is a text such as `at 23:00`. */
   opensAt: string | null;
 }
 
@@ -35,8 +36,7 @@ const TEXTS = {
     next: () => "Release a fix.",
   },
   window: {
-    cause: ({ opensAt }) =>
-      `it waits for its window, which ${opensAt === null ? "never opens" : `opens at ${opensAt}`}`,
+    cause: ({ opensAt }) => `it waits for its window, which ${opensAt === null ? "never opens" : `opens ${opensAt}`}`,
   },
   deferred: { cause: () => "its update has to wait" },
   pace: { cause: () => "it waits for its turn" },

@@ -2,12 +2,8 @@ import type { CrashesView } from "../contract/crashes.ts";
 import type { FleetView, HealthCounts, RunView } from "../contract/fleet.ts";
 import type { DraftItem } from "./attention-item.ts";
 import { sitesBehind } from "./behind-groups.ts";
+import { crashDetails } from "./crash-text.ts";
 import { bundleHref, rolloutHref } from "./links.ts";
-
-/** Says what has happened, in the order in which the sentences are shown. */
-export function crashDetails({ words, inCommon }: CrashesView): string {
-  return [words, ...inCommon.map((trait) => `In common: ${trait.words}.`)].join(" ");
-}
 
 /** Returns an item of the list of what needs attention for each version that crashes. */
 export function crashItems({ crashes = [], sites = [] }: Partial<Pick<FleetView, "crashes" | "sites">>): DraftItem[] {
@@ -45,3 +41,5 @@ export function crashCaveat({ unhealthy, failed }: HealthCounts, crashes: readon
 export function isToldByCrashes({ id, blockers = [], crashes = [] }: RunView): boolean {
   return blockers.every(({ kind }) => kind === "crashes") && crashes.some(({ pausedRuns }) => pausedRuns.includes(id));
 }
+
+export { crashDetails };

@@ -35,6 +35,11 @@ export function crashSentences(facts: CrashFacts): string {
   return sentences.flatMap((sentence) => (sentence ? `${sentence}.` : [])).join(" ");
 }
 
+/** Says what has happened, in the order in which the sentences are shown. */
+export function crashDetails({ words, inCommon }: CrashesView): string {
+  return [words, ...inCommon.map((trait) => `In common: ${trait.words}.`)].join(" ");
+}
+
 function causeText(cause: NonNullable<CrashCounts["cause"]>, sites: number): string {
   return `${2 * cause.sites > sites ? "mostly" : "for example"} ${crashText(cause)}`;
 }
@@ -86,7 +91,7 @@ export function crashingLabel(
     : null;
 }
 
-function timesText(count: number): string {
+export function timesText(count: number): string {
   return count === 1 ? "once" : `${plain(count)} times`;
 }
 

@@ -2,13 +2,14 @@ import { SET_UP_FAILOVER } from "../../../shared/kubernetes/agent-failover.ts";
 import { describeDisk, type NodeFacts } from "../../../shared/messages/facts.ts";
 import type { FactsView } from "../contract/facts.ts";
 import { formatDuration } from "./labels.ts";
+import { formatTime, type ReaderNow } from "./time-text.ts";
 
 /** People can search and compare the nodes of a fleet by these facts. */
 export const NODE_TRAITS = ["kubernetes", "os", "kernel", "architecture"] as const;
 
 /** Returns `ready` or what is wrong with the node, as a text that can follow "is". */
-export function nodeState({ notReadySince, pressure }: NodeFacts): string {
-  if (notReadySince !== undefined) return `not ready since ${notReadySince}`;
+export function nodeState({ notReadySince, pressure }: NodeFacts, now: ReaderNow = null): string {
+  if (notReadySince !== undefined) return `not ready since ${formatTime(notReadySince, now)}`;
   return pressure === undefined ? "ready" : `under ${pressure.join(" and ")}`;
 }
 

@@ -209,7 +209,7 @@ export const SITE_VERB: Readonly<Record<SiteVerb, { title: string; effect: strin
 export const STATE: Readonly<Record<BundleState, string>> = {
   applying: "applying",
   verifying: "verifying",
-  committed: "committed",
+  committed: "running",
   reverting: "rolling back",
   reverted: "rolled back",
   failed: "failed",

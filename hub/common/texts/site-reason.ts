@@ -159,7 +159,7 @@ interface RunFacts {
 const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "bundle">) => {
   const suspension = site.held === null ? describeSuspensions(suspensionsOf(site, bundle.bundle)) : null;
   return suspension === null
-    ? `is held, and gets ${version} after that${detail(site.held)}`
+    ? `is held, and gets ${version} after that${detail(site.cause?.code === "cloned" ? null : site.held)}`
     : `gets ${version} later: ${suspension}`;
 };
 const hasHold = (site: SiteView, { bundle }: BundleView) =>

@@ -1,15 +1,23 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
-import { dnsLabel, labelKey, siteId, textPattern, version } from "../../../shared/documents/schema-types.ts";
+import {
+  dnsLabel,
+  duration,
+  durationMs,
+  labelKey,
+  siteId,
+  textPattern,
+  version,
+} from "../../../shared/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
-import { LISTED_STATES } from "../../common/contract/fleet.ts";
 import {
   siteDetails as detailsSchema,
   siteList as listSchema,
   siteObjectList as objectsSchema,
 } from "../../common/contract/site.ts";
+import { CAUSE_WORDS, STATE_WORDS } from "../../common/findings/site-filter.ts";
 import { isFinal } from "../../rollout/model/run.ts";
 import { knownVersions } from "../../views/known-versions.ts";
 import { siteDetails } from "../../views/site-details.ts";
@@ -33,13 +41,10 @@ const selector = z.pipe(
   }),
 );
 
-const conditions = z.pipe(
-  z.pipe(
-    z.string(),
-    z.transform((text: string) => text.split(",")),
-  ),
-  z.array(z.enum(LISTED_STATES)),
-);
+function listOf(words: readonly string[]) {
+  const split = z.transform((text: string) => text.split(","));
+  return z.pipe(z.pipe(z.string(), split), z.array(z.enum(words)));
+}
 
 const LIST = {
   name: "listSites",
@@ -48,8 +53,12 @@ const LIST = {
   query: z.strictObject({
     /** The syntax is that of `kubectl get -l`, as in `ring=lab,region in (north,south),!closed`. */
     selector: z.optional(selector),
-    /** Selects sites by a comma-separated list of conditions, which may include `crashing`. */
-    state: z.optional(conditions),
+    /** Selects sites by a comma-separated list of states or conditions. */
+    state: z.optional(listOf(STATE_WORDS)),
+    /** Selects the sites that have a finding with one of these comma-separated causes. */
+    cause: z.optional(listOf(CAUSE_WORDS)),
+    /** Selects the sites that have been offline for more than this time, such as `7d`. */
+    offlineFor: z.optional(duration),
     /** Selects only the sites that run this bundle or should run it. */
     bundle: z.optional(dnsLabel),
     /** Selects only the sites that run this version. */
@@ -92,7 +101,9 @@ export function addSiteRoutes(app: Hono): void {
     siteList(seen.hub.read(), seen.connections(), {
       ...query,
       selector: query.selector ?? {},
-      conditions: query.state ?? [],
+      states: query.state,
+      causes: query.cause,
+      offlineFor: query.offlineFor === undefined ? undefined : durationMs(query.offlineFor) / 1000,
       waiting: query.waiting === "true",
     }),
   );

@@ -35,6 +35,7 @@ export function limitSnapshot(
   const isVisibleBundle = (bundle: string) => grants.some((grant) => coversBundle(grant, bundle));
   return {
     ...snapshot,
+    upkeep: undefined,
     dependencies: (snapshot.dependencies ?? []).map(limitDependency),
     members: snapshot.members.flatMap((member) => limited(member) ?? []),
     runs: snapshot.runs.flatMap((run) => limitRun(run, limits) ?? []),

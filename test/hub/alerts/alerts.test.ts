@@ -15,7 +15,7 @@ import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 
 const HOUR = 3_600_000;
 const TIMES = { offline: HOUR, stuck: 2 * HOUR, backup: 7 * 24 * HOUR };
-const HEALTHY = { refusals: new Map(), backupAt: NOW };
+const HEALTHY = new Map();
 const WHY = { kind: "person", who: "ada", reason: "stock-taking" } as const;
 const paused = runOf({}, { phase: { kind: "paused", because: WHY, since: NOW } });
 const PAUSED = problemsOf(snapshotOf({ runs: [seen(paused, { kind: "paused", why: WHY })] }), HEALTHY, TIMES);
@@ -198,36 +198,20 @@ test("finds problems of sites, of the hub, and refusals by code", () => {
       dependencies: [
         certificateState({ endsAt: NOW + 24 * HOUR, failure: null, alertMs: 14 * 24 * HOUR, pins: null }, NOW),
       ],
+      upkeep: { backupAt: NOW - 8 * 24 * HOUR, certificateEndsAt: null },
     }),
-    {
-      refusals: new Map([["sender", { at: NOW - 60_000, message: "from a client" }]]),
-      backupAt: NOW - 8 * 24 * HOUR,
-    },
+    new Map([["sender", { at: NOW - 60_000, message: "from a client" }]]),
     TIMES,
   );
-  const subjects = Object.fromEntries(Object.entries(found).map(([kind, entries]) => [kind, [...entries.keys()]]));
+  const subjects = Object.fromEntries(
+    Object.entries(found).flatMap(([kind, entries]) => (entries.size === 0 ? [] : [[kind, [...entries.keys()]]])),
+  );
   expect(subjects).toEqual({
-    crashes: [],
-    root: [],
-    key: [],
-    receivers: [],
-    node: [],
-    disk: [],
-    clock: [],
-    kubeCertificate: [],
-    paused: [],
-    restored: [],
-    approval: [],
     refused: ["signature", "sender"],
     offline: ["s-2", "s-5"],
     stuck: ["s-3"],
     backup: ["hub"],
     certificate: ["hub"],
-    database: [],
-    repository: [],
-    broker: [],
-    mirror: [],
-    standby: [],
   });
 });
 
@@ -252,6 +236,6 @@ test("names the reason of the sites: for a version that was given up, and for on
       afterMs: 0,
       words: expect.stringContaining(`\ns-1 reports: ${words}\nRelease a fix`),
     });
-    expect(found.stuck.get("s-1")?.words).toBe(`s-1: ${words}`);
+    expect(found.stuck.get("s-1")?.words).toMatch(new RegExp(`^s-1: pos .*: ${words}$`));
   }
 });

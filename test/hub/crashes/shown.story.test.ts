@@ -5,7 +5,7 @@ import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
 import { notificationOf } from "../../../hub/alerts/notification.ts";
 import { fleetView as fleetSchema, type RunView } from "../../../hub/common/contract/fleet.ts";
-import { fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
+import { fleetHealth } from "../../../hub/common/findings/site-state.ts";
 import { bundleDetails } from "../../../hub/views/bundle-details.ts";
 import { siteList } from "../../../hub/views/site-list.ts";
 import { show } from "../../promises/terminal.ts";

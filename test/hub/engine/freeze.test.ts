@@ -239,8 +239,7 @@ test("a clock that goes back does not end a freeze, and its runs continue at its
 });
 
 test("a run that only waits for the end of a freeze raises no alert", async () => {
-  const health = { backupAt: null, refusals: new Map() };
-  const alerts = () => [...problemsOf(lab.hub.read(), health, { offline: 0, stuck: 0, backup: 0 }).paused.keys()];
+  const alerts = () => [...problemsOf(lab.hub.read(), new Map(), { offline: 0, stuck: 0, backup: 0 }).paused.keys()];
   await freeze(0, 5);
   expect(alerts()).toEqual([]);
   await lab.hub.actOnFleet(INCIDENT);

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { attentionOf } from "../views/shown.ts";
 import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
 
 const BY = { who: "kim", reason: "wrong receipts" };
@@ -41,10 +41,9 @@ test.for(Object.entries(COMMANDS))("sites prove that a snapshot of the hub lacks
   await startWithSites(lab);
   await lab.pass(30);
   expect([...lab.sites.values()].map((site) => site.version("pos"))).toEqual(["1.0.0", undefined]);
-  const attention = () => attentionItems(fleetView(lab.hub.read()), []);
+  const attention = () => attentionOf(fleetView(lab.hub.read()));
   expect(attention()).toMatchObject([{ key: "restored", reason: lost }]);
-  const health = { refusals: new Map(), backupAt: undefined };
-  const { restored } = problemsOf(lab.hub.read(), health, { offline: 0, stuck: 0, backup: 0 });
+  const { restored } = problemsOf(lab.hub.read(), new Map(), { offline: 0, stuck: 0, backup: 0 });
   expect(restored.get("hub")).toMatchObject({ afterMs: 0, words: lost });
 
   await lab.hub.actOnFleet({ ...BY, verb: "resume" });

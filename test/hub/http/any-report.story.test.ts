@@ -83,8 +83,7 @@ test("no signed report or event of one site breaks a view of the fleet", async (
     }
     expect((await fetch(`${api.url}/api/v1/bundles/constructor`)).status).toBeLessThan(500);
     expect(fleetMetrics(snapshot) + deliveryMetrics(snapshot)).not.toMatch(/NaN|undefined/);
-    const health = { isConnected: () => true, refusals: new Map(), backupAt: null };
-    expect(problemsOf(snapshot, health, { offline: 0, stuck: 0, backup: 0 }).stuck.has("s-2")).toBe(false);
+    expect(problemsOf(snapshot, new Map(), { offline: 0, stuck: 0, backup: 0 }).stuck.has("s-2")).toBe(false);
     for (const command of ["fleet status", "site ls"]) await runSkerry(command.split(" "), terminal);
     expect(errors).toEqual([]);
   }

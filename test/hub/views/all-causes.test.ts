@@ -1,10 +1,7 @@
 import { expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
-import { describeConditions, fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
+import { fleetHealth } from "../../../hub/common/findings/site-state.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
-import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
-import { sitesByState } from "../../../hub/common/texts/site-warnings.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { Standing } from "../../../hub/rollout/status/standing.ts";
@@ -17,6 +14,7 @@ import { nodeOf } from "../../support/facts.ts";
 import { samplesOf } from "../metrics/samples.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { NOW, siteOf, snapshotOf, standingOf } from "./sample.ts";
+import { attentionOf, detailsOf } from "./shown.ts";
 
 /** A trouble that concerns a bundle has a bundle of its own, with the name of the trouble. */
 interface Trouble {
@@ -85,7 +83,7 @@ function fleetWith(...troubles: Trouble[]): Snapshot {
 }
 
 function listed(snapshot: Snapshot, condition: "unhealthy" | "offline" | "unknown"): number {
-  return siteList(snapshot, new Map(), { selector: {}, conditions: [condition], waiting: false, limit: 9 }).total;
+  return siteList(snapshot, new Map(), { selector: {}, states: [condition], waiting: false, limit: 9 }).total;
 }
 
 const ALL = [...HARMLESS, ...HARMFUL];
@@ -101,13 +99,12 @@ test.each(PAIRS)("neither of the causes %s and %s hides the other", (_a, _b, pai
     firstLine: fleetHealth(sites).unhealthy,
     runs: Number(fleetFacts(snapshot).healthOf("s-1") === "unhealthy"),
     list: listed(snapshot, "unhealthy"),
-    page: sitesByState(sites).get("unhealthy")?.length ?? 0,
+    page: sites.filter(({ state }) => state === "unhealthy").length,
     metric: metrics.get("skerry_hub_sites_unhealthy"),
   }).toEqual({ firstLine: count, runs: count, list: count, page: count, metric: count });
 
-  const hub = { refusals: new Map(), backupAt: undefined };
-  const alerts = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1 });
-  const reasons = sites.flatMap(reasonsOf).map(({ text }) => text);
+  const alerts = problemsOf(snapshot, new Map(), { offline: 1, stuck: 1, backup: 1 });
+  const reasons = sites.flatMap(detailsOf);
   for (const { name, code, text = name } of harmful) {
     expect(metrics.get(`skerry_hub_sites_with_cause{cause="${code}"}`)).toBe(1);
     expect(alerts.stuck.get("s-1")?.words).toContain(text);
@@ -116,8 +113,7 @@ test.each(PAIRS)("neither of the causes %s and %s hides the other", (_a, _b, pai
 });
 
 test.each(HARMFUL)("$name alone is alerted either as a node or as stuck", (trouble) => {
-  const hub = { refusals: new Map(), backupAt: undefined };
-  const alerts = problemsOf(fleetWith(trouble), hub, { offline: 1, stuck: 1, backup: 1 });
+  const alerts = problemsOf(fleetWith(trouble), new Map(), { offline: 1, stuck: 1, backup: 1 });
   expect([alerts.node.size, alerts.stuck.size]).toEqual(trouble.code === "node" ? [1, 0] : [0, 1]);
 });
 
@@ -131,16 +127,17 @@ test.each([
 ] as const)("a rollback does not hide that a site is %s", (condition, site, line) => {
   const snapshot = fleetWith({ ...ROLLBACK, site });
   expect(describeHealth(fleetHealth(fleetView(snapshot).sites))).toBe(line);
-  expect(describeConditions(fleetView(snapshot).sites)).toBe(`1 failed (1 of them ${condition})`);
+  expect(fleetView(snapshot).sites).toMatchObject([{ state: condition }]);
   expect(listed(snapshot, condition)).toBe(1);
 });
 
-test.each(PAIRS)("a site with the causes %s and %s is named once, and each cause is told once", (_a, _b, pair) => {
-  const lines = attentionItems(fleetView(fleetWith(...pair)), []).flatMap(({ reason, more = [] }) => [reason, ...more]);
-  const needsPerson = pair.some(({ code }) => code !== "updating");
-  expect(lines.map((line) => line.split(":")[0])).toEqual(needsPerson ? ["s-1"] : []);
-  const reasons = lines.flatMap((line) => line.slice("s-1: ".length).split("; also: "));
-  expect(reasons).toEqual([...new Set(reasons)]);
+test.each(PAIRS)("the status tells each of the causes %s and %s once", (_a, _b, pair) => {
+  const entries = attentionOf(fleetView(fleetWith(...pair)))
+    .filter(({ key }) => key !== "clock")
+    .map(({ reason }) => reason);
+  const expected = pair.filter(({ code }) => code !== "updating").map(({ name, text = name }) => text);
+  expect(entries).toHaveLength(expected.length);
+  for (const text of expected) expect(entries).toContainEqual(expect.stringMatching(`^s-1: .*${text}`));
 });
 
 test.each([
@@ -153,6 +150,6 @@ test.each([
 
 test("the first reason of a site says that its rollback is stuck", () => {
   const members = [siteOf("s-1", { state: "stuck", failed: { digest: NEW, code: "kube" } })];
-  const [first] = fleetView(snapshotOf({ members })).sites.flatMap(reasonsOf);
-  expect(first?.text).toMatch(/^pos is stuck after it failed with /);
+  const [first] = fleetView(snapshotOf({ members })).sites.flatMap(detailsOf);
+  expect(first).toMatch(/^the rollback of pos is stuck: /);
 });

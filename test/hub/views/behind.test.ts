@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { fleetView as fleetSchema } from "../../../hub/common/contract/fleet.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import type { BehindReason } from "../../../hub/rollout/status/standing.ts";
 import { fleetChange } from "../../../hub/views/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
@@ -8,6 +7,7 @@ import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import { SiteViews } from "../../../hub/views/site-views.ts";
 import { siteOf, snapshotOf, standingOf } from "./sample.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
+import { attentionOf } from "./shown.ts";
 
 /** The given sites are offline, and have missed the stable version 1.1.0. */
 async function missedBy(...sites: string[]): Promise<ShopLab> {
@@ -39,7 +39,7 @@ test("a site that waits for an aborted candidate needs a person, and the advice 
   expect([lab.metric('rollout_sites_behind{rollout="pos",reason="candidate"}'), lab.attention()]).toEqual([1, []]);
   await lab.ask("abort", "pos-3");
   const message = "runs pos 1.0.0 instead of 1.1.0, because it waits for the candidate 1.2.0, which is stopped";
-  expect(lab.attention()).toMatchObject([{ title: "1 site behind in rollout pos", reason: `s-4: ${message}` }]);
+  expect(lab.attention()).toMatchObject([{ title: "1 site is behind in rollout pos", reason: `s-4: ${message}` }]);
   expect(lab.row("s-4")?.bundles).toMatchObject([{ why: message }]);
   await lab.follow(lab.attention()[0]?.next);
   expect([lab.site("s-4").version("pos"), lab.attention()]).toEqual(["1.1.0", []]);
@@ -53,7 +53,7 @@ test("a site that catches up names the time at which its window opens", async ()
   const opensAt = "2027-01-01T02:00:00Z";
   expect(lab.row("s-4")).toMatchObject({
     behind: [{ reason: "window", opensAt, needsPerson: false }],
-    bundles: [{ why: expect.stringContaining(`opens at ${opensAt}`) }],
+    bundles: [{ why: expect.stringContaining("opens at 2027-01-01 02:00 UTC") }],
   });
 });
 
@@ -75,7 +75,7 @@ test("a failure while catching up is told once, is alerted, and is hidden from o
 
   await lab.follow(lab.attention()[0]?.next);
   expect([lab.site("s-4").version("pos"), lab.alerts().paused.size]).toEqual(["1.1.0", 0]);
-  expect(lab.attention()).toMatchObject([{ reason: expect.stringMatching(/^s-3: .*failed/) }]);
+  expect(lab.attention()).toMatchObject([{ reason: expect.stringMatching(/^s-3: has rolled back/) }]);
   expect([...lab.alerts().stuck.keys()]).toEqual(["s-3"]);
 });
 
@@ -114,9 +114,7 @@ test.each<BehindReason>([
   "ineligible",
 ])("a healthy site that is behind for the reason %s is listed with a next step", (reason) => {
   const fleet = fleetView(snapshotOf({ members: [siteOf("s-1")], standings: [standingOf({ "s-1": reason })] }));
-  expect(attentionItems(fleet, [])).toMatchObject([
-    { reason: expect.stringMatching(/^s-1: /), next: expect.any(String) },
-  ]);
+  expect(attentionOf(fleet)).toMatchObject([{ reason: expect.stringMatching(/^s-1: /), next: expect.any(String) }]);
 });
 
 test("the stream says when a site's reason changes or ends, even if the site sends nothing", () => {

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { DEPENDENCIES, type DependencyName } from "../../../hub/common/contract/dependencies.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { dependencyFinding, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
@@ -14,6 +13,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { keys, trustedRoot } from "../../support/fleet.ts";
 import { NOW, snapshotOf } from "./sample.ts";
+import { attentionOf } from "./shown.ts";
 
 const DAY_MS = 86_400_000;
 const mirror = { failure: null, lacks: [], free: { bytes: 5e9, percent: 1 } };
@@ -56,11 +56,7 @@ const snapshotWith = (facts: Partial<DependencyFacts>) =>
 async function shown(facts: Partial<DependencyFacts>): Promise<Record<string, unknown[]>> {
   const snapshot = snapshotWith(facts);
   const view = fleetView(snapshot);
-  const alerts = problemsOf(
-    snapshot,
-    { refusals: new Map(), backupAt: undefined },
-    { offline: 1, stuck: 1, backup: 1 },
-  );
+  const alerts = problemsOf(snapshot, new Map(), { offline: 1, stuck: 1, backup: 1 });
   const metrics = await hubMetrics({
     read: () => snapshot,
     connections: () => new Map(),
@@ -71,7 +67,7 @@ async function shown(facts: Partial<DependencyFacts>): Promise<Record<string, un
   });
   const findings = usedDependencies(view).map((each) => dependencyFinding(each.name, each));
   return {
-    status: attentionItems(view, []).flatMap(({ title, reason }) => [title, reason]),
+    status: attentionOf(view).flatMap(({ title, reason }) => [title, reason]),
     doctor: findings.flatMap(({ check, isOk, message }) => (isOk ? [] : [check, message])),
     alerts: DEPENDENCIES.flatMap((name) => [...alerts[name].values()].flatMap(({ words }) => [name, words])),
     metrics: metrics.match(/(?:dependency_state\{.*"(?:warning|failed)"|problem\{.*)\}(?= 1$)/gm) ?? [],
@@ -154,10 +150,11 @@ test("the alert for a certificate waits for `alerts.certificate`", async () => {
 test("the problems of a hub before 0.6.0 need a person", () => {
   const view = {
     ...fleetView(snapshotOf({})),
+    findings: undefined,
     dependencies: undefined,
     problems: [{ code: "database", message: "full" }],
   };
-  expect(attentionItems(view, [])).toMatchObject([{ title: "The hub cannot write to its database", reason: "full" }]);
+  expect(attentionOf(view)).toMatchObject([{ title: "The hub cannot write to its database", reason: "full" }]);
 });
 
 test("a limited role sees the states, but no names of other bundles", () => {

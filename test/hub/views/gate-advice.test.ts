@@ -15,7 +15,7 @@ function shown(...commands: string[]) {
   const run = views.at(-1);
   if (run === undefined) throw new Error("no run");
   const times = { offline: 0, stuck: 0, backup: 0 };
-  const alert = problemsOf(snapshot, { refusals: new Map(), backupAt: undefined }, times).paused.get(run.id)?.words;
+  const alert = problemsOf(snapshot, new Map(), times).paused.get(run.id)?.words;
   return { ...run, gate: gateSentences(run), alert, sites: JSON.stringify(sites) };
 }
 

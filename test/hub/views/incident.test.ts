@@ -1,14 +1,13 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
+import { fleetHealth, STATE_LABELS, shownState } from "../../../hub/common/findings/site-state.ts";
 import { auditChanges } from "../../../hub/common/texts/audit-text.ts";
-import { fleetHealth } from "../../../hub/common/texts/fleet-health.ts";
-import { CONDITION, phaseLabel } from "../../../hub/common/texts/labels.ts";
+import { phaseLabel } from "../../../hub/common/texts/labels.ts";
 import { describeHealth } from "../../../hub/common/texts/site-health.ts";
-import { shownCondition } from "../../../hub/common/texts/site-warnings.ts";
 import { revertEffect } from "../../../hub/common/texts/verb-effect.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { HubLab, rollout } from "../engine/hub-lab.ts";
+import { attentionOf } from "./shown.ts";
 
 /** What people read first in an incident. s-1 and s-2 are the first wave, and all run 1.0.0. */
 let lab: HubLab;
@@ -51,7 +50,7 @@ test("a failed rollout says that its sites work, what happened, and what to do",
     /^Release a fix, or run `skerry rollout revert pos --reason TEXT`\. .*`skerry-agent status` at s-[12]\.$/,
   );
   expect(phaseLabel(run).tone).toBe("bad");
-  expect(fleet().sites.map((site) => CONDITION[shownCondition(site)].text)).toEqual([
+  expect(fleet().sites.map((site) => STATE_LABELS[shownState(site)].text)).toEqual([
     "rolled back",
     "rolled back",
     "healthy",
@@ -94,9 +93,8 @@ test("a pause by a person does not look like a failure", async () => {
   await lab.pass(8);
   await lab.hub.act({ run: "pos-2", verb: "pause", who: "ada", reason: "stock-taking" });
   expect(lastRun().next).toBe("To continue, run `skerry rollout resume pos --reason TEXT`.");
-  expect(
-    [phaseLabel(lastRun()), ...attentionItems(fleet(), []).map(({ sign }) => sign)].map(({ tone }) => tone),
-  ).toEqual(["away", "away"]);
+  expect(phaseLabel(lastRun()).tone).toBe("away");
+  expect(attentionOf(fleet())).toMatchObject([{ severity: "warning" }]);
 });
 
 test("a held site that waits for its first version of a bundle is not moving", async () => {

@@ -4,8 +4,6 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { unsentStatuses } from "../../../hub/commit-status/commit-status.ts";
 import type { FleetView, RunView } from "../../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../../hub/common/contract/site.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
-import type { AttentionItem } from "../../../hub/common/texts/attention-item.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { CommitStatus } from "../../../hub/store/store.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
@@ -14,6 +12,7 @@ import { parseTopic } from "../../../shared/messages/protocol.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
 import { HubLab } from "../engine/hub-lab.ts";
 import { samplesOf } from "../metrics/samples.ts";
+import { type Attention, attentionOf } from "./shown.ts";
 
 export const BY_ADA = { who: "ada", reason: "wrong prices" } as const;
 /** With these waves, a run stays in its first wave, which has only s-1. */
@@ -92,8 +91,8 @@ export class ShopLab extends HubLab {
     return snapshot.members.map(siteRows(snapshot, new Map())).find((site) => site.id === id);
   }
 
-  attention(): AttentionItem[] {
-    return attentionItems(this.fleet(), []);
+  attention(): Attention[] {
+    return attentionOf(this.fleet());
   }
 
   metric(series: string): number | undefined {
@@ -101,8 +100,7 @@ export class ShopLab extends HubLab {
   }
 
   alerts(): Problems {
-    const hub = { refusals: new Map(), backupAt: undefined };
-    return problemsOf(this.hub.read(), hub, { offline: 0, stuck: 0, backup: 0 });
+    return problemsOf(this.hub.read(), new Map(), { offline: 0, stuck: 0, backup: 0 });
   }
 
   commitStatus(name: string): CommitStatus | undefined {

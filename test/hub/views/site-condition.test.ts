@@ -1,7 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
-import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { Standing } from "../../../hub/rollout/status/standing.ts";
@@ -11,9 +9,9 @@ import type { Report } from "../../../shared/messages/report.ts";
 import { samplesOf } from "../metrics/samples.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf, standingOf } from "./sample.ts";
+import { attentionOf, detailsOf } from "./shown.ts";
 
 const TIMES = { offline: 1, stuck: 1, backup: 1 };
-const HUB = { refusals: new Map(), backupAt: undefined };
 
 function reporting(more: Partial<Report>): FleetMember {
   const member = siteOf("s-1");
@@ -55,10 +53,10 @@ test.each<[code: string, condition: string, text: string, Partial<Snapshot>]>([
   const fleet = fleetView(snapshot);
   const named = expect.stringContaining(text);
   expect(fleet.sites).toMatchObject([{ condition, cause: { code, message: named } }]);
-  expect(fleet.sites.flatMap(reasonsOf)).toMatchObject([{ text: named }]);
-  expect(attentionItems(fleet, [])).toMatchObject([{ reason: named }]);
+  expect(fleet.sites.flatMap(detailsOf)).toEqual([named]);
+  expect(attentionOf(fleet)).toMatchObject([{ reason: named }]);
   expect(samplesOf(fleetMetrics(snapshot)).get(`skerry_hub_sites_not_healthy{cause="${code}"}`)).toBe(1);
-  expect(problemsOf(snapshot, HUB, TIMES).stuck.get("s-1")?.words).toEqual(named);
+  expect(problemsOf(snapshot, new Map(), TIMES).stuck.get("s-1")?.words).toEqual(named);
 });
 
 test("a site whose refusal has paused its run stays failed, with its own words", () => {

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { ZONE_LABEL } from "../../../hub/common/waves/time-zone.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
@@ -7,6 +6,7 @@ import { resultOf } from "../../../hub/views/rollout-details.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
+import { attentionOf } from "./shown.ts";
 
 function withFirstSite(snapshot: Snapshot, change: (site: Site) => Partial<Site>): Snapshot {
   const members = snapshot.members.map((member) =>
@@ -33,7 +33,7 @@ test("sites that a floor keeps above the file's version are not counted as rolle
   for (const version of ["1.1.0", "1.2.0", "1.0.0"]) await lab.release(version);
   expect(lab.site("s-1").version("pos")).toBe("1.1.0");
   expect(lab.view("pos-3")?.words).toMatch(/ 0 of 4 sites have rolled back\. .* cannot roll back\.$/);
-  expect(lab.row("s-1")?.cause?.message).toMatch(/^cannot roll back from pos 1\.1\.0, .*floor/);
+  expect(lab.row("s-1")?.cause?.message).toMatch(/^cannot roll back from pos 1\.1\.0: .*floor/);
   expect(lab.view("pos-3")?.next).toBe("Release a fix. `skerry rollout ls` says why rollouts/pos.yaml starts no run.");
   expect(lab.view("pos-3")?.waves.map(({ state }) => state)).not.toContain("waiting");
 });
@@ -103,9 +103,10 @@ test("a failure is one item with the site's own cause, and hides no other proble
   const failed = withFirstSite(lab.hub.read(), () => ({
     refusals: [{ bundle: "pos", digest, words: "CrashLoopBackOff" }],
   }));
-  const item = { key: "pos-2", reason: expect.stringContaining("s-1 reports: CrashLoopBackOff") };
-  expect(attentionItems(fleetView(failed), [])).toMatchObject([item]);
-  expect(attentionItems(fleetView(withFirstSite(failed, withFullDisk)), [])).toMatchObject([
-    { ...item, more: [expect.stringContaining("s-1: cannot write to its disk")] },
+  const item = { key: "run-failed pos-2", reason: expect.stringContaining("s-1 reports: CrashLoopBackOff") };
+  expect(attentionOf(fleetView(failed))).toMatchObject([item]);
+  expect(attentionOf(fleetView(withFirstSite(failed, withFullDisk)))).toMatchObject([
+    item,
+    { reason: expect.stringContaining("s-1: cannot write to its disk") },
   ]);
 });

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { reasonsOf } from "../../../hub/common/texts/site-reason.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
@@ -12,6 +11,7 @@ import type { SiteEvent } from "../../../shared/messages/event.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { digestOf, specOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+import { detailsOf } from "./shown.ts";
 
 const short = (version: number) => digestOf(version).slice(0, 32);
 
@@ -24,14 +24,13 @@ function reporting(member: FleetMember, more: Partial<Report>): FleetMember {
 function shown(member: FleetMember, more: Partial<Snapshot> = {}) {
   const snapshot = snapshotOf({ members: [member], ...more });
   const row = siteRows(snapshot, new Map())(member);
-  const hub = { refusals: new Map(), backupAt: undefined };
-  const problems = problemsOf(snapshot, hub, { offline: 1, stuck: 1, backup: 1 });
+  const problems = problemsOf(snapshot, new Map(), { offline: 1, stuck: 1, backup: 1 });
   return {
     condition: row.condition,
     cause: row.cause?.message,
     bundles: row.bundles.map(({ bundle }) => bundle),
     why: row.bundles.flatMap(({ why }) => why ?? []),
-    reasons: reasonsOf(row).map(({ text }) => text),
+    reasons: detailsOf(row),
     alerts: Object.entries(problems).flatMap(([kind, found]) => (found.size > 0 ? kind : [])),
   };
 }
@@ -53,7 +52,10 @@ describe("a version that failed with an older site record", () => {
   test("is no failure while it is assigned with the new one", () => {
     const member = siteOf("s-1", { state: "reverted", failed: { ...failed, record: 1 } }, { assigned: 2 });
     expect(shown(member).condition).toBe("failed");
-    expect(shown(withRecord(member))).toMatchObject({ condition: "moving", reasons: [] });
+    expect(shown(withRecord(member))).toMatchObject({
+      condition: "moving",
+      reasons: ["has not started the update of pos"],
+    });
   });
 });
 
@@ -66,7 +68,11 @@ describe("a refused version", () => {
   });
 
   test("of a removed key changes neither condition nor bundles, and is an alert", () => {
-    expect(shown(refusing("threshold", "trial"))).toEqual({ ...WELL, alerts: ["refused"] });
+    expect(shown(refusing("threshold", "trial"))).toEqual({
+      ...WELL,
+      reasons: [expect.stringMatching(/^would refuse trial/)],
+      alerts: ["refused"],
+    });
   });
 
   test.each(["scope", "threshold"] as const)("that is assigned is a failure: %s", (code) => {
@@ -86,7 +92,7 @@ describe("a site that does not start its assignment", () => {
   });
 
   test("names the bundle that it waits for", () => {
-    const cause = "has not finished the update of pos: needs db 2.0.0 or newer";
+    const cause = "has not started the update of pos: needs db 2.0.0 or newer";
     expect(shown(blocked("requires: needs db 2.0.0 or newer"))).toMatchObject({ condition: "moving", cause });
   });
 

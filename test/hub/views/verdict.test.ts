@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { Grant } from "../../../hub/common/grants/grant.ts";
-import { attentionItems } from "../../../hub/common/texts/attention.ts";
 import { isRestored } from "../../../hub/common/texts/freeze-text.ts";
 import { judgeRun } from "../../../hub/common/texts/verdict.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
+import { attentionOf } from "./shown.ts";
 
 const SHOPS: Grant[] = [{ roles: ["viewer"], sites: { ring: "shop" } }];
 const FREEZE = { verb: "pause", who: "ada", reason: "holidays", until: Date.parse("2027-01-04T00:00:00Z") } as const;
@@ -45,7 +45,10 @@ test("all views agree that a stopped production run needs a person, even during 
   const verdict = { hasFailed: true, needsPerson: true };
   const blockers = [{ kind: "freeze" }, { kind: "stopped" }];
   expect(lab.view("production-2")).toMatchObject({ verdict, blockers, because: { why: { kind: "person" } } });
-  expect(lab.attention()).toMatchObject([{ key: "production-2", sign: { tone: "bad" } }, { key: "paused" }]);
+  expect(lab.attention()).toMatchObject([
+    { key: "run-failed production-2", severity: "error" },
+    { key: "fleet-paused" },
+  ]);
   expect([...lab.alerts().paused.keys()]).toEqual(["production-2"]);
   expect(lab.commitStatus("production")).toMatchObject({
     state: "failure",
@@ -78,7 +81,7 @@ test.each(["hub", "rollout staging"])("a person who is called %s is still a pers
 
 test.each([
   ["paused", { verb: "pause", ...BY_ADA }, "To continue, run `skerry fleet resume --reason TEXT`."],
-  ["frozen", FREEZE, "The freeze ends by itself at 2027-01-04T00:00:00Z."],
+  ["frozen", FREEZE, "The freeze ends by itself at 2027-01-04 00:00 UTC."],
 ] as const)("a %s fleet is one item, with or without a run that waits, at any hub", async (state, pause, next) => {
   const lab = await ShopLab.running();
   await lab.hub.actOnFleet(pause);
@@ -87,5 +90,5 @@ test.each([
   await lab.release("1.1.0");
   expect(lab.attention()).toMatchObject(items);
   const runs = lab.fleet().runs.map(({ blockers: _blockers, verdict: _verdict, ...ofOlderHub }) => ofOlderHub);
-  expect(attentionItems({ ...lab.fleet(), runs }, [])).toMatchObject(items);
+  expect(attentionOf({ ...lab.fleet(), runs, findings: undefined })).toMatchObject(items);
 });

@@ -125,6 +125,10 @@ export type Deed =
 export type DatedDeed = Deed & { at: number };
 
 export interface Shown {
+  /** Gives each site's state on the page, and the words of `--state` that select the site. */
+  states: { site: string; page: string; selectedBy: string[] }[];
+  /** Has an entry such as `3 healthy` for each state that the metrics count. */
+  stateMetrics: string[];
   /** `skerry rollout status`, by rollout. */
   rollouts: Record<string, string>;
   fleet: string;

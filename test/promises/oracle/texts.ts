@@ -30,7 +30,7 @@ export function readLine(line: string): { version: string; phase: string; isByFa
 
 export interface SiteRow {
   text: string;
-  condition: string;
+  state: string;
   /** By bundle. */
   versions: Map<string, string>;
   why: string;
@@ -39,17 +39,32 @@ export interface SiteRow {
 /** Of `skerry site ls`. */
 export function siteRow({ sites }: Shown, site: string): SiteRow {
   const text = sites.split("\n").find((line) => line.startsWith(`${site} `)) ?? "";
-  const [, condition = "", bundles = "", why = "-"] = text.split(/ {2,}/);
+  const [, state = "", bundles = "", why = "-"] = text.split(/ {2,}/);
   const versions = [...bundles.matchAll(/(\w+) (v[\d.]+)/g)].map(
     ([, bundle = "", version = ""]) => [bundle, version] as const,
   );
-  return { text, condition: condition.split(",")[0] ?? "", versions: new Map(versions), why };
+  return { text, state, versions: new Map(versions), why };
+}
+
+/** The site has failed if `skerry site ls` shows one of these states. */
+const FAILED_STATES: ReadonlySet<string> = new Set(["cannot roll back", "rolled back", "refused"]);
+
+/** An entry of `skerry fleet status` is a line with a mark, and the lines indented under it. */
+export function entriesOf({ fleet }: Shown): string[] {
+  return fleet.match(/^[✗!·] .*(\n {4}.*)*/gm) ?? [];
 }
 
 /** `skerry fleet status` names a few sites, and counts the others. */
 export function needsYou(shown: Shown, site: string): boolean {
-  const list = /needs you:\n(.*?)\n\n/s.exec(shown.fleet)?.[1] ?? "";
-  return list.includes(site) || (/ and \d+ more/.test(list) && siteRow(shown, site).condition === "failed");
+  const list = entriesOf(shown)
+    .filter((entry) => !entry.startsWith("·"))
+    .join("\n");
+  return list.includes(site) || (/ and \d+ more/.test(list) && hasFailed(siteRow(shown, site)));
+}
+
+/** A site is also unhealthy, and not only failed, if no version works there after a failure. */
+export function hasFailed({ state, why }: SiteRow): boolean {
+  return FAILED_STATES.has(state) || (state === "unhealthy" && /failed with|is stuck|cannot roll back/.test(why));
 }
 
 /** Whether the list of sites has a remark on the site, or the status of a rollout names it. */

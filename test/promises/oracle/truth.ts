@@ -3,7 +3,7 @@ import { type Breach, type Held, IN_FLIGHT_MS, isBroken, isOlder, isSame } from 
 import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { rollbacksOf } from "./returns.ts";
-import { siteRow, statusLine } from "./texts.ts";
+import { entriesOf, hasFailed, siteRow, statusLine } from "./texts.ts";
 
 export function* judgeTexts(past: Past): Generator<Breach> {
   const { clusters, silent, shown } = past.facts;
@@ -12,31 +12,42 @@ export function* judgeTexts(past: Past): Generator<Breach> {
     if (as !== null)
       yield { kind: `6: a site is shown ${as}, and that is not true`, detail: siteRow(shown, site).text };
   }
-  yield* judgeRepeats(past);
+  yield* judgeScreens(past);
   for (const wish of past.intent.wishes.values()) yield* judgeCounts(past, wish);
   // A freeze may have begun or ended at this very moment.
   const truths = [past.now, past.now - IN_FLIGHT_MS].map((time) => past.intent.fleetPausesAt(time).length > 0);
-  if (!truths.includes(/^paused /m.test(shown.fleet)))
+  if (!truths.includes(/^[✗!] The fleet is (paused|frozen)/m.test(shown.fleet)))
     yield { kind: "6: the pause of the fleet is shown wrongly", detail: "" };
 }
 
-/**
- * An entry of `fleet status` is a line with those indented under it. A command may name any site,
- * and so may the evidence of a restore, and the error of a file that starts no run.
- */
-function* judgeRepeats({ facts: { clusters, shown } }: Past): Generator<Breach> {
-  const entries = shown.fleet.replaceAll(/(To see [^`]*)?`skerry [^`]*`|\w+ has assignment/g, "").split(/\n(?! {4})/);
-  for (const site of clusters.get("pos")?.keys() ?? []) {
-    const naming = entries.filter((entry) => nameOfSite(site).test(entry) && !entry.includes("starts no run\n"));
-    if (naming.length > 1) yield { kind: "6: fleet status names a site twice", detail: naming.join("\n") };
+/** No two screens give one site different states, and no count contradicts its list. */
+function* judgeScreens({ facts: { shown } }: Past): Generator<Breach> {
+  const listed = Map.groupBy(shown.states, ({ site }) => siteRow(shown, site).state);
+  for (const { site, ...screens } of shown.states) {
+    const { state } = siteRow(shown, site);
+    if (screens.page !== state || !screens.selectedBy.includes(state))
+      yield {
+        kind: "6: two screens give a site different states",
+        detail: `${site}: ${state}, ${JSON.stringify(screens)}`,
+      };
   }
-}
-
-/** Some sites have the name of a word that the output uses too, as in "is held" or "the last". */
-function nameOfSite(site: string): RegExp {
-  return new RegExp(
-    `(?<!\\b(is|are|was|were|\\d+|the|its|hub's|their|a|many|as|joined|of them) |[("])\\b${site}\\b(?! from the hub)`,
-  );
+  const line = shown.fleet.split("\n")[1] ?? "";
+  const counted = line.split(": ")[1]?.split(", ") ?? [];
+  const expected = [...listed].map(([state, sites]) => `${sites.length} ${state}`);
+  if (
+    `${counted.toSorted()}` !== `${expected.toSorted()}` ||
+    `${shown.stateMetrics.toSorted()}` !== `${expected.toSorted()}`
+  )
+    yield {
+      kind: "6: the counts of states contradict the list of sites",
+      detail: `${line}; ${shown.stateMetrics}; ${expected}`,
+    };
+  for (const title of entriesOf(shown).flatMap((entry) => entry.split("\n"))) {
+    const [, count, names, more = 0] =
+      /^(?:\S| {3}) [^\s:][^:]*?\b(\d+) sites?\b(?:[^:]|:\d)*: (\S+(?:, \S+)*)(?: and (\d+) more)?$/.exec(title) ?? [];
+    if (names !== undefined && names.split(", ").length + Number(more) !== Number(count))
+      yield { kind: "6: a count in fleet status contradicts its list", detail: title };
+  }
 }
 
 function* judgeCounts(past: Past, { rollout, file, listed, beneath }: Wish): Generator<Breach> {
@@ -68,7 +79,8 @@ function* judgeCounts(past: Past, { rollout, file, listed, beneath }: Wish): Gen
 }
 
 function falseState(past: Past, site: string): string | null {
-  const { condition, versions, why } = siteRow(past.facts.shown, site);
+  const row = siteRow(past.facts.shown, site);
+  const { state, versions, why } = row;
   const histories = [...past.facts.clusters.keys()].map((bundle) => [bundle, past.history(site, bundle)] as const);
   const lasts = histories.flatMap(([, history]) => history.at(-1) ?? []);
   const files = [...past.intent.wishes.values()].flatMap(({ file }) => (past.selects(file, site) ? file : []));
@@ -79,12 +91,14 @@ function falseState(past: Past, site: string): string | null {
     versions.get(bundle) !== history.at(-1)?.version && !(hasLostDisk && !versions.has(bundle));
   if (histories.some(isWrong)) return "with a version";
   const isWell = (held: Held) => held.healthyAt !== null && !isBroken(held, past.now - IN_FLIGHT_MS, past.now);
-  if (condition === "healthy" && !lasts.every(isWell)) return "as healthy";
-  if (condition === "failed" && !histories.some(([, history]) => hasTrouble(past, site, history))) return "as failed";
+  if (state === "healthy" && !lasts.every(isWell)) return "as healthy";
+  if (hasFailed(row) && !histories.some(([, history]) => hasTrouble(past, site, history))) return "as failed";
   const newerThan = /newer version than (v\d+(?:\.[1-9]\d*\.\d+)?)\b(?!\.\d)/.exec(why)?.[1];
   if (newerThan !== undefined && !isOlder(newerThan, versions.get("pos") ?? "v0")) return "as ahead";
   const isOnItsWay =
-    (condition === "moving" && !isBarred && !/waits|because the (fleet is paused|hub was restored)/.test(why)) ||
+    ((state === "updating" || state === "waiting") &&
+      !isBarred &&
+      !/waits|because the (fleet is paused|hub was restored)/.test(why)) ||
     /^(installs|has installed|has not confirmed)/.test(why);
   return past.facts.isAtRest && isOnItsWay ? "as on its way" : null;
 }
@@ -103,6 +117,6 @@ function hasTrouble(past: Past, site: string, history: readonly Held[]): boolean
   return [...past.intent.wishes.values()].some(({ file, end, listed }) => {
     if (file.bundle !== last.bundle || !listed.has(site) || (end === null && isSame(last, file))) return false;
     const isBarred = past.cannotRun(site, file) && past.facts.signed.get(file.version)?.notFor !== site;
-    return isBarred || past.isBlocked(file) || history.some(({ hasFailed }) => hasFailed);
+    return isBarred || past.isBlocked(file) || history.some((held) => held.hasFailed);
   });
 }

@@ -9,7 +9,7 @@ import type * as evidence from "../../../hub/rollout/facts/evidence.ts";
 import { LeaderLease } from "../../../hub/store/leader-lease.ts";
 import type { Batch } from "../../../hub/store/store.ts";
 import type * as states from "../../../hub/views/dependency-states.ts";
-import type * as conditionOf from "../../../hub/views/site-condition.ts";
+import type * as detector from "../../../hub/views/findings/detector.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
@@ -36,8 +36,8 @@ export const HUB_BUGS: readonly PlantedBug[] = [
     breaks: ["proof"],
     often: ["hub-killed"],
     functions: {
-      "hub/views/site-condition.ts conditionContext":
-        (real: typeof conditionOf.conditionContext): typeof conditionOf.conditionContext =>
+      "hub/views/findings/detector.ts fleetContext":
+        (real: typeof detector.fleetContext): typeof detector.fleetContext =>
         (snapshot) => ({ ...real(snapshot), connected: undefined }),
     },
   },

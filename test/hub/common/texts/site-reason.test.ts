@@ -1,23 +1,21 @@
 import { expect, it } from "vitest";
 import { isPresentFailure } from "../../../../hub/common/texts/labels.ts";
-import { reasonsOf } from "../../../../hub/common/texts/site-reason.ts";
 import { fleetView } from "../../../../hub/views/fleet-view.ts";
 import type { ReportItem } from "../../../../shared/messages/report.ts";
 import { digestOf } from "../../rollout/samples.ts";
 import { siteOf, snapshotOf } from "../../views/sample.ts";
+import { detailsOf } from "../../views/shown.ts";
 
 function reasons(item: Partial<ReportItem>, assigned: number): string[] {
   const digest = digestOf(2).slice(0, 32);
   const site = { refusals: [{ bundle: "pos", digest, words: "CrashLoopBackOff" }] };
   const member = siteOf("s-1", { failed: { digest, code: "unhealthy" }, ...item }, { site, assigned });
-  return fleetView(snapshotOf({ members: [member] }))
-    .sites.flatMap(reasonsOf)
-    .map(({ text }) => text);
+  return fleetView(snapshotOf({ members: [member] })).sites.flatMap(detailsOf);
 }
 
 it("names the cause of a failure, until the site should run another version", () => {
   expect(reasons({ state: "reverted", waitingOn: "failed-before" }, 2)).toEqual([
-    expect.stringMatching(/^pos failed .*CrashLoopBackOff$/),
+    expect.stringMatching(/^has rolled back from pos .*CrashLoopBackOff$/),
   ]);
   expect(reasons({ state: "reverted" }, 1)).toEqual([]);
   expect(reasons({ digest: digestOf(3).slice(0, 32) }, 3)).toEqual([]);
@@ -25,11 +23,11 @@ it("names the cause of a failure, until the site should run another version", ()
 
 it("has sentences in place of codes", () => {
   expect(reasons({ waitingOn: "not-on-disk" }, 3)).toEqual([
-    "pos: not all of its files are downloaded and verified yet",
+    "has not started the update of pos: not all of its files are downloaded and verified yet",
   ]);
   const failed = { digest: digestOf(3).slice(0, 32), code: "kube" as const };
   expect(reasons({ state: "reverted", failed }, 3)).toEqual([
-    expect.stringMatching(/^pos failed with \S+: the API server refused a request, or did not answer$/),
+    expect.stringMatching(/^has rolled back from pos \S+ to \S+: the API server refused a request, or did not answer$/),
   ]);
 });
 

@@ -1,0 +1,65 @@
+/** Each reason why a site is behind is a cause of its own, because each has its own next step. */
+import { BEHIND_TEXT } from "../texts/behind-reasons.ts";
+import { atTime, type ReaderNow } from "../texts/time-text.ts";
+import type { Found, SiteGroup, SiteRow } from "./cause.ts";
+
+type Reason = keyof typeof BEHIND_TEXT;
+
+export type Lag = {
+  reason: Reason;
+  /** This is the version that the site runs, or null if it lacks the bundle. */
+  runs: string | null;
+  /** This is the version that it should run instead. It equals `runs` if only values differ. */
+  wanted: string | null;
+  /** Is set if the rollout removes the bundle. */
+  removes?: true;
+  candidate: string;
+  opensAt: string | null;
+};
+
+/** For example: `runs pos 1.0.0 instead of 1.1.0, because it is offline`. */
+export function lagText(finding: Found<Lag>, now: ReaderNow): string {
+  return `${difference(finding)}, because ${textOf(finding).cause(factsOf(finding, now))}`;
+}
+
+export function lagAdvice(finding: Found<Lag>): string | undefined {
+  return textOf(finding).next?.(factsOf(finding, null));
+}
+
+/** A command for one site names the first site that has its reason. */
+export function adviceForLags(findings: readonly Found<Lag>[]): string | undefined {
+  const byReason = Map.groupBy(findings, ({ facts }) => facts.reason).values();
+  return [...byReason].flatMap(([first]) => (first && lagAdvice(first)) ?? []).join(" ") || undefined;
+}
+
+function difference({ bundle, facts: { runs, wanted, removes } }: Found<Lag>): string {
+  if (runs === null) return `lacks the bundle ${bundle}${wanted === null ? "" : ` ${wanted}`}`;
+  if (wanted === null) return `runs ${bundle} ${runs}`;
+  if (removes) return `still has ${bundle} ${runs}, which its rollout removes`;
+  return `runs ${bundle} ${runs} ${wanted === runs ? "with other values than its rollout" : `instead of ${wanted}`}`;
+}
+
+/** A newer hub may give a reason that this program does not know. */
+function textOf({ facts: { reason } }: Found<Lag>): (typeof BEHIND_TEXT)[Reason] {
+  return BEHIND_TEXT[reason] ?? { cause: () => `of the reason "${reason}"` };
+}
+
+function factsOf({ site = "", rollout = "", facts }: Found<Lag>, now: ReaderNow) {
+  return { ...facts, site, rollout, opensAt: facts.opensAt && atTime(facts.opensAt, now) };
+}
+
+function rowOf(reason: Reason): SiteRow<Lag> {
+  return {
+    severity: BEHIND_TEXT[reason].next === undefined ? "notice" : "warning",
+    label: "behind",
+    what: lagText,
+    title: ({ sites, either, first }: SiteGroup<Lag>) =>
+      `${sites} ${either("is", "are")} behind in rollout ${first.rollout}`,
+    differsBySite: true,
+    next: ({ findings }) => adviceForLags(findings),
+  };
+}
+
+export const BEHIND_CAUSES = Object.fromEntries(
+  (Object.keys(BEHIND_TEXT) as Reason[]).map((reason) => [`behind-${reason}`, rowOf(reason)]),
+) as Readonly<Record<`behind-${Reason}`, SiteRow<Lag>>>;

@@ -1,0 +1,100 @@
+/** These causes are about the hub, or about the fleet as a whole. */
+import { listFirst } from "../../../shared/list-first.ts";
+import { dependencyText } from "../texts/dependency-text.ts";
+import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "../texts/freeze-text.ts";
+import { formatCount } from "../texts/labels.ts";
+import { atTime, formatTime } from "../texts/time-text.ts";
+import { type FleetText, type Found, fleetRow } from "./cause.ts";
+
+const BACK_UP = "Run `skerry-hub backup` every day.";
+
+function partText({ part = "", words = "" }: Found<undefined>): FleetText {
+  const { title, next } = dependencyText(part);
+  return { title, lines: [words], next };
+}
+
+export const HUB_CAUSES = {
+  "hub-failure": fleetRow({ severity: "critical", label: "fault of the hub", alert: "part", text: partText }),
+  "hub-warning": fleetRow({ severity: "warning", label: "warning of the hub", alert: "part", text: partText }),
+  restored: fleetRow({
+    severity: "critical",
+    label: "restored hub",
+    alert: "restored",
+    text: ({ words = "" }) => ({
+      title: RESTORED_TITLE,
+      lines: [words],
+      next: RESTORED_ADVICE,
+      steps: [{ kind: "resume-fleet" }],
+    }),
+  }),
+  "fleet-paused": fleetRow<{ isFrozen: boolean; until: string | null }>({
+    severity: "warning",
+    label: "fleet is paused",
+    text: ({ facts: { isFrozen, until } }, { paused }, now) => ({
+      title: `The fleet is ${isFrozen ? "frozen" : "paused"}`,
+      lines: paused == null ? [] : [`All rollouts were paused ${pauseText(paused)}`],
+      next:
+        until === null
+          ? "To continue, run `skerry fleet resume --reason TEXT`."
+          : `The freeze ends by itself ${atTime(until, now)}.`,
+      steps: [{ kind: "resume-fleet" }],
+    }),
+  }),
+  "freeze-planned": fleetRow<{ from: string; until: string | null; who: string }>({
+    severity: "notice",
+    label: "planned freeze",
+    text: ({ words, facts: { from, until, who } }, _, now) => ({
+      title: "A freeze is planned",
+      lines: [
+        `From ${formatTime(from, now)} until ${until === null ? "a person resumes" : formatTime(until, now)}, by ${who}: ${words}`,
+      ],
+    }),
+  }),
+  "no-backup": fleetRow({
+    severity: "warning",
+    label: "no backup",
+    alert: "backup",
+    text: () => ({ title: "The hub has no backup", next: BACK_UP }),
+  }),
+  "old-backup": fleetRow({
+    severity: "warning",
+    label: "old backup",
+    alert: "backup",
+    text: () => ({ title: "The hub has had no backup", next: BACK_UP }),
+  }),
+  /** The part is `certificate` for the hub's own certificate, and `proxy` for that of its proxy. */
+  "certificate-ends": fleetRow<{ until: string }>({
+    severity: "warning",
+    label: "certificate of the hub ends",
+    text: ({ part, facts }, _, now) => ({
+      title: `The certificate of the hub${part === "proxy" ? "'s proxy" : ""} ends ${atTime(facts.until, now)}`,
+      next: "Renew it. A pinned certificate needs a new root first.",
+    }),
+  }),
+  "join-files-end": fleetRow<{ batch: string; until: string }>({
+    severity: "notice",
+    label: "join files end",
+    text: ({ facts }, _, now) => ({
+      title: "Join files end soon",
+      lines: [`Those of ${facts.batch} end ${atTime(facts.until, now)}.`],
+      next: "Create new ones if machines still have to join.",
+    }),
+  }),
+  "join-conflict": fleetRow({
+    severity: "error",
+    label: "machines claim the same identity",
+    text: ({ words = "" }) => ({
+      title: "Machines that wait to join claim the same identity",
+      lines: [words],
+      next: "Find out which one is right before you accept one.",
+    }),
+  }),
+  joining: fleetRow<{ machines: number; batches: string[] }>({
+    severity: "warning",
+    label: "waiting to join",
+    text: ({ facts: { machines, batches } }) => ({
+      title: `${formatCount(machines, "machine")} ${machines === 1 ? "waits" : "wait"} to join`,
+      lines: [batches.length === 0 ? "without a join file" : `batch ${listFirst(batches, 5)}`],
+    }),
+  }),
+};

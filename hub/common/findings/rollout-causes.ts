@@ -1,0 +1,116 @@
+/** These causes are about a run, a rollout or a version. */
+import type { Verb } from "../../../shared/run-verbs.ts";
+import type { RunView } from "../contract/fleet.ts";
+import type { RolloutWarningCode } from "../contract/standing.ts";
+import { crashDetails } from "../texts/crash-text.ts";
+import { sitesOf } from "../texts/site-health.ts";
+import { type FleetRow, type FleetText, fleetRow, type Overview, type Step } from "./cause.ts";
+
+/** `verbs` are in the order of their buttons, with the safe one first. */
+function stepsOf(run: RunView | undefined, ...verbs: Verb[]): Step[] {
+  return verbs.flatMap((verb) => (run?.verbs.includes(verb) ? { kind: "run", verb, run: run.id } : []));
+}
+
+function runRow(
+  row: Omit<FleetRow<undefined>, "text">,
+  state: string,
+  more: (run: RunView) => Partial<FleetText>,
+): FleetRow<undefined> {
+  return {
+    ...row,
+    text: ({ run: id }, { runs }) => {
+      const run = runs.find((each) => each.id === id);
+      if (run === undefined) return { title: `Run ${id} ${state}` };
+      const hasSeveral = runs.some(({ bundle, rollout }) => bundle === run.bundle && rollout !== run.rollout);
+      const title = `${subjectOf(run)} ${state}${hasSeveral ? ` in rollout ${run.rollout}` : ""}`;
+      return { title, lines: [run.words], next: run.next, ...more(run) };
+    },
+  };
+}
+
+function subjectOf({ bundle, version, recordsOnly }: RunView): string {
+  return recordsOnly ? `The run with new site records for ${bundle}` : `${bundle} ${version}`;
+}
+
+function failureText(run: RunView): Partial<FleetText> {
+  const [reason] = run.reasons;
+  const lines = [run.words, ...(reason ? [`${reason.first[0]} reports: ${reason.words}`] : [])];
+  const steps = stepsOf(run, "revert", "retry", "resume");
+  const why = run.because.kind === "paused" && run.because.also === undefined ? run.because.why : null;
+  if (why?.kind !== "failures" && why?.kind !== "cannotPass") return { lines, steps };
+  const sites = sitesOf(why.failed.length, why.kind === "failures" ? why.ended : why.counted);
+  const where = "partial" in run.because ? "too many sites" : sites;
+  const about = { sites: why.failed.map(({ site }) => site), lines };
+  return { because: `because it failed at ${where} in wave ${why.wave}`, lines: [], about, steps };
+}
+
+function warningRow(
+  code: RolloutWarningCode,
+  row: Omit<FleetRow<undefined>, "text">,
+  ...verbs: Verb[]
+): FleetRow<undefined> {
+  return {
+    ...row,
+    text: ({ rollout }, { rollouts, runs }) => {
+      const warning = rollouts.find(({ name }) => name === rollout)?.warnings?.find((each) => each.code === code);
+      const { title = `Rollout ${rollout}: ${row.label}`, message, next } = warning ?? {};
+      return { title, lines: message ? [message] : [], next, steps: stepsOf(lastRun(runs, rollout), ...verbs) };
+    },
+  };
+}
+
+function lastRun(runs: Overview["runs"], name: string | undefined): RunView | undefined {
+  return runs.findLast(({ rollout }) => rollout === name);
+}
+
+function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ digest: string; values: string }> {
+  return {
+    ...row,
+    text: ({ bundle, version, facts }, { crashes = [], runs }) => {
+      const view = crashes.find(({ digest, values }) => digest === facts.digest && values === facts.values);
+      if (view === undefined) return { title: `${bundle} ${version}: ${row.label}` };
+      const ofVersion = view.rollouts
+        .map((name) => lastRun(runs, name))
+        .filter((run) => run?.digest.startsWith(view.digest));
+      const verbs: Verb[] = view.revertsTo === null ? ["resume"] : ["revert", "resume"];
+      return {
+        title: view.title,
+        lines: [crashDetails(view)],
+        next: view.next,
+        steps: verbs.flatMap((verb) => ofVersion.flatMap((run) => stepsOf(run, verb))),
+      };
+    },
+  };
+}
+
+export const ROLLOUT_CAUSES = {
+  "run-failed": runRow({ severity: "error", label: "failed run", alert: "paused" }, "is paused", failureText),
+  "run-conflict": runRow(
+    { severity: "error", label: "conflict between bundles", alert: "paused" },
+    "conflicts with another bundle",
+    (run) => ({ steps: stepsOf(run, "revert") }),
+  ),
+  "run-paused": runRow({ severity: "warning", label: "paused run", alert: "paused" }, "is paused", (run) => ({
+    steps: stepsOf(run, "revert", "resume"),
+  })),
+  approval: runRow({ severity: "warning", label: "approval", alert: "approval" }, "needs an approval", (run) => ({
+    steps: stepsOf(run, "approve"),
+  })),
+  "version-crashes": crashRow({ severity: "error", label: "crashes more than before", alert: "crashes" }),
+  /** A version that only waits for its first quiet day is no reason to call somebody. */
+  "fix-unproven": crashRow({ severity: "warning", label: "fix is not proven yet" }),
+  "file-refused": fleetRow({
+    severity: "error",
+    label: "rollout file is refused",
+    text: ({ rollout, words = "" }) => ({ title: `rollouts/${rollout}.yaml starts no run`, lines: [words] }),
+  }),
+  "catch-up-paused": warningRow(
+    "catch-up-paused",
+    { severity: "error", label: "catching up is paused", alert: "paused" },
+    "resume",
+  ),
+  "stable-stopped": warningRow("stable-stopped", { severity: "warning", label: "stable version is stopped" }, "start"),
+  "after-stopped": warningRow("after-stopped", { severity: "warning", label: "waits for a stopped version" }),
+  outrun: warningRow("outrun", { severity: "warning", label: "releases outrun the soak" }),
+  "file-deleted": warningRow("file-deleted", { severity: "warning", label: "rollout file was deleted" }, "abort"),
+};

@@ -1,0 +1,279 @@
+/** These causes give a site its state. Their detectors are in `hub/views/findings`. */
+import type { ErrorCode } from "../../../shared/errors.ts";
+import type { NodeFacts } from "../../../shared/messages/facts.ts";
+import type { Crash } from "../contract/crashes.ts";
+import { command } from "../texts/behind-reasons.ts";
+import { crashText, timesText } from "../texts/crash-text.ts";
+import { nodeState } from "../texts/facts-text.ts";
+import { atTime, formatTime, type ReaderNow } from "../texts/time-text.ts";
+import { adviceForLags, type Lag, lagText } from "./behind-causes.ts";
+import { type Found, type SiteGroup, type Step, siteRow } from "./cause.ts";
+
+/**
+ * `version` is the one that has failed, and `runs` is the one that the site has instead. `code` is
+ * set if the site has refused the version.
+ */
+type Failure = { version: string; runs: string | null; code?: ErrorCode | undefined };
+
+export type Crashes = { count: number; last?: Crash & { at: string } };
+
+export function crashesText({ bundle, facts: { count, last } }: Found<Crashes>, now: ReaderNow): string {
+  const latest = last ? `, ${count === 1 ? "" : "last "}${crashText(last)} ${atTime(last.at, now)}` : "";
+  return `${bundle} has crashed ${timesText(count)} in the last day${latest}`;
+}
+
+/** Lists the different values of a fact, as in `1.0.0 or 1.1.0`. */
+function anyOf<Facts>({ findings }: SiteGroup<Facts>, pick: (facts: Facts) => string | null): string {
+  return [...new Set(findings.flatMap(({ facts }) => pick(facts) ?? []))].join(" or ");
+}
+
+function failedVersions(group: SiteGroup<Failure>): string {
+  return `${group.first.bundle} ${anyOf(group, ({ version }) => version)}`;
+}
+
+/** A command for a site is a button only if the group has no other site. */
+export function releaseStep({ findings, first: { site = "" } }: SiteGroup<undefined>): Step[] {
+  return findings.length === 1 ? [{ kind: "site", verb: "release", site }] : [];
+}
+
+const RETRY = ({ first }: SiteGroup<Failure>): string =>
+  `Release a fix, or repair the site and run ${command(`site retry ${first.site}`)}.`;
+
+export const SITE_CAUSES = {
+  retired: siteRow({
+    severity: "normal",
+    state: "retired",
+    label: "retired",
+    what: () => "its site record retires it",
+    title: ({ sites, either }) => `${sites} ${either("is", "are")} retired`,
+  }),
+  cloned: siteRow({
+    severity: "error",
+    state: "unhealthy",
+    label: "copied disk",
+    released: ["failed", "cloned"],
+    isOfAgent: true,
+    alert: "stuck",
+    what: ({ site }) =>
+      `two machines connect as this site, because a disk was copied; switch the copy off, then run ${command(`site release ${site}`)}`,
+    title: ({ sites }) => `Two machines connect as the same site at ${sites}, because a disk was copied`,
+    next: ({ first }) => `Switch the copy off, and then run ${command(`site release ${first.site}`)}.`,
+    steps: releaseStep,
+  }),
+  storage: siteRow({
+    severity: "error",
+    state: "unhealthy",
+    label: "cannot write to its disk",
+    released: ["failed", "storage"],
+    isOfAgent: true,
+    alert: "stuck",
+    what: () => "cannot write to its disk, and starts no update",
+    title: ({ sites, either }) => `${sites} cannot write to ${either("its disk", "their disks")}`,
+  }),
+  cycle: siteRow({
+    severity: "error",
+    state: "unhealthy",
+    label: "cannot reconcile",
+    released: ["failed", "cycle"],
+    isOfAgent: true,
+    alert: "stuck",
+    what: () => "cannot reconcile",
+    title: ({ sites }) => `The agent cannot reconcile at ${sites}`,
+  }),
+  "no-rollback": siteRow<{ version: string }>({
+    severity: "error",
+    state: "cannot-roll-back",
+    label: "cannot roll back",
+    released: ["failed", "not-reverted"],
+    alert: "stuck",
+    what: ({ bundle, facts }) => `cannot roll back from ${bundle} ${facts.version}`,
+    title: (group) =>
+      `${group.sites} cannot roll back from ${group.first.bundle} ${anyOf(group, ({ version }) => version)}, which was reverted`,
+  }),
+  failed: siteRow<Failure>({
+    severity: "error",
+    state: "unhealthy",
+    label: "update failed",
+    released: ["failed", "failed"],
+    alert: "stuck",
+    what: ({ bundle, facts }) => `${bundle} ${facts.version} has failed, and no working version runs`,
+    title: (group) => `${failedVersions(group)} has failed at ${group.sites}, where no working version runs`,
+    next: RETRY,
+  }),
+  stuck: siteRow<Failure>({
+    severity: "error",
+    state: "unhealthy",
+    label: "rollback is stuck",
+    released: ["failed", "failed"],
+    alert: "stuck",
+    what: ({ bundle }) => `the rollback of ${bundle} is stuck`,
+    title: ({ sites, first }) => `The rollback of ${first.bundle} is stuck at ${sites}`,
+    next: RETRY,
+  }),
+  failing: siteRow<Failure>({
+    severity: "error",
+    state: "unhealthy",
+    label: "rolling back",
+    released: ["failed", "failed"],
+    alert: "stuck",
+    what: ({ bundle, facts }) => `is rolling back from ${bundle} ${facts.version}`,
+    title: (group) => `${group.sites} ${group.either("is", "are")} rolling back from ${failedVersions(group)}`,
+  }),
+  "rolled-back": siteRow<Failure>({
+    severity: "warning",
+    state: "rolled-back",
+    label: "rolled back",
+    released: ["failed", "failed"],
+    alert: "stuck",
+    what: ({ bundle, facts }) => `has rolled back from ${bundle} ${facts.version} to ${facts.runs}`,
+    title: (group) =>
+      `${group.sites} ${group.either("has", "have")} rolled back from ${failedVersions(group)} to ${anyOf(group, ({ runs }) => runs)}`,
+    next: RETRY,
+  }),
+  refused: siteRow<Failure>({
+    severity: "warning",
+    state: "refused",
+    label: "refused an update",
+    released: ["failed", "failed"],
+    alert: "stuck",
+    what: ({ bundle, facts }) => `has refused ${bundle} ${facts.version}`,
+    title: (group) => `${group.sites} ${group.either("has", "have")} refused ${failedVersions(group)}`,
+  }),
+  offline: siteRow({
+    severity: "normal",
+    state: "offline",
+    label: "offline",
+    released: ["offline", "offline"],
+    alert: "offline",
+    delaysBundles: true,
+    what: ({ since }, now) => (since === undefined ? "is offline" : `has been offline since ${formatTime(since, now)}`),
+    title: ({ sites, either }) => `${sites} ${either("is", "are")} offline`,
+  }),
+  "never-connected": siteRow({
+    severity: "warning",
+    state: "unknown",
+    label: "never connected",
+    released: ["unknown", "no-report"],
+    delaysBundles: true,
+    what: () => "has never connected",
+    title: ({ sites, either }) => `${sites} ${either("has", "have")} never connected`,
+  }),
+  "no-report": siteRow({
+    severity: "warning",
+    state: "unknown",
+    label: "sends no reports",
+    released: ["unknown", "no-report"],
+    alert: "stuck",
+    what: () => "is connected, but sends no reports",
+    title: ({ sites, either }) => `${sites} ${either("is connected, but sends", "are connected, but send")} no reports`,
+  }),
+  starting: siteRow({
+    severity: "warning",
+    state: "unknown",
+    label: "no report since its start",
+    released: ["unknown", "no-report"],
+    alert: "stuck",
+    what: () => "has not reported since its agent started",
+    title: ({ sites, either }) => `${sites} ${either("has", "have")} not reported since the agent started`,
+  }),
+  "rolling-back": siteRow({
+    severity: "error",
+    state: "unhealthy",
+    label: "rolling back",
+    released: ["moving", "updating"],
+    alert: "stuck",
+    what: ({ bundle }) => `is rolling ${bundle} back`,
+    title: ({ sites, either, first }) => `${sites} ${either("is", "are")} rolling ${first.bundle} back`,
+  }),
+  updating: siteRow({
+    severity: "normal",
+    state: "updating",
+    label: "updating",
+    released: ["moving", "updating"],
+    alert: "stuck",
+    what: ({ bundle }) => `has not finished the update of ${bundle}`,
+    title: ({ sites, either, first }) => `${sites} ${either("has", "have")} not finished the update of ${first.bundle}`,
+  }),
+  waiting: siteRow({
+    severity: "normal",
+    state: "waiting",
+    label: "update has not started",
+    released: ["moving", "updating"],
+    alert: "stuck",
+    what: ({ bundle }) => `has not started the update of ${bundle}`,
+    title: ({ sites, either, first }) => `${sites} ${either("has", "have")} not started the update of ${first.bundle}`,
+  }),
+  unhealthy: siteRow({
+    severity: "error",
+    state: "unhealthy",
+    label: "unhealthy objects",
+    released: ["unhealthy", "objects"],
+    alert: "stuck",
+    what: ({ bundle }) => `${bundle} is not healthy`,
+    title: ({ sites, first }) => `${first.bundle} is unhealthy at ${sites}`,
+  }),
+  "held-empty": siteRow({
+    severity: "error",
+    state: "unhealthy",
+    label: "lacks a bundle",
+    released: ["unhealthy", "missing"],
+    alert: "stuck",
+    what: ({ bundle }) => `lacks the bundle ${bundle}, and gets it when its hold has ended`,
+    title: ({ sites, either, first }) => `${sites} ${either("lacks", "lack")} ${first.bundle} until a hold has ended`,
+  }),
+  missing: siteRow<Lag>({
+    severity: "error",
+    state: "unhealthy",
+    label: "lacks a bundle",
+    released: ["unhealthy", "missing"],
+    alert: "stuck",
+    what: lagText,
+    title: ({ sites, first }) => `${first.bundle} is missing at ${sites}`,
+    differsBySite: true,
+    next: ({ findings }) => adviceForLags(findings),
+  }),
+  "first-version": siteRow<Lag>({
+    severity: "notice",
+    state: "waiting",
+    label: "waits for its first version",
+    released: ["moving", "updating"],
+    alert: "stuck",
+    what: lagText,
+    title: ({ sites, either, first }) => `${sites} ${either("waits", "wait")} for a first version of ${first.bundle}`,
+    differsBySite: true,
+  }),
+  node: siteRow<{ nodes: NodeFacts[] }>({
+    severity: "error",
+    state: "unhealthy",
+    label: "node problem",
+    released: ["unhealthy", "node"],
+    alert: "node",
+    what: ({ facts }, now) => facts.nodes.map((node) => `node ${node.name} is ${nodeState(node, now)}`).join(", "),
+    title: ({ sites }) => `A node is not ready or under pressure at ${sites}`,
+    differsBySite: true,
+  }),
+  delayed: siteRow({
+    severity: "normal",
+    state: "waiting",
+    label: "signed delay",
+    released: ["moving", "delayed"],
+    what: ({ bundle }) => `starts the update of ${bundle} later`,
+    title: ({ sites, either, first }) => `${sites} ${either("starts", "start")} the update of ${first.bundle} later`,
+  }),
+  /** The site crashes with a version whose crashes have risen. */
+  crashing: siteRow<Crashes>({
+    severity: "error",
+    state: "crashing",
+    label: "crashing",
+    what: crashesText,
+    title: ({ sites, first }) => `${first.bundle} crashes at ${sites}`,
+  }),
+  /** The site refuses a version that it was not asked to run. A rollout of it would fail there. */
+  "would-refuse": siteRow<{ version: string; code: ErrorCode }>({
+    severity: "normal",
+    label: "would refuse a version",
+    alert: "refused",
+    what: ({ bundle, facts }) => `would refuse ${bundle} ${facts.version}`,
+    title: ({ sites, first }) => `${sites} would refuse a version of ${first.bundle}`,
+  }),
+};

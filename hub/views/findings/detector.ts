@@ -1,0 +1,85 @@
+import type { RootDocument } from "../../../shared/documents/root.ts";
+import type { ReportItem } from "../../../shared/messages/report.ts";
+import type { Connection } from "../../common/contract/fleet.ts";
+import { type Finding, groupKey } from "../../common/findings/causes.ts";
+import { causeOfRun, crashingVersions } from "../../common/findings/fleet-findings.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import { isFinal, type Run } from "../../rollout/model/run.ts";
+import { type LaggingRollout, laggingRollouts } from "../behind.ts";
+import { crashViews } from "../crash-views.ts";
+import { knownVersions } from "../known-versions.ts";
+import type { RunSnapshot, Snapshot } from "../snapshot.ts";
+
+/** Holds what the detectors of all sites share, so that it is computed once for a snapshot. */
+export interface FleetContext {
+  /** This is the time on the hub's clock, in ms. */
+  now: number;
+  root: RootDocument | null;
+  /** Aborted and superseded runs are left out. */
+  runs: readonly RunSnapshot[];
+  /** Holds the runs that have been reverted, including superseded runs. */
+  rollbacks: readonly Run[];
+  lagging: readonly LaggingRollout[];
+  connected: Snapshot["connected"];
+  /** Maps short digests to version names. */
+  versions: ReadonlyMap<string, string>;
+  /**
+   * Gives the key of the finding that explains trouble at sites. It is looked up by the id of a run
+   * that failures have stopped, by the `versionKey` of a version whose crashes have risen, or by
+   * `BUNDLE at SITE` for a late site whose failure has paused the catching up.
+   */
+  explanations: ReadonlyMap<string, string>;
+}
+
+export interface SiteFacts {
+  member: FleetMember;
+  items: readonly ReportItem[];
+  connection: Connection;
+  /** Is true if the last report is too old to be relied on. */
+  isStale: boolean;
+  context: FleetContext;
+  /** Holds what the earlier detectors have found at this site. */
+  found: readonly Finding[];
+}
+
+export type Detector = (site: SiteFacts) => readonly Finding[];
+
+/** Most detectors find nothing at most sites, so they share this result. */
+export const NOTHING: readonly Finding[] = [];
+
+export function fleetContext(snapshot: Snapshot): FleetContext {
+  const { now, root, runs, connected } = snapshot;
+  return {
+    now,
+    root,
+    runs: runs.filter(({ run }) => !isFinal(run)),
+    rollbacks: runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined),
+    lagging: laggingRollouts(snapshot),
+    connected,
+    versions: knownVersions(snapshot),
+    explanations: explanationsOf(snapshot),
+  };
+}
+
+function explanationsOf(snapshot: Snapshot): Map<string, string> {
+  const explanations = new Map<string, string>();
+  for (const view of crashViews(snapshot)) {
+    const [finding] = crashingVersions({ crashes: [view] });
+    if (finding?.cause === "version-crashes") explanations.set(`${view.digest} ${view.values}`, groupKey(finding));
+  }
+  for (const { rollout, bundle, stable } of snapshot.standings ?? []) {
+    if (stable?.pausedBy == null || !("failed" in stable.pausedBy)) continue;
+    const key = groupKey({ cause: "catch-up-paused", rollout });
+    for (const { site } of stable.pausedBy.failed) explanations.set(`${bundle} at ${site}`, key);
+  }
+  for (const { run, status, blockers = [] } of snapshot.runs) {
+    const cause = causeOfRun({ because: status, blockers: [...blockers] });
+    const isStoppedBySites = cause === "run-conflict" || blockers.some(({ kind }) => kind === "gate");
+    if (cause !== null && isStoppedBySites) explanations.set(run.id, groupKey({ cause, run: run.id }));
+  }
+  return explanations;
+}
+
+export function nameOf(digest: string, { versions }: FleetContext): string {
+  return versions.get(digest) ?? digest.slice(0, 12);
+}

@@ -1,0 +1,40 @@
+/** This file lists the findings that are not about a site. */
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { RolloutView } from "../../common/contract/fleet.ts";
+import type { Finding } from "../../common/findings/causes.ts";
+import { fleetFindings, upkeepFindings } from "../../common/findings/fleet-findings.ts";
+import { phaseSince } from "../../rollout/gates/phase.ts";
+import { isFinal } from "../../rollout/model/run.ts";
+import { crashViews } from "../crash-views.ts";
+import { fleetPauseView } from "../fleet-pause.ts";
+import type { Snapshot } from "../snapshot.ts";
+
+/** These detectors read facts that only the hub has. */
+const DETECTORS: readonly ((snapshot: Snapshot) => readonly Finding[])[] = [
+  ({ upkeep, now }) => (upkeep === undefined ? [] : upkeepFindings(upkeep, now)),
+];
+
+/** `rollouts` are the views of the snapshot's rollouts. */
+export function hubFindings(snapshot: Snapshot, rollouts: readonly RolloutView[]): Finding[] {
+  const runs = snapshot.runs
+    .filter(({ run }) => !isFinal(run))
+    .map(({ run, status, blockers = [] }) => ({
+      id: run.id,
+      rollout: run.rollout,
+      bundle: run.target.bundle,
+      because: status,
+      blockers: [...blockers],
+      since: formatTimestamp(phaseSince(run)),
+    }));
+  return [
+    ...fleetFindings({
+      runs,
+      rollouts: rollouts.filter(({ removed }) => removed !== true),
+      crashes: crashViews(snapshot),
+      dependencies: [...(snapshot.dependencies ?? [])],
+      restored: snapshot.restored,
+      ...fleetPauseView(snapshot),
+    }),
+    ...DETECTORS.flatMap((detect) => detect(snapshot)),
+  ];
+}

@@ -1,0 +1,176 @@
+/** These detectors find what is worth saying about a site, whatever its state is. */
+import { delegationFor } from "../../../shared/documents/root.ts";
+import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { Finding } from "../../common/findings/causes.ts";
+import { versionKey } from "../../fleet/commits.ts";
+import { reconnectSeconds } from "../../fleet/reconnects.ts";
+import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
+import { type LaggingRollout, lagOf } from "../behind.ts";
+import { settingsView } from "../network-settings.ts";
+import { clockError, fullDisks } from "../site-facts.ts";
+import { type Detector, type FleetContext, NOTHING, type SiteFacts } from "./detector.ts";
+import { offlineSince } from "./state-detectors.ts";
+
+export const REMARK_DETECTORS: readonly Detector[] = [
+  barred,
+  fullDisk,
+  wrongClock,
+  endingCertificate,
+  longOffline,
+  hold,
+  suspensions,
+  withheldUpdates,
+  flaggedVersions,
+  newerVersions,
+  reconnects,
+  stalledImages,
+  givenUpSettings,
+  failedProxy,
+  keptObjects,
+  lags,
+];
+
+/** This limit is generous, because the measured error includes the time of a report in transit. */
+const WRONG_CLOCK_SECONDS = 120;
+const DAY_MS = 86_400_000;
+const CERTIFICATE_SOON_MS = 30 * DAY_MS;
+const LONG_OFFLINE_MS = 7 * DAY_MS;
+
+function barred({ member }: SiteFacts): readonly Finding[] {
+  return member.barred === undefined ? NOTHING : [{ cause: "barred", words: member.barred }];
+}
+
+function fullDisk({ member }: SiteFacts): readonly Finding[] {
+  const disks = fullDisks(member.site.report?.body.facts);
+  return disks.length === 0 ? NOTHING : [{ cause: "disk", facts: { disks } }];
+}
+
+function wrongClock({ member: { site } }: SiteFacts): readonly Finding[] {
+  const seconds = site.report?.body.facts === undefined ? 0 : clockError(site.report);
+  return Math.abs(seconds) < WRONG_CLOCK_SECONDS ? NOTHING : [{ cause: "clock", facts: { seconds } }];
+}
+
+function endingCertificate({ member, context }: SiteFacts): readonly Finding[] {
+  const until = member.site.report?.body.facts?.certificateEnds;
+  if (until === undefined) return NOTHING;
+  const leftMs = Date.parse(until) - context.now;
+  return leftMs > CERTIFICATE_SOON_MS
+    ? NOTHING
+    : [{ cause: "kube-certificate", facts: { until, hasEnded: leftMs <= 0 } }];
+}
+
+function longOffline({ member, connection, context }: SiteFacts): readonly Finding[] {
+  const since = offlineSince(member.site);
+  if (connection !== "offline" || context.now - since <= LONG_OFFLINE_MS) return NOTHING;
+  return [{ cause: "long-offline", since: formatTimestamp(since) }];
+}
+
+/** The hub holds a copied machine by itself, and the finding `cloned` says so. */
+function hold({ member: { site } }: SiteFacts): readonly Finding[] {
+  const words = site.cloned === undefined ? holdReason(site) : null;
+  if (words === null) return NOTHING;
+  return [
+    site.hold ? { cause: "held", words, since: formatTimestamp(site.hold.at) } : { cause: "held-at-site", words },
+  ];
+}
+
+function suspensions({ member }: SiteFacts): readonly Finding[] {
+  return (
+    member.site.report?.body.suspended?.map((facts) => ({ cause: "suspended", bundle: facts.bundle, facts })) ?? NOTHING
+  );
+}
+
+function withheldUpdates({ member }: SiteFacts): readonly Finding[] {
+  const since = member.site.report?.body.withheld;
+  return since === undefined ? NOTHING : [{ cause: "withheld", since }];
+}
+
+function flaggedVersions({ items, context: { root } }: SiteFacts): readonly Finding[] {
+  return items.flatMap(({ bundle, flags = [] }) =>
+    flags
+      .filter((flag) => flag !== "no-return")
+      .map((flag): Finding => {
+        const epoch = (root && delegationFor(root, bundle)?.epoch) ?? null;
+        return { cause: "flagged", bundle, facts: { flag, epoch } };
+      }),
+  );
+}
+
+/**
+ * The versions are compared again, because a run also counts a site as `ahead` if another rollout
+ * has given it an older version.
+ */
+function newerVersions({ member: { id, site }, context: { runs } }: SiteFacts): readonly Finding[] {
+  const byBundle = new Map<string, Finding>();
+  for (const { run } of runs) {
+    if (run.sites.get(id)?.outcome !== "ahead") continue;
+    const { bundle, version, pair } = run.target;
+    const item = itemOf(site, bundle);
+    const known = item && runs.find((each) => each.run.target.digest.startsWith(item.digest));
+    if (compareVersionOrder(known?.run.target.pair ?? item?.marks?.[0] ?? pair, pair) > 0)
+      byBundle.set(bundle, { cause: "ahead", bundle, facts: { version, run: run.id } });
+  }
+  return byBundle.size === 0 ? NOTHING : [...byBundle.values()];
+}
+
+function reconnects({ member, context }: SiteFacts): readonly Finding[] {
+  const seconds = reconnectSeconds(member.site, context.now);
+  return seconds === null ? NOTHING : [{ cause: "reconnecting", facts: { seconds } }];
+}
+
+function stalledImages({ member }: SiteFacts): readonly Finding[] {
+  return (member.site.report?.body.images ?? []).flatMap(({ bundle, message: words, needsSetUp }): Finding[] =>
+    needsSetUp ? [{ cause: "images-need-set-up", bundle, words }] : [],
+  );
+}
+
+function givenUpSettings({ member }: SiteFacts): readonly Finding[] {
+  const settings = settingsView(member);
+  return settings?.state === "given-up" ? [{ cause: "settings-given-up", words: settings.text }] : NOTHING;
+}
+
+/** What an offline site reported about its last connection is no longer true. */
+function failedProxy({ member, connection }: SiteFacts): readonly Finding[] {
+  const network = member.site.report?.body.network;
+  if (network?.failedProxy === undefined || connection !== "online") return NOTHING;
+  return [{ cause: "proxy-failed", words: network.proxyProblem ?? `${network.failedProxy} failed` }];
+}
+
+function keptObjects({ member }: SiteFacts): readonly Finding[] {
+  const { kept } = member.site.report?.body ?? {};
+  return (
+    kept?.map(({ bundle, object, message }) => ({ cause: "kept", bundle, words: `${object} ${message}` })) ?? NOTHING
+  );
+}
+
+/** A site that is behind for one of these reasons has the cause itself as a finding. */
+const CAUSE_ITSELF: Readonly<Partial<Record<Finding["cause"], readonly Finding["cause"][]>>> = {
+  "behind-failed": ["failed", "failing", "stuck", "rolled-back", "refused"],
+  "behind-no-rollback": ["no-rollback"],
+  "behind-held": ["held", "held-empty", "suspended", "cloned"],
+  "behind-ahead": ["ahead"],
+};
+/** With these causes, the site gets no version at all, or the finding has the reason already. */
+const INCLUDES_LAG: ReadonlySet<Finding["cause"]> = new Set(["missing", "first-version", "barred"]);
+
+function lags({ member, context, found }: SiteFacts): readonly Finding[] {
+  return context.lagging.flatMap((rollout) => {
+    const lag = lagOf(member, rollout);
+    if (lag === null) return [];
+    const isTheCause = ({ cause, bundle = rollout.bundle }: Finding): boolean =>
+      bundle === rollout.bundle && (INCLUDES_LAG.has(cause) || CAUSE_ITSELF[lag.cause]?.includes(cause) === true);
+    return found.some(isTheCause) ? [] : { ...lag, explainedBy: explanationOfLag(lag.cause, rollout, context) };
+  });
+}
+
+function explanationOfLag(
+  cause: string,
+  { rollout, stable }: LaggingRollout,
+  context: FleetContext,
+): string | undefined {
+  if (cause === "behind-restore") return "restored";
+  if (cause === "behind-paused") return "fleet-paused";
+  if (cause === "behind-stopped") return `stable-stopped ${rollout}`;
+  if (cause !== "behind-failures" || stable === null) return undefined;
+  return context.explanations.get(versionKey(stable.target)) ?? `catch-up-paused ${rollout}`;
+}

@@ -1,0 +1,61 @@
+/**
+ * This file lists all findings of a site. The command line, the web UI, metrics and alerts use this
+ * list. A site takes a few microseconds, so a whole fleet can be evaluated at any time.
+ */
+import type { SiteState } from "../../common/contract/finding.ts";
+import type { Condition, Connection } from "../../common/contract/fleet.ts";
+import { type Finding, siteRowOf } from "../../common/findings/causes.ts";
+import { stateOf } from "../../common/findings/site-state.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import { FAILURES } from "../../rollout/model/site-progress.ts";
+import { connectionOf, reportValidMs } from "../../rollout/status/connection.ts";
+import type { FleetContext, SiteFacts } from "./detector.ts";
+import { REMARK_DETECTORS } from "./remark-detectors.ts";
+import { STATE_DETECTORS } from "./state-detectors.ts";
+
+export interface SiteFindings {
+  findings: Finding[];
+  state: SiteState;
+  /** This is the released form of the state. */
+  condition: Condition;
+  connection: Connection;
+  /** Is true if the last report is too old to be relied on. */
+  isStale: boolean;
+}
+
+const DETECTORS = [...STATE_DETECTORS, ...REMARK_DETECTORS];
+
+export function siteFindings(member: FleetMember, context: FleetContext): SiteFindings {
+  const { report } = member.site;
+  const validMs = reportValidMs(member, context.runs);
+  const isStale = report !== null && context.now - report.at > validMs;
+  const connection = connectionOf(member, context, validMs);
+  const items = report?.body.items ?? [];
+  const findings: Finding[] = [];
+  const site = { member, items, connection, isStale, context, found: findings };
+  if (member.retired) findings.push({ cause: "retired", site: member.id });
+  for (const detect of member.retired ? [] : DETECTORS) {
+    for (const finding of detect(site))
+      findings.push({ ...finding, site: member.id, explainedBy: finding.explainedBy ?? stoppedRun(finding, site) });
+  }
+  const state = stateOf(findings, items.length > 0);
+  return { findings, state, condition: conditionOf(findings, state), connection, isStale };
+}
+
+/** The trouble of a bundle is listed under the run that the site's failure has stopped. */
+function stoppedRun(finding: Finding, { member, context: { runs, explanations } }: SiteFacts): string | undefined {
+  if (explanations.size === 0 || siteRowOf(finding).state === undefined) return undefined;
+  const stopped = runs.findLast(({ run }) => {
+    const progress = run.target.bundle === finding.bundle && explanations.has(run.id) && run.sites.get(member.id);
+    return progress && (FAILURES.has(progress.outcome) || progress.code === "claimed");
+  });
+  return explanations.get(stopped?.run.id ?? `${finding.bundle} at ${member.id}`);
+}
+
+function conditionOf(findings: readonly Finding[], state: SiteState): Condition {
+  for (const finding of findings) {
+    const { released } = siteRowOf(finding);
+    if (released !== undefined) return released[0];
+  }
+  return state === "retired" || state === "empty" ? state : "healthy";
+}

@@ -1,0 +1,220 @@
+/** These detectors find what keeps a site from being healthy. */
+import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
+import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/report.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import { type Finding, siteRowOf } from "../../common/findings/causes.ts";
+import { CODE_TEXT } from "../../common/texts/code-text.ts";
+import { isMoving } from "../../common/texts/site-health.ts";
+import { obstacleOf } from "../../fleet/blocked.ts";
+import { versionKey } from "../../fleet/commits.ts";
+import type { Assigned, FleetMember, Site } from "../../fleet/site.ts";
+import { failureOf, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
+import { assignedBundles, missingBundle } from "../behind.ts";
+import { siteExplanation } from "../failure-reasons.ts";
+import { withEarlierTrouble } from "../gate-advice.ts";
+import { siteCrashesView } from "../site-crashes.ts";
+import { troubledNodes } from "../site-facts.ts";
+import { isForOtherSites, wantedRefusals } from "../wanted-refusals.ts";
+import { type Detector, NOTHING, nameOf, type SiteFacts } from "./detector.ts";
+
+/** The order is that of the field `causes` in the API. */
+export const STATE_DETECTORS: readonly Detector[] = [
+  twoMachines,
+  agentProblem,
+  noRollback,
+  failures,
+  silence,
+  ofThePresent(unfinishedUpdates),
+  ofThePresent(unhealthyObjects),
+  ofThePresent(missingBundles),
+  troubledNode,
+  ofThePresent(delayedUpdate),
+  crashes,
+  otherRefusals,
+];
+
+export function isSilence({ cause }: Finding): boolean {
+  return cause === "offline" || cause === "never-connected" || cause === "no-report" || cause === "starting";
+}
+
+/** An old report says nothing about the present. */
+function ofThePresent(detect: Detector): Detector {
+  return (site) => (site.found.some(isSilence) ? NOTHING : detect(site));
+}
+
+function twoMachines({ member: { site } }: SiteFacts): readonly Finding[] {
+  return site.cloned === undefined ? NOTHING : [{ cause: "cloned", since: formatTimestamp(site.cloned.since) }];
+}
+
+function agentProblem({ member, connection }: SiteFacts): readonly Finding[] {
+  const problem = member.site.report?.body.problem;
+  return problem === undefined || connection === "offline"
+    ? NOTHING
+    : [{ cause: problem.kind, words: problem.message }];
+}
+
+function noRollback({ member, context }: SiteFacts): readonly Finding[] {
+  for (const { target, passed = [], sites } of context.rollbacks) {
+    const { rollbackTo, why } = sites.get(member.id) ?? {};
+    if (rollbackTo !== null) continue;
+    // A file that steps back also reverts the versions that it passes, and the site may run one.
+    const running = itemOf(member.site, target.bundle)?.digest;
+    const { version } = passed.find((each) => shortenDigest(each.target.digest) === running)?.target ?? target;
+    return [{ cause: "no-rollback", bundle: target.bundle, words: why, facts: { version } }];
+  }
+  return NOTHING;
+}
+
+interface FailedVersion {
+  bundle: string;
+  digest: string;
+}
+
+/** Finds at most one version of each bundle. Bundles that no longer work come first. */
+function failures(site: SiteFacts): readonly Finding[] {
+  const all = [
+    ...site.items.filter(({ state }) => state === "failed" || state === "stuck"),
+    ...wantedRefusals(site.member),
+    ...failedAssignments(site),
+  ];
+  return all
+    .filter((version) => version === all.find(({ bundle }) => bundle === version.bundle))
+    .map((version) => failure(version, site));
+}
+
+function failure({ bundle, digest }: FailedVersion, { member, items, context }: SiteFacts): Finding {
+  const item = itemOf(member.site, bundle);
+  const code = member.site.report?.body.refused?.find((each) => each.digest === digest)?.code;
+  const hasRolledBack = code === undefined && item?.failed?.digest === digest;
+  const known = code ?? item?.failed?.code;
+  // If a rollback is stuck, the site runs a different version from the one that failed.
+  const lastRefusal = item?.state === "stuck" ? member.site.refusals?.findLast((each) => each.bundle === bundle) : null;
+  const words =
+    withEarlierTrouble(member, bundle, digest, context) ??
+    (hasRolledBack ? undefined : whyNotStarted(member, bundle)) ??
+    lastRefusal?.words ??
+    (known && CODE_TEXT[known]);
+  const runsNothing = items.length === 0 && Object.keys(member.assigned).length > 0;
+  const facts = { version: nameOf(digest, context), runs: item ? nameOf(item.digest, context) : null, code };
+  const found = { bundle, words, facts };
+  if (item?.state === "stuck") return { ...found, cause: "stuck", since: item.since };
+  if (item?.state === "failed") return { ...found, cause: "failed", since: item.since };
+  if (item?.state === "reverting") return { ...found, cause: "failing", since: item.since };
+  if (runsNothing) return { ...found, cause: "failed" };
+  return hasRolledBack ? { ...found, cause: "rolled-back", since: item.since } : { ...found, cause: "refused" };
+}
+
+/** A failure counts as long as the failed revision is assigned to the site and is not running. */
+function failedAssignments({ member: { id, site, assigned }, context: { runs } }: SiteFacts): FailedVersion[] {
+  const failed: FailedVersion[] = [];
+  for (const [bundle, wanted] of Object.entries(assigned)) {
+    const item = itemOf(site, bundle);
+    if (item !== undefined && isReportOf(item, wanted)) continue;
+    const obstacle = obstacleOf(site, bundle, wanted);
+    // A site that is ahead has not failed, because it runs a version that a person gave it.
+    const refuses = obstacle?.kind === "refuses" && obstacle.reason !== "ahead";
+    // During a pause, the site stops reporting its refusal, but the run remembers it.
+    const hasRefused =
+      obstacle?.reason === "ended" &&
+      runs.some(({ run }) => run.id === wanted.run && run.sites.get(id)?.outcome === "failed");
+    if (refuses || hasRefused || failureOf(item, wanted) !== null)
+      failed.push({ bundle, digest: shortenDigest(wanted.digest) });
+  }
+  return failed;
+}
+
+function whyNotStarted({ site, assigned }: FleetMember, bundle: string): string | undefined {
+  const wanted = ownValue(assigned, bundle);
+  const obstacle = wanted === undefined ? null : obstacleOf(site, bundle, wanted);
+  return obstacle === null ? undefined : describeBlocked(obstacle);
+}
+
+export function offlineSince({ heardAt, offlineAt = 0 }: Site): number {
+  return Math.max(heardAt, offlineAt);
+}
+
+function silence({ member: { site }, connection, isStale }: SiteFacts): readonly Finding[] {
+  if (connection === "offline") return [{ cause: "offline", since: formatTimestamp(offlineSince(site)) }];
+  if (connection === "never") return [{ cause: "never-connected" }];
+  if (site.report !== null && isStale) return [{ cause: "no-report", since: formatTimestamp(site.report.at) }];
+  const isOfThisStart = site.report !== null && (site.boot === null || site.report.body.boot === site.boot);
+  return isOfThisStart ? NOTHING : [{ cause: "starting" }];
+}
+
+function unfinishedUpdates({ member, items, found }: SiteFacts): readonly Finding[] {
+  const { site, assigned } = member;
+  const bundles = items.filter(isMoving).map(({ bundle }) => bundle);
+  for (const bundle of assignedBundles(member)) {
+    const [item, wanted] = [itemOf(site, bundle), assigned[bundle] as Assigned];
+    const hasBegun = item !== undefined && (isReportOf(item, wanted) || isMoving(item));
+    if (!hasBegun && !isDelayed(site, bundle, wanted)) bundles.push(bundle);
+  }
+  const hasFailed = (bundle: string): boolean =>
+    found.some((finding) => finding.bundle === bundle && siteRowOf(finding).released?.[1] === "failed");
+  return bundles.filter((bundle) => !hasFailed(bundle)).map((bundle) => unfinishedUpdate(member, bundle));
+}
+
+function unfinishedUpdate(member: FleetMember, bundle: string): Finding {
+  const { site, assigned } = member;
+  const item = itemOf(site, bundle);
+  if (holdReason(site) !== null && item === undefined) return { cause: "held-empty", bundle };
+  const words =
+    whyNotStarted(member, bundle) ??
+    siteExplanation(member, bundle, shortenDigest(ownValue(assigned, bundle)?.digest ?? "")) ??
+    item?.waitingOn;
+  if (item === undefined || !isMoving(item)) return { cause: "waiting", bundle, words };
+  return { cause: item.state === "reverting" ? "rolling-back" : "updating", bundle, words, since: item.since };
+}
+
+function unhealthyObjects({ member, items }: SiteFacts): readonly Finding[] {
+  return items
+    .filter((item) => isSettled(item) && !isHealthy(item))
+    .map((item) => {
+      const blocked = member.site.report?.body.blocked?.find(({ bundle }) => bundle === item.bundle);
+      return { cause: "unhealthy", bundle: item.bundle, words: runningProblem({ ...item, blocked }) ?? undefined };
+    });
+}
+
+function missingBundles({ member, context }: SiteFacts): readonly Finding[] {
+  return context.lagging.flatMap((rollout) => missingBundle(member, rollout) ?? []);
+}
+
+/** An offline site keeps this finding from its last report. */
+function troubledNode({ member }: SiteFacts): readonly Finding[] {
+  const nodes = troubledNodes(member.site.report?.body.facts);
+  return nodes.length === 0 ? NOTHING : [{ cause: "node", facts: { nodes } }];
+}
+
+function delayedUpdate({ member }: SiteFacts): readonly Finding[] {
+  const [bundle] = Object.entries(member.assigned).find(([name, wanted]) => isDelayed(member.site, name, wanted)) ?? [];
+  return bundle === undefined ? NOTHING : [{ cause: "delayed", bundle, words: whyNotStarted(member, bundle) }];
+}
+
+function isDelayed(site: Site, bundle: string, wanted: Assigned): boolean {
+  return obstacleOf(site, bundle, wanted)?.until !== undefined;
+}
+
+/** Every application crashes now and then, so only a rise of crashes changes the site's state. */
+function crashes({ member, items, context }: SiteFacts): readonly Finding[] {
+  return items.flatMap((item): Finding[] => {
+    const view = (item.crashes?.day.crashes ?? 0) > 0 ? siteCrashesView(member.site, item, context) : null;
+    if (view === null || view.lastDay === 0) return [];
+    const facts = { count: view.lastDay, ...(view.last && view.last.version === undefined && { last: view.last }) };
+    const explainedBy = context.explanations.get(versionKey(item));
+    return [{ cause: explainedBy === undefined ? "crashed" : "crashing", bundle: item.bundle, facts, explainedBy }];
+  });
+}
+
+function otherRefusals({ member, context, found }: SiteFacts): readonly Finding[] {
+  return (member.site.report?.body.refused ?? []).flatMap((refused): Finding[] => {
+    const { bundle, digest, code } = refused;
+    const version = nameOf(digest, context);
+    const isFailure = found.some(
+      (each) => each.bundle === bundle && each.facts && "code" in each.facts && each.facts.version === version,
+    );
+    if (isFailure || isForOtherSites(member, refused)) return [];
+    const words = siteExplanation(member, bundle, digest) ?? CODE_TEXT[code];
+    return [{ cause: "would-refuse", bundle, words, facts: { version, code } }];
+  });
+}

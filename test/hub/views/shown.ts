@@ -1,0 +1,23 @@
+/** These functions read a fleet's view as `skerry` shows it. */
+
+import { attentionItem } from "../../../cli/commands/fleet/status-data.ts";
+import { fleetWithFindings } from "../../../cli/inspect/older-hub.ts";
+import type { FleetView, SiteView } from "../../../hub/common/contract/fleet.ts";
+import { allFindings, type Card, cardsOf } from "../../../hub/common/findings/cards.ts";
+import { needsPerson } from "../../../hub/common/findings/cause.ts";
+import { detailOf } from "../../../hub/common/findings/causes.ts";
+import { worstFirst } from "../../../hub/common/findings/site-state.ts";
+
+export type Attention = ReturnType<typeof attentionItem> & Pick<Card, "key" | "severity" | "steps">;
+
+/** Returns `attention` of the JSON of `fleet status`, with some fields of each entry's card. */
+export function attentionOf(fleet: FleetView): Attention[] {
+  return cardsOf(allFindings(fleet.findings ? fleet : fleetWithFindings(fleet, "")), fleet, null)
+    .filter(needsPerson)
+    .map((card) => ({ key: card.key, severity: card.severity, steps: card.steps, ...attentionItem(card, fleet) }));
+}
+
+/** Says what is wrong at the site, with the worst first. */
+export function detailsOf({ findings }: SiteView): string[] {
+  return worstFirst(findings).map((finding) => detailOf(finding, null));
+}
