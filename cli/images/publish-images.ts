@@ -166,12 +166,7 @@ class ImagePublisher {
   /** The registry is not asked for a document that the mirror already has. */
   async #document({ ref }: Image, digest: string, kind: "manifest" | "config"): Promise<Uint8Array> {
     const { mirror, registries } = this.#deps;
-    const known = await readDocument(mirror, digest);
-    if (known !== null) return known;
-    const part = { digest, size: DOCUMENT_MAX_BYTES };
-    const bytes = await readAll(await registries.openPart(ref, kind === "manifest" ? "manifests" : "blobs", part));
-    if (sha256Hex(bytes) === hexOf(digest)) return bytes;
-    throw new AppError("digest", `the registry sends other bytes for a part of ${ref}`, { where: digest });
+    return (await readDocument(mirror, digest)) ?? (await fetchDocument(registries, ref, digest, kind));
   }
 
   async #putDocument({ digest, bytes }: PlatformImage["documents"][number]): Promise<void> {
@@ -180,6 +175,19 @@ class ImagePublisher {
     await writeFile(join(this.#folder, "document"), bytes);
     await mirror.put(imagePath.blob(digest), join(this.#folder, "document"), () => {});
   }
+}
+
+/** Reads an index, manifest or config from the registry of `ref`, and checks its digest. */
+export async function fetchDocument(
+  registries: Pick<RegistryClient, "openPart">,
+  ref: string,
+  digest: string,
+  kind: "manifest" | "config",
+): Promise<Uint8Array> {
+  const part = { digest, size: DOCUMENT_MAX_BYTES };
+  const bytes = await readAll(await registries.openPart(ref, kind === "manifest" ? "manifests" : "blobs", part));
+  if (sha256Hex(bytes) === hexOf(digest)) return bytes;
+  throw new AppError("digest", `the registry sends other bytes for a part of ${ref}`, { where: digest });
 }
 
 async function save(

@@ -28,6 +28,7 @@ import { readText, writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
 import { readSiteRecord } from "../sign/write-site-records.ts";
 import { isHubOlderThan } from "./ask-hub.ts";
+import { checkImages } from "./check-images.ts";
 import type { Checkout } from "./checkout.ts";
 import { saveDraft } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
@@ -94,6 +95,7 @@ export async function release(
     context.printNotes("warning", [note]);
   }
   await warnOfLostEffects(signing, plan);
+  if (!plan.isPublished) await checkImages(signing, plan, mirror);
   const review = await reviewMoves(signing, plan);
   await printPlan(signing, plan, review);
   await printRollouts(signing, plan, toSign, fleet);

@@ -27,13 +27,21 @@ export function objectsByIdentity(version: BundleVersion | null): ReadonlyMap<st
   return new Map(objects.map((object) => [identityOf(refOf(object)), object]));
 }
 
-export function contentOf({ manifest, files }: BundleVersion, selector: LabelSelector): Content {
+export function contentOf(version: BundleVersion, selector: LabelSelector): Content {
+  return contentWith(version, (sites) => equalJson(sites, {}) || equalJson(sites, selector));
+}
+
+/** Applies the overlays whose selectors `isSelected` accepts. */
+export function contentWith(
+  { manifest, files }: BundleVersion,
+  isSelected: (sites: LabelSelector) => boolean,
+): Content {
   const { overlays = [], variables = {}, secrets = [] } = manifest;
   const parsed = files.map(({ path, bytes }) => {
     const object = JSON.parse(Buffer.from(bytes).toString()) as KubeObject;
     return { path, object: secrets.includes(path) ? redactSecret(object, path) : object };
   });
-  const selected = overlays.filter(({ sites }) => equalJson(sites, {}) || equalJson(sites, selector));
+  const selected = overlays.filter(({ sites }) => isSelected(sites));
   const textOf = (value: Json): string =>
     stringifySorted(value).replaceAll(/\$\{(\w+)\}/g, (text, name: string) => text + (variables[name]?.default ?? ""));
   try {

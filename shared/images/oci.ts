@@ -13,6 +13,8 @@ import { AppError } from "../errors.ts";
 export const DOCUMENT_MAX_BYTES = 4 * 1024 * 1024;
 export const OCI_MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 const OCI_INDEX = "application/vnd.oci.image.index.v1+json";
+const IMAGE_CONFIG =
+  /^application\/(?:vnd\.oci\.image\.config\.v1\+json|vnd\.docker\.container\.image\.v1\+json|octet-stream)$/;
 
 export const descriptor = z.object({ mediaType: z.string(), digest: imageDigest, size: z.int().check(z.gte(0)) });
 export type Descriptor = z.infer<typeof descriptor>;
@@ -23,7 +25,11 @@ type Platform = z.infer<typeof platform>;
 const mediaType = z.optional(z.string());
 const index = z.object({ mediaType, manifests: z.array(z.extend(descriptor, { platform: z.optional(platform) })) });
 const manifest = z.object({ mediaType, config: descriptor, layers: z.array(descriptor) });
-const config = z.extend(platform, { rootfs: z.object({ diff_ids: z.array(imageDigest) }) });
+const command = z.nullish(z.array(z.string()));
+const config = z.extend(platform, {
+  rootfs: z.object({ diff_ids: z.array(imageDigest) }),
+  config: z.nullish(z.object({ Entrypoint: command, Cmd: command })),
+});
 
 /** `diffId` is the digest of the unpacked layer. */
 export type Layer = Descriptor & { diffId: string };
@@ -38,7 +44,8 @@ export interface PlatformImage {
 
 /**
  * Follows a digest to the layers for a platform such as `linux/arm64` or `linux/arm/v7`. `read`
- * must check the digest. Throws `image` where the image is not built for the platform.
+ * must check the digest. Throws `image` where the image is not built for the platform, and
+ * `unsupported` for an artifact that is not an image.
  */
 export async function resolveImage(
   digest: string,
@@ -59,9 +66,12 @@ export async function resolveImage(
     document = await load(choosePlatform(entries, wanted, digest).digest, "manifest");
   }
   const { config: configDescriptor, layers } = validate(manifest, document, digest);
-  const { rootfs, ...built } = validate(config, await load(configDescriptor.digest, "config"), digest);
+  if (!IMAGE_CONFIG.test(configDescriptor.mediaType)) throw artifactError(configDescriptor, digest);
+  const { rootfs, config: run, ...built } = validate(config, await load(configDescriptor.digest, "config"), digest);
+  // An image without a command has only data, such as a model, and can be mounted on any platform.
+  const isData = run != null && !run.Entrypoint?.length && !run.Cmd?.length;
   // For an image without an index, container runtimes ignore the variant.
-  choosePlatform([{ os: built.os, architecture: built.architecture }], wanted, digest);
+  if (!isData) choosePlatform([{ os: built.os, architecture: built.architecture }], wanted, digest);
   if (rootfs.diff_ids.length !== layers.length)
     throw new AppError("malformed", "manifest and config of the image list other layers", { where: digest });
   return {
@@ -69,6 +79,14 @@ export async function resolveImage(
     config: configDescriptor,
     layers: layers.map((layer, at) => ({ ...layer, diffId: rootfs.diff_ids[at] ?? "" })),
   };
+}
+
+function artifactError({ mediaType: type }: Descriptor, where: string): AppError {
+  const message = `this is an OCI artifact and not a container image, so it cannot travel through a mirror (its config is ${type.slice(0, 100)})`;
+  return new AppError("unsupported", message, {
+    where,
+    fix: "put its files into an image, with a Dockerfile of `FROM scratch` and `COPY`",
+  });
 }
 
 /** Returns the `Content-Type` for an index or manifest, whose own `mediaType` field is optional. */

@@ -1,0 +1,78 @@
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { runSkerry } from "../../../cli/program.ts";
+import { OCI_MANIFEST } from "../../../shared/images/oci.ts";
+import { rollingHub } from "../../hub/http/hub.ts";
+import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";
+import { nodeOf } from "../../support/facts.ts";
+import { digestOf, imageOf, noise } from "../../support/oci-image.ts";
+import { waitFor } from "../../support/wait.ts";
+import { startFakeRegistry } from "../build/fake-registry.ts";
+import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
+import { ADA, addSites, releaseFleet } from "./release-fleet.ts";
+import { serveHub } from "./serve-hub.ts";
+
+const AMD = imageOf([noise("amd", 100)]);
+const BOTH = imageOf([noise("both", 100)], ["amd64", "arm64"]);
+
+/** Returns the host of a registry that has these documents. */
+async function registryWith(documents: readonly Buffer[], tags: Record<string, string> = {}): Promise<string> {
+  const registry = await startFakeRegistry();
+  onTestFinished(() => registry.stop());
+  for (const [tag, digest] of Object.entries(tags)) registry.tags.set(tag, digest);
+  registry.instead = ({ url = "" }, response) => {
+    const found = documents.find((bytes) => url.endsWith(digestOf(bytes)));
+    if (found !== undefined) response.end(found);
+    return found !== undefined;
+  };
+  return registry.host;
+}
+
+const tillWith = (image: string, podSpec = ""): string =>
+  TILL_YAML.replace(/image: .*/, `image: ${image}`).replace(/^( *)containers:/m, `$1${podSpec}\n$&`);
+
+test("a dry run names the selected sites whose architecture an image lacks", async () => {
+  const tags = { "till:amd": AMD.digest, "till:both": BOTH.digest };
+  const host = await registryWith([...AMD.blobs.values(), ...BOTH.blobs.values()], tags);
+  const fleet = await releaseFleet();
+  await addSites(fleet, { pc: "role: store", pi: "role: store", depot: "role: depot" });
+  await fleet.write("rollouts/pos.yaml", "kind: Rollout/v1\nbundle: pos\nversion: 1.4.2\nsites: { role: store }\n");
+  const hub = rollingHub();
+  const members = Object.entries({ pc: "amd64", pi: "arm64", depot: "arm64" }).map(([id, architecture]) =>
+    withReport(memberOf(id), { ...reportOf({}, undefined), facts: { nodes: [nodeOf("box", { architecture })] } }, 0),
+  );
+  hub.show({ members, runs: [] });
+  const env = { SKERRY_HUB: await serveHub(hub, fleet.base) };
+  const warnings = async (till: string): Promise<string[]> => {
+    await fleet.write("bundles/pos/manifests/till.yaml", till);
+    const err: string[] = [];
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
+    expect(await runSkerry(["release", "pos", "--dry-run"], environment), err.join("\n")).toBe(0);
+    return err.filter((line) => line.includes("not built for"));
+  };
+  const lacking = [
+    `warning: ${host}/till:amd: the image is not built for linux/arm64, only for linux/amd64. These sites have arm64 nodes, so the update will fail there: pi`,
+  ];
+  // A release waits only a few seconds for the hub.
+  for (const image of ["till:amd", `till:amd@${AMD.digest}`])
+    await waitFor(async () => expect(await warnings(tillWith(`${host}/${image}`))).toEqual(lacking));
+  expect(await warnings(tillWith(`${host}/till:both`))).toEqual([]);
+  expect(await warnings(tillWith(`${host}/till:amd`, "nodeSelector: { kubernetes.io/arch: amd64 }"))).toEqual([]);
+});
+
+test("an artifact that cannot travel through the mirror is refused before anything is pushed", async () => {
+  const empty = Buffer.from("{}");
+  const config = { mediaType: "application/vnd.oci.empty.v1+json", digest: digestOf(empty), size: empty.length };
+  const artifact = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: OCI_MANIFEST, config, layers: [] }));
+  const host = await registryWith([...AMD.blobs.values(), empty, artifact]);
+  const fleet = await releaseFleet();
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}imageMirror: { platforms: [linux/amd64] }\n`);
+  const volumes = `volumes: [{ name: model, image: { reference: "${host}/model:1@${digestOf(artifact)}" } }]`;
+  await fleet.write("bundles/pos/manifests/till.yaml", tillWith(`${host}/till:1@${AMD.digest}`, volumes));
+  const before = [fleet.refs(), fleet.git("rev-parse", "HEAD")];
+  const { code, err } = await fleet.skerry("release", "pos", "--to", join(fleet.base, "mirror"), ...ADA);
+  expect(code).toBe(1);
+  expect(err.join("\n")).toMatch(/an OCI artifact and not a container image.*model:1.*FROM scratch/s);
+  expect([fleet.refs(), fleet.git("rev-parse", "HEAD")]).toEqual(before);
+});
