@@ -15,6 +15,7 @@ import { SECRET } from "../identity/backup-secret.ts";
 import { checkImage, DEFAULT_IMAGE } from "../install/agent-image.ts";
 import { AGENT_NAME } from "../install/agent-objects.ts";
 import { applyInstall, applyObjects } from "../install/apply-install.ts";
+import { checkEarlierSite } from "../install/earlier-site.ts";
 import { followRights, removeFollowRights } from "../install/follow-rights.ts";
 import { hubAddressObjects } from "../install/hub-address.ts";
 import {
@@ -119,6 +120,7 @@ function imageOf({ image }: Options): string {
 }
 
 async function install(kube: Kube, options: Options, network: KnownNetwork): Promise<number> {
+  for (const line of await checkEarlierSite(kube, options)) warn(line);
   const { repairFailover, setUpFailover } = await import("../install/set-up-failover.ts");
   const repairs = await repairFailover(kube, systemClock);
   for (const line of repairs) say(line);

@@ -8,6 +8,7 @@ import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import { type AgentConfig, config, configWithJoinFile, readConfig, resolvePaths } from "../config.ts";
 import { type AcceptedSite, readAcceptedSite } from "./accepted-site.ts";
+import { OTHER_SITE_FIX, otherSiteMessage } from "./other-site.ts";
 
 /** The configuration of a machine that is not a site yet. */
 export type JoiningConfig = Omit<AgentConfig, "site" | "join"> & {
@@ -44,11 +45,10 @@ export function readSiteConfig(file: string): AgentConfig | JoiningConfig {
   return acceptedConfig(joining, accepted);
 }
 
-export function acceptedConfig(
-  { join: _join, wanted: _wanted, ...common }: JoiningConfig,
-  accepted: AcceptedSite,
-): AgentConfig {
-  return { ...common, site: accepted.site, root: { digest: accepted.root } };
+export function acceptedConfig({ join: _join, wanted, ...common }: JoiningConfig, accepted: AcceptedSite): AgentConfig {
+  const message = otherSiteMessage(accepted, { site: wanted });
+  const warning = message !== null && { joinFileWarning: `${message}: ${OTHER_SITE_FIX}` };
+  return { ...common, site: accepted.site, root: { digest: accepted.root }, ...warning };
 }
 
 /** Reads the configuration for commands that work only after the machine has become a site. */

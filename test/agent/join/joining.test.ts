@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { toSecret } from "../../../agent/identity/backup-secret.ts";
@@ -136,6 +136,16 @@ test("a file for one site makes no other one", async () => {
   void joining.run();
   await waitUntil(() => joining.status().message === "the record is for site s-7, not s-8");
   expect(hub.asked[0]?.site).toBe("s-8");
+});
+
+test("a site that gets the join file of another site stays what it is, and says so", async () => {
+  const hub = await startJoinHub(accepted);
+  const file = machineAt(hub, { site: "s-7" });
+  expect(await joiningAt(file).run()).not.toHaveProperty("joinFileWarning");
+  const joinFile = join(dirname(file), "join.yaml");
+  writeFileSync(joinFile, readFileSync(joinFile, "utf8").replace('"s-7"', '"s-8"'));
+  const joinFileWarning = expect.stringContaining("this machine is the site s-7, and cannot also join as s-8");
+  expect(readSiteConfig(file)).toMatchObject({ site: "s-7", joinFileWarning });
 });
 
 test("a copied disk makes new keys on another machine, and keeps them on its own", async () => {
