@@ -81,10 +81,10 @@ export class Registry {
   }
 
   /** `name`: `NAME:TAG`. `settings`: the field `config` of an OCI image. */
-  push(name: string, layers: readonly Layer[], settings: object): string {
+  push(name: string, layers: readonly Layer[], settings: object, architecture = "amd64"): string {
     const json = (type: string, value: object) => this.blob(type, Buffer.from(JSON.stringify(value)));
     const rootfs = { type: "layers", diff_ids: layers.map(({ digest, diffId }) => diffId ?? digest) };
-    const config = json("config.v1+json", { os: "linux", architecture: "amd64", rootfs, config: settings });
+    const config = json("config.v1+json", { os: "linux", architecture, rootfs, config: settings });
     const mediaType = "application/vnd.oci.image.manifest.v1+json";
     const { digest } = json("manifest.v1+json", { schemaVersion: 2, mediaType, config, layers });
     const [repository, tag] = name.split(":");

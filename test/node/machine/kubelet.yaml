@@ -12,6 +12,8 @@ failSwapOn: false
 volumePluginDir: /run/flex
 clusterDNS: [10.43.0.10]
 clusterDomain: cluster.local
+# It is on by default from Kubernetes 1.35 on.
+featureGates: { ImageVolume: true }
 # As k3s sets them.
 serializeImagePulls: false
 evictionHard: { imagefs.available: 5%, nodefs.available: 5% }

@@ -7,6 +7,8 @@ address=198.18.0.$((NUMBER + 1))
 hostname -F hostname
 for folder in /run /mnt; do mount -t tmpfs none $folder; done
 mount -o loop,nobarrier,noinit_itable disk.img /var/lib
+# In k3s, these folders are those that k3s-uninstall.sh deletes.
+[ ! -e uninstall-cluster ] || rm -rf uninstall-cluster /var/lib/{etcd,containerd,kubelet,volumes}
 mkdir -p /var/lib/{log,volumes} /run/{cni,mask}
 ln -s "$(command -v coredns)" /run/coredns
 mount --bind /var/lib/log /var/log
@@ -86,7 +88,7 @@ if ((NUMBER == 1)); then
     --service-cluster-ip-range 10.43.0.0/16 --authorization-mode RBAC --allow-privileged --client-ca-file ca.crt \
     --{tls-cert-file,kubelet-client-certificate}=tls.crt --kubelet-preferred-address-types InternalIP \
     --{tls-private-key-file,kubelet-client-key,service-account-key-file,service-account-signing-key-file}=tls.key \
-    --service-account-issuer https://kubernetes.default.svc \
+    --service-account-issuer https://kubernetes.default.svc --feature-gates ImageVolume=true \
     --default-{not-ready,unreachable}-toleration-seconds=$evict_after
   until curl -fso /dev/null https://127.0.0.1:21443/readyz; do sleep 1; done
   keep kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 --root-ca-file ca.crt \
