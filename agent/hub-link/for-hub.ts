@@ -21,6 +21,7 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
+  if (!isAtLeast(hub ?? "", "0.8.0")) known = withoutDiskWaits(known);
   if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutNetworkCauses(withoutItemField(known, "crashes")));
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutItemField(known, "awaitedNode"));
@@ -49,6 +50,16 @@ function withoutNetworkCauses(report: UnnumberedReport): UnnumberedReport {
   if (report.images?.some(({ needsSetUp }) => needsSetUp))
     known = { ...known, images: report.images.map(withoutNeedsSetUp) };
   return known;
+}
+
+/** Hubs before 0.8.0 show the message of `images`, which also says what the site waits for. */
+function withoutDiskWaits(report: UnnumberedReport): UnnumberedReport {
+  if (!report.images?.some(({ needsDiskSpace }) => needsDiskSpace)) return report;
+  const images = report.images.map((entry) => {
+    const { needsDiskSpace: _, ...known } = entry;
+    return known;
+  });
+  return { ...report, images };
 }
 
 function withoutNeedsSetUp(images: ReportedImages): ReportedImages {
@@ -117,6 +128,7 @@ const KIND_SINCE: Readonly<Record<EventKind, string>> = {
   source: "0.1.0",
   run: "0.1.0",
   crashed: "0.7.0",
+  disk: "0.8.0",
 };
 
 /** The error codes that all hubs know. */

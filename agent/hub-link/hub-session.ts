@@ -61,6 +61,8 @@ export interface HubSessionDeps {
   onChange(): void;
   /** Polls the sources at once, because the hub has a newer root or has asked for a poll. */
   requestPull(): void;
+  /** This is called after `skerry site sync` or `skerry site retry`. */
+  onSyncRequest?(): void;
   /** This is called when the sources may have something new. */
   onNews(): void;
   /** Receives documents that the hub has relayed. They are not verified yet. */
@@ -329,7 +331,10 @@ export class HubSession {
       this.deps.onNews();
       return this.deps.onChange();
     }
-    if (ask.what === "sync") this.deps.requestPull();
+    if (ask.what === "sync") {
+      this.deps.requestPull();
+      this.deps.onSyncRequest?.();
+    }
     this.answers.answerQuestion(ask);
   }
 

@@ -96,7 +96,7 @@ export function buildReport(input: ReportInput): UnnumberedReport {
   const refused = [...input.refused, ...blocks.flatMap(({ refusal }) => refusal ?? [])];
   const kept = input.bundles.flatMap(keptOf).slice(0, MAX_KEPT_OBJECTS);
   const images: ReportedImages[] = [];
-  for (const { bundle, digest, state, message, needsSetUp } of input.images?.slice(0, MAX_IMAGE_ENTRIES) ?? []) {
+  for (const { bundle, digest, state, message, ...needs } of input.images?.slice(0, MAX_IMAGE_ENTRIES) ?? []) {
     if (state === "refused") refused.push({ bundle, digest, code: "image" });
     else if (state !== "present")
       images.push({
@@ -104,7 +104,7 @@ export function buildReport(input: ReportInput): UnnumberedReport {
         digest: shortenDigest(digest),
         state,
         message: message.slice(0, IMAGE_MESSAGE_MAX_LENGTH).toWellFormed(),
-        ...(needsSetUp && { needsSetUp }),
+        ...needs,
       });
   }
   return {

@@ -314,9 +314,10 @@ function waitingState(download: Download): ImageState {
   if (isFaultOfMirror(error)) return { state: "refused", message: `from the mirror: ${formatError(error)}` };
   const what = needsOriginal(download) ? `the original layers of ${repository}, which the runtime needs,` : repository;
   const cause = error instanceof Error ? `; ${error.message}` : "";
+  const disk = error instanceof AppError && error.code === "storage" && { needsDiskSpace: true as const };
   if (progress === null || progress.total === 0)
-    return { state: "downloading", message: `${what} from the mirror${cause}` };
+    return { state: "downloading", message: `${what} from the mirror${cause}`, ...disk };
   const percent = 5 * Math.floor((20 * progress.done) / progress.total);
   const message = `${what} from the mirror: ${percent} % of ${Math.ceil(progress.total / 1e6)} MB${cause}`;
-  return { state: "downloading", message };
+  return { state: "downloading", message, ...disk };
 }

@@ -5,6 +5,7 @@ import { FIELD_MANAGER, type KubeObject } from "../../shared/kubernetes/kube-obj
 import type { Clock } from "../../shared/ports.ts";
 import { imagesOf } from "../../shared/render/images.ts";
 import { type Kube, KubeError, type KubeErrorClass } from "../kube/kube.ts";
+import { DiskWaits } from "./disk-waits.ts";
 import {
   HOLDER_LABEL,
   type Holder,
@@ -55,6 +56,8 @@ export interface ImageKeeperDeps {
   deployment: string;
   mirror: Pick<SiteMirror, "want" | "stateOf" | "wasAskedFor">;
   registries: Pick<RegistryProbe, "answerFor" | "hasProxy">;
+  /** Returns the free space on a node's disk in percent, as it was last measured. */
+  freeDiskOf(node: string): number | undefined;
 }
 
 const POD = { apiVersion: "v1", kind: "Pod" };
@@ -63,10 +66,6 @@ const APPLY = { manager: FIELD_MANAGER, force: true, dryRun: false };
  * These errors mean that the API server does not work. Any other error concerns only the holder.
  */
 const TEMPORARY: ReadonlySet<KubeErrorClass> = new Set(["unreachable", "throttled", "expired"]);
-/**
- * The pause doubles each time, because a download that fills the disk makes the kubelet evict Pods.
- */
-const FULL_DISK_PAUSE_MS = 3_600_000;
 
 /**
  * Creates and deletes holder Pods. It stores nothing, so each pass starts from the state of the
@@ -79,8 +78,7 @@ export class ImageKeeper {
   private complete = new Set<string>();
   /** Namespaces in which a holder can have a ConfigMap. */
   private readonly withConfigMaps = new Set<string>();
-  /** The key is the name of a holder that was deleted under disk pressure. */
-  private readonly pauses = new Map<string, { until: number; ms: number }>();
+  readonly diskWaits = new DiskWaits();
 
   constructor(deps: ImageKeeperDeps) {
     this.deps = deps;
@@ -114,7 +112,7 @@ export class ImageKeeper {
     const kept = new Set(
       revisions.flatMap((revision) => (revision.isNext ? [] : revision.holders.map(({ name }) => name))),
     );
-    for (const name of this.pauses.keys()) if (!holders.has(name)) this.pauses.delete(name);
+    this.diskWaits.forgetAllExcept(holders);
 
     const states = new Map<string, ImageState>();
     const active: Holder[] = [];
@@ -238,15 +236,11 @@ export class ImageKeeper {
     const { name, node } = holder;
     const keeping = this.live.filter((pod) => kept.has(pod.name));
     if (kept.has(name) || missingImages(holder, keeping).length === 0) return null;
-    const now = this.deps.clock.monotonic();
-    if (node.hasDiskPressure && this.live.some((pod) => pod.name === name && !pod.isDeleting)) {
-      const ms = Math.max(FULL_DISK_PAUSE_MS, 2 * (this.pauses.get(name)?.ms ?? 0));
-      this.pauses.set(name, { until: now + ms, ms });
-    }
-    const { until = now, ms = 0 } = this.pauses.get(name) ?? {};
-    if (!node.hasDiskPressure && until <= now) return null;
-    const pause = until > now ? `; the next try follows ${ms / FULL_DISK_PAUSE_MS} h after the disk was full` : "";
-    return { state: "downloading", message: `waiting for disk space on node ${node.name}${pause}` };
+    const pod = this.live.find((each) => each.name === name && !each.isDeleting);
+    return this.diskWaits.check(holder, pod, {
+      free: this.deps.freeDiskOf(node.name),
+      now: this.deps.clock.monotonic(),
+    });
   }
 
   private async apply(holder: Holder): Promise<ImageState> {

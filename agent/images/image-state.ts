@@ -12,6 +12,8 @@ export interface ImageState {
   message: string;
   /** The download waits until a person sets up a node. */
   needsSetUp?: true;
+  /** The download waits for space on the disk of a node or of the agent. */
+  needsDiskSpace?: true;
 }
 
 /**

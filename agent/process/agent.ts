@@ -72,7 +72,7 @@ export class Agent {
   private readonly puller: Puller;
   private readonly loop: ReconcileLoop;
   /** Only an agent that runs in the cluster manages images. */
-  private readonly images: { mirror: SiteMirror; loop: ImageLoop } | undefined;
+  private readonly images: { mirror: SiteMirror; keeper: ImageKeeper; loop: ImageLoop } | undefined;
   private readonly stopAdopting: () => Promise<void>;
   private stopServing = () => {};
   /** Requests a reconcile cycle. */
@@ -169,6 +169,10 @@ export class Agent {
       const message = "the stored site record is not valid under the current root: no new version is accepted";
       store.addEvents([{ at: formatTimestamp(clock.now()), kind: "refused", code: "record", words: message }]);
     }
+    if (this.config.joinFileWarning !== undefined) {
+      this.site.log.error({}, this.config.joinFileWarning);
+      store.addEvents([{ at: this.startedAt, kind: "refused", code: "config", words: this.config.joinFileWarning }]);
+    }
     this.site.failover?.onPauseChange(() => this.onPauseChange());
     this.syncBackup();
     this.facts.start();
@@ -261,6 +265,11 @@ export class Agent {
       volumeFree: this.site.trial.deployment === null ? null : () => freeDiskPercent(this.config.dataDir),
       onChange: this.wake,
       onDownNodes: (nodes) => this.live.setDownNodes(nodes),
+      onDiskPressure: (words) => {
+        const { store, clock, log } = this.site;
+        log.warn({}, words);
+        store.addEvents([{ at: formatTimestamp(clock.now()), kind: "disk", words }]);
+      },
       onClockJump: () => {
         this.hubSession.forgetReport();
         this.wake();
@@ -278,6 +287,7 @@ export class Agent {
       trust: () => this.trust,
       onChange: this.wake,
       requestPull: () => this.puller.pullNow(),
+      onSyncRequest: () => this.images?.keeper.diskWaits.endPauses(),
       onNews: () => this.puller.expectNews(),
       onTrustMessage: (message) => this.puller.acceptRelayed(message),
       facts: () => this.facts.current(),
@@ -356,9 +366,10 @@ export class Agent {
     const { dataDir, images: limits = {} } = this.config;
     const mirror = new SiteMirror({ ...this.site, dataDir, limits, onChange: () => loop.wake() });
     const registries = new RegistryProbe(this.site.clock, this.site.connector);
-    const keeper = new ImageKeeper({ ...this.site, deployment, mirror, registries });
+    const freeDiskOf = (node: string) => this.facts.freeDiskOf(node);
+    const keeper = new ImageKeeper({ ...this.site, deployment, mirror, registries, freeDiskOf });
     const loop: ImageLoop = new ImageLoop({ ...this.site, keeper, onChange: this.wake });
-    return { mirror, loop };
+    return { mirror, keeper, loop };
   }
 
   private watchAdoptions(): () => Promise<void> {

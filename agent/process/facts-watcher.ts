@@ -46,6 +46,8 @@ export interface FactsWatcherDeps {
    * then be the cause.
    */
   onDownNodes?(nodes: readonly DownNode[]): void;
+  /** This is called when a node's disk pressure has begun or ended, with a text for people. */
+  onDiskPressure(message: string): void;
   /**
    * This is called when the wall clock jumps, because the hub learns the clock's error only from
    * the time in a report.
@@ -56,6 +58,13 @@ export interface FactsWatcherDeps {
 interface WatchedNode extends ObservedNode {
   down: DownNode | null;
   mayTakeAgent: boolean;
+}
+
+function pressureMessage(node: string, hasPressure: boolean, free: number | undefined): string {
+  const space = free === undefined ? "" : `, with ${Math.floor(free)} % of its disk free`;
+  return hasPressure
+    ? `node ${node} is under disk pressure${space}: the kubelet evicts Pods, and downloads wait`
+    : `node ${node} is no longer under disk pressure${space}`;
 }
 
 function watchedNode(node: KubeObject): WatchedNode {
@@ -75,6 +84,10 @@ export class FactsWatcher {
   /** The nodes by name. It is null until the API server has answered. */
   private nodes: Map<string, WatchedNode> | null = null;
   private readonly disks = new Map<string, number>();
+  /** The last measurement of each disk, in percent. `disks` has the reported steps. */
+  private readonly measured = new Map<string, number>();
+  /** The names of the nodes that are under disk pressure. */
+  private underPressure: ReadonlySet<string> = new Set();
   /**
    * The certificates of the kubelets, by node. The last known certificate stays while a kubelet
    * does not answer.
@@ -95,6 +108,11 @@ export class FactsWatcher {
 
   current(): SiteFacts | null {
     return this.facts;
+  }
+
+  /** Returns the free space on a node's disk in percent, as it was last measured. */
+  freeDiskOf(node: string): number | undefined {
+    return this.measured.get(node);
   }
 
   /**
@@ -140,15 +158,34 @@ export class FactsWatcher {
   }
 
   private async refresh(): Promise<void> {
-    const { clock, volumeFree, onDownNodes } = this.deps;
+    const { clock, volumeFree, onDownNodes, onDiskPressure } = this.deps;
     const down = [...(this.nodes?.values() ?? [])].flatMap((node) => node.down ?? []);
     onDownNodes?.(down.length === this.nodes?.size ? [] : down);
+    const changed = this.notePressure();
+    if (changed.length > 0) {
+      // A measurement from before the change would contradict the pressure.
+      for (const name of [...changed, VOLUME]) for (const values of [this.disks, this.measured]) values.delete(name);
+      this.disksReadAt = Number.NEGATIVE_INFINITY;
+    }
     if (volumeFree !== null && clock.monotonic() - this.disksReadAt >= DISKS_EVERY_MS) {
       this.disksReadAt = clock.monotonic();
       this.setDisk(VOLUME, volumeFree());
       await this.readNodeDisks();
     }
-    if (!this.stopped.signal.aborted) this.publish();
+    if (this.stopped.signal.aborted) return;
+    for (const name of changed)
+      onDiskPressure(pressureMessage(name, this.underPressure.has(name), this.measured.get(name)));
+    this.publish();
+  }
+
+  /** Returns the nodes whose disk pressure has begun or ended since the last call. */
+  private notePressure(): string[] {
+    const before = this.underPressure;
+    const nodes = [...(this.nodes ?? [])];
+    this.underPressure = new Set(
+      nodes.flatMap(([name, { facts }]) => (facts.pressure?.includes("DiskPressure") ? name : [])),
+    );
+    return nodes.flatMap(([name]) => (before.has(name) === this.underPressure.has(name) ? [] : name));
   }
 
   /**
@@ -175,6 +212,7 @@ export class FactsWatcher {
 
   private setDisk(name: string, free: number | null): void {
     if (free === null) return;
+    this.measured.set(name, free);
     const last = this.disks.get(name);
     const step = diskStep(free, last);
     if (last === undefined || step <= last || this.rises.allows(this.deps.clock.monotonic()))

@@ -6,7 +6,7 @@ const MIN_DROPPED = 100;
 /**
  * Events of these kinds are dropped first, because they can occur without end, or will occur again.
  */
-const DROPPED_FIRST: ReadonlySet<EventKind> = new Set(["refused", "source", "drift", "crashed"]);
+const DROPPED_FIRST: ReadonlySet<EventKind> = new Set(["refused", "source", "drift", "crashed", "disk"]);
 /**
  * This text must not change, because existing databases contain it and `eventCount` recognises it.
  */

@@ -227,7 +227,7 @@ export class Engine implements HubPort, BusEvents {
       this.publisher.leaveProofAtSites();
       // A stored request is in effect even if the following decision fails and must be repeated.
       await this.decide({}).catch((error) => this.errors.add(error));
-      if (command.verb === "sync") {
+      if (command.verb === "sync" || command.verb === "retry") {
         const id = `sync-${this.options.clock.now().toString(36)}`;
         this.publisher.ask({ site: command.site, id, timeoutMs: SYNC_TIMEOUT_MS, what: "sync" });
       }

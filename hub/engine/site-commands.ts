@@ -78,6 +78,11 @@ function changeHold({ verb, who, reason }: SiteCommand, site: Site, now: number)
   throw new AppError("usage", `${site.id} is not held from the hub${cause}`);
 }
 
+/** The engine then sends the question `sync`, which ends the agent's pause. */
+function waitsForDiskSpace({ report }: Site, bundle: string): boolean {
+  return report?.body.images?.some((images) => images.bundle === bundle && images.needsDiskSpace) === true;
+}
+
 function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
   const { id, site, record } = member;
   if (verb === "sync") {
@@ -89,6 +94,10 @@ function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, stat
   if (concerned.length === 0) throw new AppError("usage", `nothing is assigned to ${id}`);
   const asked = { ...site.asked };
   const [done, refused] = [[] as string[], new Set<string>()];
+  if (verb === "retry" && concerned.some((bundle) => waitsForDiskSpace(site, bundle))) {
+    if (site.presence === "offline") refused.add(`${id} waits for disk space, but is not connected`);
+    else done.push("tries its download again as soon as the disk has space");
+  }
   for (const bundle of concerned) {
     const [ofBundle, facts] = [siteState(member, bundle), factsOfBundle(bundle, state.hubFacts(), now)];
     const answer =

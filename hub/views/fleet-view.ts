@@ -147,7 +147,7 @@ export function eventView({ row, site, at, event }: StoredEvent, versions: Reado
     number,
     at: event.at,
     storedAt: formatTimestamp(at),
-    ...(kind === "crashed" ? { kind: "source", exactKind: kind } : { kind }),
+    ...(kind === "crashed" || kind === "disk" ? { kind: "source", exactKind: kind } : { kind }),
     bundle,
     digest,
     version,

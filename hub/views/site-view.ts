@@ -122,7 +122,12 @@ function bundleView(
     ...(blocked !== undefined && { blocked }),
     ...(crashes && { crashes }),
     ...(images !== undefined && {
-      images: { state: images.state, message: images.message, ...(images.needsSetUp && { needsSetUp: true }) },
+      images: {
+        state: images.state,
+        message: images.message,
+        ...(images.needsSetUp && { needsSetUp: true }),
+        ...(images.needsDiskSpace && { needsDiskSpace: true }),
+      },
     }),
     wanted:
       assigned === undefined

@@ -25,6 +25,7 @@ export const EVENT_KINDS = [
   "source", // a source, or time synchronisation, was lost or is back
   "run", // from the hub: news of a rollout's run; from a site: an action started or ended
   "crashed", // a container crashed; at most one event an hour for each version
+  "disk", // the disk pressure of a node began or ended
 ] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
 

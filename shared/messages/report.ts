@@ -138,6 +138,8 @@ const reportedImages = z.strictObject({
   message: z.string().check(z.maxLength(IMAGE_MESSAGE_MAX_LENGTH)),
   /** The download waits until a person sets up a node. Only hubs from 0.7.0 on get this field. */
   needsSetUp: z.optional(z.literal(true)),
+  /** The download waits for disk space. Only hubs from 0.8.0 on get this field. */
+  needsDiskSpace: z.optional(z.literal(true)),
 });
 
 export const MAX_BLOCKED_ENTRIES = 128;

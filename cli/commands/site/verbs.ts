@@ -7,7 +7,7 @@ import { type VerbOptions, withVerbOptions } from "../options.ts";
 
 const VERB_DESCRIPTIONS: Readonly<Record<SiteVerb, string>> = {
   sync: "make a site check its sources now",
-  retry: "make a site retry what failed there",
+  retry: "make a site retry what failed there, or a download that waits for disk space",
   redeploy: "assign a site its current versions again, with its current site record",
   hold: "assign a site nothing new until `release`; an update that has begun goes on",
   release: "end a hold, so that the site gets the newest versions of its rollouts",

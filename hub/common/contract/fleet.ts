@@ -135,10 +135,15 @@ export const bundleView = z.object({
   crashes: z.optional(siteCrashes),
   /**
    * This is left out if the site has all images and keeps them. With `needsSetUp`, the download
-   * waits until a person sets up a node.
+   * waits until a person sets up a node. With `needsDiskSpace`, it waits for space on a disk.
    */
   images: z.optional(
-    z.object({ state: z.enum(IMAGE_STATES), message: z.string(), needsSetUp: z.optional(z.literal(true)) }),
+    z.object({
+      state: z.enum(IMAGE_STATES),
+      message: z.string(),
+      needsSetUp: z.optional(z.literal(true)),
+      needsDiskSpace: z.optional(z.literal(true)),
+    }),
   ),
   /** Describes the assignment, or is null if there is none. */
   wanted: z.nullable(
@@ -530,7 +535,7 @@ export const eventView = z.object({
   /**
    * Released clients refuse other kinds, so a newer kind is `source` here, and is in `exactKind`.
    */
-  kind: z.enum(EVENT_KINDS.filter((kind) => kind !== "crashed")),
+  kind: z.enum(EVENT_KINDS.filter((kind) => kind !== "crashed" && kind !== "disk")),
   /** Is present for kinds that are newer than 0.6.0, such as `crashed`. Later hubs may add more. */
   exactKind: z.optional(z.string()),
   bundle: z.nullable(dnsLabel),

@@ -24,6 +24,7 @@ export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>>
   source: ["away", "away"],
   run: ["moving", "dot"],
   crashed: ["bad", "bang"],
+  disk: ["warn", "bang"],
 };
 
 /** The page calls a site's rollback by that name, because *revert* is the command of a person. */

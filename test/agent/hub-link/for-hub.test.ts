@@ -102,6 +102,17 @@ it("an event that the hub would refuse does not block the outbox", async () => {
 });
 
 it.each([
+  ["0.8.0", true],
+  ["0.7.0", undefined],
+])("hub %s learns that a download waits for disk space", async (hub, needsDiskSpace) => {
+  const site = await connectedTo(hub);
+  const images = [{ bundle: "pos", digest, state: "downloading", message: "till:2", needsDiskSpace: true } as const];
+  await site.talk.sendReport(reportWith({ images }), HOUR);
+  const body = validate(report, site.said("up/report")[0]?.body, "report");
+  expect(body.images).toEqual([{ ...images[0], needsDiskSpace }]);
+});
+
+it.each([
   ["0.7.0", "it is gone", true],
   ["0.6.0", undefined, undefined],
 ])("hub %s learns why a proxy has failed, and that a node needs a person", async (hub, proxyProblem, needsSetUp) => {

@@ -85,7 +85,9 @@ function cluster(...present: KubeObject[]) {
     hasProxy: false,
     answerFor: (): RegistryAnswer | null => registries.answer,
   };
-  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries });
+  const disk = { free: 20 };
+  const freeDiskOf = () => disk.free;
+  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries, freeDiskOf });
   let keeper = start();
   for (const object of [agentDeployment({ name: "skerry-agent", image: "agent:1" }), node("a"), ...present])
     put(object);
@@ -102,6 +104,8 @@ function cluster(...present: KubeObject[]) {
     mirror,
     registries,
     clock,
+    disk,
+    retry: () => keeper.diskWaits.endPauses(),
     restart: () => {
       keeper = start();
     },
@@ -197,17 +201,26 @@ describe("a version", () => {
     expect(states).toEqual(["downloading", "downloading", "downloading", "refused", "refused"]);
   });
 
-  it("gives its space back under disk pressure, and tries again later", async () => {
+  it.each<[string, (site: ReturnType<typeof cluster>) => unknown]>([
+    ["an hour", (site) => site.clock.advance(HOUR)],
+    ["more free space", (site) => (site.disk.free = 40)],
+    ["a request", (site) => site.retry()],
+  ])("goes on when disk pressure ends, and after a second pressure only after %s", async (_, endWait) => {
     const site = cluster();
+    const fillAndFree = async () => {
+      site.put(node("a", ["Ready", "DiskPressure"]));
+      expect(await site.sync(OLD, NEXT)).toMatch(/^downloading waiting for disk space on node a.* true$/);
+      expect(site.holders()).toEqual(["a till:1"]);
+      site.put(node("a"));
+      return await site.sync(OLD, NEXT);
+    };
     await site.sync(OLD, NEXT);
-    site.put(node("a", ["Ready", "DiskPressure"]));
-    expect(await site.sync(OLD, NEXT)).toMatch(/^downloading waiting for disk space on node a/);
-    site.put(node("a"));
-    await site.sync(OLD, NEXT);
-    expect(site.holders()).toEqual(["a till:1"]);
-    site.clock.advance(HOUR);
+    expect(await fillAndFree()).toBe("downloading till:2 to node a");
+    expect(await fillAndFree()).toContain("the next try follows after 1 h");
+    await endWait(site);
     await site.sync(OLD, NEXT);
     expect(site.holders()).toEqual(["a till:1", "a till:2"]);
+    expect(await fillAndFree()).toContain("the next try follows after 2 h");
   });
 
   it("does not wait for a holder that is forbidden, never starts, or would use up a quota", async () => {

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { KubeError, type Validity, type WatchOptions } from "../../../agent/kube/kube.ts";
 import { FactsWatcher } from "../../../agent/process/facts-watcher.ts";
 import { validate } from "../../../shared/documents/validate.ts";
-import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { type SiteFacts, siteFacts } from "../../../shared/messages/facts.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { nodeOf } from "../../support/facts.ts";
@@ -58,6 +58,7 @@ async function watching(nodes: KubeObject[], rights = ["list", "watch", "stats"]
     place,
     volumeFree: () => site.free,
     onChange: () => void (site.changes += 1),
+    onDiskPressure: (message) => void site.warnings.push(message),
     onClockJump: () => void (site.jumps += 1),
   });
   watcher.start();
@@ -81,6 +82,26 @@ test("names a dead node at once, and a disk that fills within 10 minutes", async
   await pass(10);
   expect(facts().nodes).toEqual([nodeOf("a", { diskFree: 5 })]);
   expect([site.lists, site.warnings]).toEqual([1, []]);
+});
+
+test("measures again and says so whenever disk pressure begins or ends", async () => {
+  const { site, watches, facts } = await watching([node("a")]);
+  const pressed = node("a");
+  objectAt(pressed, "status")["conditions"] = ["Ready", "DiskPressure"].map((type) => ({ type, status: "True" }));
+  const change = async (object: KubeObject, free: number) => {
+    site.free = free;
+    watches[0]?.onEvent({ type: "modified", object });
+    await setImmediate();
+    return [facts().nodes[0]?.diskFree, facts().diskFree, ...site.warnings.splice(0)];
+  };
+  for (let times = 0; times < 6; times += 1) {
+    expect(await change(pressed, 0.1)).toEqual([
+      0,
+      0,
+      expect.stringMatching(/^node a is under disk pressure, with 0 %/),
+    ]);
+    expect(await change(node("a"), 80)).toEqual([75, 75, expect.stringMatching(/no longer under .* 80 %/)]);
+  }
 });
 
 test.each([

@@ -1,4 +1,4 @@
-import { buildReport } from "../../../agent/hub-link/report.ts";
+import { type BundleImageState, buildReport } from "../../../agent/hub-link/report.ts";
 import { encodeFrame, openFrame, openUnsigned } from "../../../shared/crypto/signed-message.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
@@ -68,6 +68,7 @@ export class FakeSite {
   verifies = false;
   /** As it reports them. */
   suspended: ReportedSuspension[] = [];
+  images: BundleImageState[] = [];
   /** Returns the crash counts for an item of a report. By default, the site does not count. */
   crashesOf: (item: ReportItem) => ReportItem["crashes"] = () => undefined;
   /** It neither receives nor sends anything. */
@@ -164,6 +165,7 @@ export class FakeSite {
       bundles: bundles.flatMap((bundle) => bundle.reportInput(now)),
       refused: bundles.flatMap((bundle) => bundle.refused()),
       prepared: this.prepared,
+      images: this.images,
     });
     const items = report.items.map((item) => {
       const crashes = this.crashesOf(item);

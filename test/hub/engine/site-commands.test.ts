@@ -82,6 +82,14 @@ test("retry makes a site try its failed version again, once for each request", a
   expect(lab.run("pos-2").run.sites.get("s-2")?.outcome).toBe("succeeded");
 });
 
+test("retry ends the pause of a site that waits for disk space", async () => {
+  const site = lab.site("s-1");
+  site.images = [{ bundle: "pos", digest: "ab".repeat(32), state: "downloading", message: "", needsDiskSpace: true }];
+  await site.report();
+  expect(await lab.hub.actOnSite({ site: "s-1", verb: "retry", ...by })).toContain("tries its download again");
+  expect(site.questions).toMatchObject([{ what: "sync" }]);
+});
+
 test("sync asks a connected site to check its sources", async () => {
   const site = lab.site("s-1");
   await lab.hub.actOnSite({ site: "s-1", verb: "sync", ...by });
