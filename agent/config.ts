@@ -173,7 +173,7 @@ export const configWithJoinFile = z.partial(keys);
 export type AgentConfig = z.infer<typeof config> & {
   /** The network settings of the join file. */
   network?: NetworkSettings;
-  /** This is set if the join file is that of another site. The machine stays the site that it is. */
+  /** This is set if the join file is that of another site, which the machine does not become. */
   joinFileWarning?: string;
 };
 
