@@ -89,6 +89,8 @@ test("a failed proxy, settings that were given up and a node without images need
   const images = [{ bundle: "pos", digest: "0".repeat(32), state: "downloading", message: "run it", needsSetUp: true }];
   await report({ network, images });
   expect(await answer("fleet status")).toMatch(/A node cannot get the images of pos at 1 site: s-1\n +run it/);
+  await report({ network, images: [{ ...images[0], needsSetUp: undefined, needsDiskSpace: true }] });
+  expect(await answer("fleet status")).toMatch(/1 site waits for disk space to download pos.*skerry site retry s-1/s);
 
   await report({ network });
   expect(await answer("fleet status")).not.toMatch(/proxy|network|images/);

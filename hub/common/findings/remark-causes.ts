@@ -131,6 +131,16 @@ export const REMARK_CAUSES = {
     title: ({ sites, first }) => `A node cannot get the images of ${first.bundle} at ${sites}`,
     next: () => "Somebody must set up the node at the site. The update then continues by itself.",
   }),
+  "images-need-disk-space": siteRow({
+    severity: "warning",
+    label: "waits for disk space",
+    delaysBundles: true,
+    what: () => "cannot download images",
+    title: ({ sites, either, first }) =>
+      `${sites} ${either("waits", "wait")} for disk space to download ${first.bundle}`,
+    next: ({ first }) =>
+      `Free space on the disk. If the update does not go on within minutes, run ${command(`site retry ${first.site}`)}.`,
+  }),
   "settings-given-up": siteRow({
     severity: "warning",
     label: "network problem",

@@ -119,9 +119,10 @@ function reconnects({ member, context }: SiteFacts): readonly Finding[] {
 }
 
 function stalledImages({ member }: SiteFacts): readonly Finding[] {
-  return (member.site.report?.body.images ?? []).flatMap(({ bundle, message: words, needsSetUp }): Finding[] =>
-    needsSetUp ? [{ cause: "images-need-set-up", bundle, words }] : [],
-  );
+  return (member.site.report?.body.images ?? []).flatMap(({ bundle, message: words, ...images }): Finding[] => {
+    if (images.needsDiskSpace) return [{ cause: "images-need-disk-space", bundle, words }];
+    return images.needsSetUp ? [{ cause: "images-need-set-up", bundle, words }] : [];
+  });
 }
 
 function givenUpSettings({ member }: SiteFacts): readonly Finding[] {
