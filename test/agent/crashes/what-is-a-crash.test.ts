@@ -65,6 +65,19 @@ describe("a crash is", () => {
     expect(crashes(statuses.map((status) => till(status)))).toEqual(["OOMKilled", "Error", "Error"]);
   });
 
+  it("counted once, although the kubelet then restarts all containers of the Pod", () => {
+    const reason = "RestartingAllContainers";
+    const removed = {
+      restartCount: 1,
+      state: { waiting: { reason } },
+      lastState: { terminated: { exitCode: 137, reason } },
+    };
+    const containerStatuses = ["till", "logs"].map((name) => ({ name, ...removed }));
+    const exits = exitsIn([till(RUNNING), till(down(0, 1)), till({}, { containerStatuses }), till(down(1, 1))]);
+    const crash = { container: "till", exitCode: 1, times: 1 };
+    expect(exits).toMatchObject([crash, crash]);
+  });
+
   it("counted although the watch has missed it, or the kubelet has lost its count", () => {
     expect(crashes([till(restarted(2, 1)), till(restarted(0, 1))])).toHaveLength(4);
   });
