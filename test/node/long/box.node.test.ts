@@ -80,6 +80,7 @@ test("a download goes on when a disk that another program has filled is freed", 
   await node.fillDisk(97);
   await untilHubSays(/"needsDiskSpace": true/, "site", "show", "s-1", "-o", "json");
   await untilHubSays(/node box is under disk pressure, with [0-4] % of its disk free/, "fleet", "events");
+  await untilHubSays(/1 site waits for disk space to download app-till/, "fleet", "status");
   await untilHubSays(/0 to 5 % free/, "site", "show", "s-1");
   expect(await fleet.skerry("site", "retry", "s-1", "--reason", "freed")).toContain("tries its download again");
   await node.restore();
@@ -90,7 +91,7 @@ test("a download goes on when a disk that another program has filled is freed", 
 
 test("the box refuses the join file of another site, until the manual's recipe has erased it", async () => {
   await fleet.skerry("join", "create", "s-2", "--agent", "../agent.yaml");
-  const install = ["install", "--join", join(fleet.folder, "joins/s-2.yaml"), "--image", shop.agentImage];
+  const install = ["install", "--join", join(fleet.folder, "joins/s-2/s-2.yaml"), "--image", shop.agentImage];
   const agentFiles = () =>
     node.kubectl("-n", "skerry-system", "get", "secret/skerry-join", "cm/skerry-agent", "-o", "json");
   const before = await agentFiles();
