@@ -1,7 +1,10 @@
 import { assertNever } from "../../shared/errors.ts";
 import { describeHealth, NONE_UNHEALTHY } from "../common/texts/site-health.ts";
 import { isFailing, judgeRun } from "../common/texts/verdict.ts";
+import { isPausing } from "../rollout/facts/blockers.ts";
+import { keepsVersions } from "../rollout/model/purpose.ts";
 import { describePause, describeRevert } from "../rollout/status/pause-text.ts";
+import { releasedReason } from "../rollout/status/released-names.ts";
 import { joinSentences } from "../rollout/status/sentences.ts";
 import type { CommitStatus } from "../store/store.ts";
 import { type FleetFacts, fleetFacts, nextStep, runHealth } from "../views/run-summary.ts";
@@ -49,8 +52,9 @@ function stateOf(seen: RunSnapshot): CommitStatus["state"] {
 }
 
 /** GitHub shows only 140 characters, so these sentences are shorter than those in the web UI. */
-function describeRun({ run: { id, phase, plan, target, keepsVersions }, blockers = [] }: RunSnapshot): string {
-  const version = keepsVersions ? "new site records" : `${target.bundle} ${target.version}`;
+function describeRun({ run, blockers = [] }: RunSnapshot): string {
+  const { id, phase, plan, target } = run;
+  const version = keepsVersions(run) ? "new site records" : `${target.bundle} ${target.version}`;
   switch (phase.kind) {
     case "planned":
       return `${id} waits to start with ${version}`;
@@ -61,7 +65,8 @@ function describeRun({ run: { id, phase, plan, target, keepsVersions }, blockers
       return `${id} is rolling ${version} out to ${wave}`;
     }
     case "paused": {
-      const { because } = blockers.filter((each) => "because" in each).find(isFailing) ?? phase;
+      const failing = blockers.filter(isPausing).find(isFailing);
+      const because = failing ? releasedReason(failing) : phase.because;
       return `Paused ${describePause(because, { partial: true })}`;
     }
     case "completed":

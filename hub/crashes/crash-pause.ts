@@ -1,6 +1,6 @@
-import type { PauseReason } from "../common/contract/run-status.ts";
 import { versionKey } from "../fleet/commits.ts";
-import { hasPause, isFinal, isForCrashes, type Run, withPause } from "../rollout/model/run.ts";
+import { isAboutRecords, isReturn } from "../rollout/model/purpose.ts";
+import { hasPause, isFinal, type Run, servesOnlyLateSites, withLateSites, withPause } from "../rollout/model/run.ts";
 import type { CrashEntry } from "./crash-entry.ts";
 
 export interface PausedRuns {
@@ -17,8 +17,8 @@ export interface PausedRuns {
 export function pauseRuns(entries: readonly CrashEntry[], all: readonly Run[]): PausedRuns {
   const isOf = (run: Run, { version, state }: CrashEntry) => state === "open" && versionKey(run.target) === version;
   const runs = all
-    .filter((run) => isForCrashes(run.catchUpPause) && !entries.some((entry) => isOf(run, entry)))
-    .map(({ catchUpPause: _ended, ...run }): Run => run);
+    .filter((run) => run.lateSites.pause?.kind === "crashes" && !entries.some((entry) => isOf(run, entry)))
+    .map((run) => withLateSites(run, { pause: null }));
   const released = new Set(runs.map(({ id }) => id));
   const marked = entries.map((entry) => {
     const { blame, pausedRuns = [] } = entry;
@@ -35,17 +35,14 @@ export function pauseRuns(entries: readonly CrashEntry[], all: readonly Run[]): 
 
 /** Crashes never stand in the way of a rollback or of an emergency. */
 function mayPause(run: Run): boolean {
-  const { spec, stage, revert, isReturn, repeats, catchUp, catchUpPause } = run;
-  if (spec.crashes !== "pause" || spec.lane === "emergency" || isReturn || repeats === "records") return false;
-  if (revert !== undefined || (isFinal(run) && catchUp === undefined)) return false;
-  return stage.kind === "completed" ? catchUpPause === undefined : !hasPause(run, "crashes");
+  const { spec, stage, revert, lateSites } = run;
+  if (spec.crashes !== "pause" || spec.lane === "emergency" || isReturn(run) || isAboutRecords(run)) return false;
+  if (revert !== undefined || (isFinal(run) && !servesOnlyLateSites(run))) return false;
+  return stage.kind === "completed" ? lateSites.pause === null : !hasPause(run, "crashes");
 }
 
 /** The reason has no counts, because they change, and because people with limited roles see it. */
 function paused(run: Run): Run {
-  const reason = `${run.target.bundle} ${run.target.version} crashes too often`;
-  const because: PauseReason = { kind: "person", who: "hub", reason, crashes: true };
-  return run.stage.kind === "completed"
-    ? { ...run, catchUpPause: because }
-    : withPause(run, { kind: "crashes", because });
+  const pause = { kind: "crashes", message: `${run.target.bundle} ${run.target.version} crashes too often` } as const;
+  return run.stage.kind === "completed" ? withLateSites(run, { pause }) : withPause(run, pause);
 }

@@ -4,6 +4,7 @@ import { approvalWarnings } from "../common/waves/approvals.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/facts/bundle-facts.ts";
+import { jobsOfReturn, keepsVersions } from "../rollout/model/purpose.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { nextRunId } from "../rollout/model/run-id.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
@@ -112,11 +113,11 @@ function start(change: Start, hub: HubFacts, fleet: Fleet, now: number): Applied
   const members = [...fleet.values()];
   const { isNew, predecessors } = successionOf({ rollout, spec: order.spec, target }, facts, members);
   // If a file gets its old name back, its own runs are older than those that it inherits.
-  const last = isNew && predecessors.length > 0 ? undefined : own.findLast(({ keepsVersions }) => !keepsVersions);
+  const last = isNew && predecessors.length > 0 ? undefined : own.findLast((run) => !keepsVersions(run));
   const replaced = (run: Run) => (stepsBack(run, target, history) ? revertedByFile(run, target, facts, fleet) : run);
   const refused = (result: RolloutChange) => ({ runs: last === undefined ? [] : [replaced(last)], result });
   // A file that started no run may have stepped back further than it goes up again now.
-  const wasPassed = last?.passed?.some((each) => isSameVersion(each.target, target)) === true;
+  const wasPassed = last?.alsoReverted.some((each) => isSameVersion(each.target, target)) === true;
   const liftsStops =
     order.reason !== undefined ||
     goesUp(last, target, history) ||
@@ -147,13 +148,14 @@ export function startNotices(run: Run): Notice[] {
 }
 
 /** Returns a text such as `pos-2 planned: pos 1.1.0 for 3 sites in 2 waves; committed by ada`. */
-function describeStart({ id, target, plan, sites, startedBy, reason, keepsVersions, ran = [] }: Run): string {
+function describeStart(run: Run): string {
+  const { id, target, plan, sites, startedBy, reason } = run;
   const { waves, left } = plan;
   const excluded = left.length === 0 ? "" : `, ${left.length} left out`;
   const count = `${sites.size} ${sites.size === 1 ? "site" : "sites"}`;
   const size = `${count} in ${waves.length} ${waves.length === 1 ? "wave" : "waves"}`;
   const starter = startedBy === undefined ? "" : `; ${reason === undefined ? "committed" : "started"} by ${startedBy}`;
   const why = reason === undefined ? "" : `: ${reason}`;
-  const what = keepsVersions ? "new site records" : `${target.bundle} ${target.version}`;
-  return `${id} planned: ${what} for ${size}${excluded}${starter}${why}${describeJobs(ran)}`;
+  const what = keepsVersions(run) ? "new site records" : `${target.bundle} ${target.version}`;
+  return `${id} planned: ${what} for ${size}${excluded}${starter}${why}${describeJobs(jobsOfReturn(run))}`;
 }

@@ -2,12 +2,13 @@ import { AppError } from "../../shared/errors.ts";
 import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
 import { acceptEntry, entriesToAccept } from "../crashes/accept-crashes.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
-import { versionKey } from "../fleet/commits.ts";
+import { isSameVersion } from "../fleet/commits.ts";
 import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
 import type { RunCommand } from "../people/commands.ts";
 import { resumeCatchUp } from "../rollout/desired/catch-up.ts";
 import { isStop } from "../rollout/facts/blockers.ts";
 import { type BundleFacts, factsOfBundle } from "../rollout/facts/bundle-facts.ts";
+import { isReturn, keepsVersions } from "../rollout/model/purpose.ts";
 import { hasPause, isUnrevertedReturn, type Run } from "../rollout/model/run.ts";
 import { applyVerb, supersededBy } from "../rollout/requests/apply-verb.ts";
 import { withEndOfRollout } from "../rollout/requests/deleted-files.ts";
@@ -55,11 +56,13 @@ export function planCommand(command: RunCommand, state: EngineState, now: number
 
 /** A revert is about the version, so it must still work if the file was edited just before. */
 function lastWithItsVersion(run: Run, { runs }: Pick<EngineState, "runs">): Run {
-  const isSame = ({ rollout, target, keepsVersions }: Run) =>
-    rollout === run.rollout && keepsVersions === run.keepsVersions && versionKey(target) === versionKey(run.target);
+  const isSame = (other: Run) =>
+    other.rollout === run.rollout &&
+    keepsVersions(other) === keepsVersions(run) &&
+    isSameVersion(other.target, run.target);
   const last = [...runs.values()].findLast(isSame) ?? run;
   // A revert of a return lets sites go on to its version, which is the opposite of the request.
-  if (isUnrevertedReturn(last) && !run.isReturn)
+  if (isUnrevertedReturn(last) && !isReturn(run))
     throw new AppError("usage", hasSteppedBackText(last), { where: run.id });
   return last;
 }
@@ -166,7 +169,8 @@ function planStart(run: Run, command: RunCommand, state: EngineState, now: numbe
   const mayStart =
     (isVerbAllowed("start", last.phase.kind) && whyNotNow("start", last, blockers) === null) ||
     (command.recordsOnly === true && blockers.some(isStop));
-  const isOwn = last.startedBy === who && last.reason === reason && last.keepsVersions === command.recordsOnly;
+  const isOwn =
+    last.startedBy === who && last.reason === reason && keepsVersions(last) === (command.recordsOnly === true);
   if (isOwn && isRecent(last.startedAt, now) && (last.id !== run.id || !mayStart))
     return { input: null, result: () => last };
   if (last.id !== run.id) {

@@ -2,6 +2,7 @@
  * Hubs before 0.5.0 stored the effects of events. This file converts their data into the facts that
  * decisions read, so that no decision depends on which release stored a run.
  */
+
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
 import type { Target } from "../common/waves/plan.ts";
@@ -10,6 +11,7 @@ import type { Asked, Assigned, Site } from "../fleet/site.ts";
 import { pausesOfFleet } from "../rollout/facts/blockers.ts";
 import { stopId } from "../rollout/facts/history.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
+import { isAboutRecords, isReturn, type Purpose } from "../rollout/model/purpose.ts";
 import { isAutomatic, type Pause, type Phase, type Revert, type Run, type Stage } from "../rollout/model/run.ts";
 import { runNumber } from "../rollout/model/run-id.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
@@ -88,7 +90,10 @@ export function withSummary(stored: StoredRun, archived: ArchivedRun): StoredRun
   const { waves: _waves, selector: _selector, ...summary } = archived;
   return "stage" in stored.run
     ? stored
-    : { run: { ...(stored.run as StoredRun["run"]), ...summary }, sites: convertSites(stored) };
+    : {
+        run: { ...(stored.run as StoredRun["run"]), ...summary, purpose: purposeOf(stored.run) },
+        sites: convertSites(stored),
+      };
 }
 
 /** `next` is the following run of the same rollout, and `earlier` are the preceding runs. */
@@ -105,7 +110,7 @@ function convertRun(
   const pause = shown.kind === "paused" ? pauseOf(shown.because, meta) : null;
   const isMoving = shown.kind === "planned" || shown.kind === "preparing" || shown.kind === "rolling";
   const passed =
-    old.spec && (isMoving || old.fleetPause?.isLifted) ? pausesOfFleet({ spec: old.spec }, meta.paused?.by ?? []) : [];
+    old.spec && (isMoving || old.fleetPause?.isLifted) ? pausesOfFleet(old.spec, meta.paused?.by ?? []) : [];
   const stopped = earlier.filter((run) => versionKey(run.target) === versionKey(target) && (run.revert ?? run.abort));
   const superseded =
     phase.kind === "superseded" ? { by: phase.by, at: phase.at } : next && { by: next.id, at: next.startedAt };
@@ -115,7 +120,7 @@ function convertRun(
     stage,
     phase: phaseOf(shown),
     ...(stage.kind !== "planned" && { begunAt: old.begunAt ?? old.startedAt }),
-    ...(old.isReturn && { provenFrom: 0 }),
+    purpose: purposeOf(old),
     ...(revert && { revert }),
     ...(phase.kind === "aborted" && { abort: { who: phase.who, reason: phase.reason, at: phase.at } }),
     ...(superseded && { superseded }),
@@ -123,6 +128,11 @@ function convertRun(
     ...(passed.length > 0 && { passes: passed.map(({ id }) => id) }),
     ...(stopped.length > 0 && { lifts: stopped.map(stopId) }),
   };
+}
+
+/** Earlier releases let a return skip all soaks and approvals. */
+function purposeOf({ purpose }: Pick<Run, "purpose">): Purpose {
+  return purpose.kind === "return" ? { ...purpose, provenFrom: 0 } : purpose;
 }
 
 function stageOf({ milestones, begunAt }: OldRun, phase: OldPhase): Stage {
@@ -148,14 +158,16 @@ function phaseOf(phase: OldPhase): Phase {
  * the file or a rollout in `after`.
  */
 function pauseOf(because: PauseReason, { paused }: Meta): Pause | null {
-  if (because.kind !== "person") return because.kind === "file" ? null : { kind: "gate", because };
-  if (because.who === "hub") return { kind: "restore", because };
+  if (because.kind !== "person") return because.kind === "file" ? null : { kind: "gate", verdict: because };
+  if (because.who === "hub") return { kind: "restore", message: because.reason };
   const isOfFleet = paused?.by.some(({ who, reason }) => who === because.who && reason === because.reason);
-  return isOfFleet || because.who.startsWith("rollout ") ? null : { kind: "person", because };
+  return isOfFleet || because.who.startsWith("rollout ")
+    ? null
+    : { kind: "person", who: because.who, reason: because.reason };
 }
 
 function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: Meta): Revert | undefined {
-  const { target, milestones, takesBack, repeats, isReturn } = old;
+  const { target, milestones, takesBack } = old;
   const isPaused = old.phase.kind === "paused" || meta.restored !== null;
   const common = {
     at: "since" in phase ? phase.since : "at" in phase ? phase.at : old.startedAt,
@@ -169,14 +181,14 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
   // If a newer run superseded a return, its rollback was for the version of the run before the
   // return.
   const rollback =
-    phase.kind === "superseded" ? (isReturn ? undefined : phase.rollback) : "jobs" in phase ? phase : undefined;
+    phase.kind === "superseded" ? (isReturn(old) ? undefined : phase.rollback) : "jobs" in phase ? phase : undefined;
   if (rollback === undefined && takesBack === undefined && milestones?.reverted === undefined) return undefined;
   const {
     because = { kind: "person", who: "hub", reason: "the reason was not kept" },
     jobs = [],
     wave = null,
   } = rollback ?? {};
-  const isPartial = takesBack === false || repeats === "records" || isAutomatic({ because });
+  const isPartial = takesBack === false || isAboutRecords(old) || isAutomatic({ because });
   return {
     because,
     covers: wave ?? (isPartial ? "changed" : "rollout"),

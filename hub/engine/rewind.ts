@@ -79,12 +79,13 @@ function moveRun(before: Run, move: Move, now: number): Run {
     const next = update(past, "dueAt", (dueAt) => Math.min(dueAt, latestDeadline));
     return next === progress ? [] : [[site, next]];
   });
-  let run = moveKeys(before, ["startedAt", "begunAt", "place", "catchUpResumedAt"], move);
+  let run = moveKeys(before, ["startedAt", "begunAt", "place"], move);
+  run = update(run, "lateSites", (lateSites) => moveKeys(lateSites, ["resumedAt"], move));
   for (const key of ["phase", "stage", "revert", "abort", "superseded"] as const) {
     run = update(run, key, (fact) => moveKeys(fact as typeof fact & Timed, ["since", "at", "finishedAt"], move));
   }
   run = update(run, "milestones", (milestones) => moveKeys(milestones, ["failed", "completed", "reverted"], move));
-  run = update(run, "given", (given) => (changed(given, move).length === 0 ? given : given.map(move)));
+  run = update(run, "slotsTakenAt", (times) => (changed(times, move).length === 0 ? times : times.map(move)));
   return sites.length === 0 ? run : { ...run, sites: run.sites.with(sites) };
 }
 

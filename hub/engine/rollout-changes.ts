@@ -10,6 +10,7 @@ import { checkHubValues } from "../common/waves/hub-values.ts";
 import type { Target } from "../common/waves/plan.ts";
 import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
 import { comesAfter } from "../rollout/facts/lineage.ts";
+import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import type { Person } from "../store/store.ts";
@@ -52,7 +53,7 @@ export function rolloutChanges(
   past: ProcessedRollouts,
 ): RolloutChange[] {
   if (rollouts === null) return [];
-  const latest = new Map([...past.runs].filter((run) => !run.keepsVersions).map((run) => [run.rollout, run]));
+  const latest = new Map([...past.runs].filter((run) => !keepsVersions(run)).map((run) => [run.rollout, run]));
   const deleted = [...past.seen.values()].filter(({ name, sha256 }) => sha256 !== null && !rollouts.has(name));
   const changes = deleted.map((seen): RolloutChange => {
     const message = `rollouts/${seen.name}.yaml was deleted`;

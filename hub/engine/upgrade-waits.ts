@@ -2,6 +2,7 @@
  * New rules must not act on old facts in silence. This file finds the sites that the present rules
  * would move although the earlier release would not have, and lets them wait for a person.
  */
+
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { SiteChange } from "../common/contract/verb.ts";
 import type { Target } from "../common/waves/plan.ts";
@@ -22,6 +23,7 @@ import {
   targetOf,
 } from "../rollout/facts/bundle-facts.ts";
 import { isSentBy, type SiteState, siteState, waitsAfterUpgrade } from "../rollout/facts/evidence.ts";
+import { isReturn } from "../rollout/model/purpose.ts";
 import { rulesOf } from "../rollout/model/run.ts";
 import { rolloutOf } from "../rollout/model/run-id.ts";
 
@@ -133,7 +135,7 @@ function rollbackOf({ owner, rollbackPlan }: Desired, { member }: SiteState, fac
   const rollbackTo = facts.runs.get(run.id)?.run.sites.get(member.id)?.rollbackTo;
   const wasPlanned = rollbackTo != null && isSameVersion(rollbackTo, target);
   // Before 0.5.0, only the new run took sites back when a file went down, and a pause held it.
-  const wasReturning = owner?.blockers.length === 0 && owner.run.isReturn && isSameVersion(owner.run.target, target);
+  const wasReturning = owner?.blockers.length === 0 && isReturn(owner.run) && isSameVersion(owner.run.target, target);
   return { run: run.id, target, wasDue: wasPlanned || wasReturning };
 }
 

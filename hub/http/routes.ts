@@ -4,6 +4,7 @@ import { etag } from "hono/etag";
 import { stream } from "hono/streaming";
 import { formatError } from "../../shared/errors.ts";
 import type { RevertView } from "../common/contract/fleet.ts";
+import { jobsOfReturn } from "../rollout/model/purpose.ts";
 import { exportFleet } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { json } from "./api-route.ts";
@@ -129,7 +130,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     const { left, jobs, ...counts } = seenBy(context).hub.previewRollback(id) ?? {
       sites: 0,
       left: [],
-      jobs: found.run.ran ?? [],
+      jobs: jobsOfReturn(found.run),
     };
     const view: RevertView = { ...counts, left: left.map(({ site, why }) => ({ site, why })), jobs: [...jobs] };
     return json(context, view);

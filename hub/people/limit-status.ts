@@ -8,10 +8,11 @@ import {
   type RunStatus,
   type SiteSample,
 } from "../common/contract/run-status.ts";
-import type { Blocker } from "../rollout/facts/blockers.ts";
+import { type Blocker, isPausing, isStop } from "../rollout/facts/blockers.ts";
 import { UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { FAILURES, NEVER_COUNTED, type SiteProgress } from "../rollout/model/site-progress.ts";
+import { releasedReason } from "../rollout/status/released-names.ts";
 
 const SAMPLE_SIZE = 10;
 /** Replaces the name of a rollout, run or site that the person may not see. */
@@ -133,7 +134,7 @@ function limitCounts(status: RunStatus, limits: StatusLimits): RunStatus {
  * failed sites. Both are hidden from a person who may not see the bundle at all sites.
  */
 export function withoutOtherRollouts(status: RunStatus, blockers: readonly Blocker[]): RunStatus {
-  const stops = blockers.flatMap((each) => (each.kind === "stopped" || each.kind === "staging" ? each.because : []));
+  const stops = blockers.filter(isPausing).filter(isStop).map(releasedReason);
   const limit = (why: PauseReason): PauseReason =>
     stops.some((stop) => equalJson(stop, why))
       ? { kind: "person", who: "another run", reason: "it has stopped this version" }

@@ -8,7 +8,7 @@ import { type RepositoryMirror, withMirror } from "../mirror/repository-mirror.t
 import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import { namedVersions } from "../repository/repository-state.ts";
-import { isFinal, isStopped } from "../rollout/model/run.ts";
+import { isFinal, isStopped, servesOnlyLateSites } from "../rollout/model/run.ts";
 import { Retention } from "./retention.ts";
 
 interface MirrorParts {
@@ -75,7 +75,7 @@ export function servedMirror(parts: MirrorParts): ServedMirror {
 /** Returns the candidate and the stable version of each rollout, even if it is inherited. */
 function versionsOfRuns({ runs, rollouts }: EngineState): WantedVersion[] {
   return [...runs.values()]
-    .filter((run) => run.catchUp !== undefined || !(isFinal(run) || isStopped(run)))
-    .filter(({ rollout, catchUp }) => catchUp !== undefined || rollouts.get(rollout)?.sha256 !== null)
+    .filter((run) => servesOnlyLateSites(run) || !(isFinal(run) || isStopped(run)))
+    .filter((run) => servesOnlyLateSites(run) || rollouts.get(run.rollout)?.sha256 !== null)
     .map(({ target }) => target);
 }

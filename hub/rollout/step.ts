@@ -145,7 +145,7 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
   if (open === null) return run;
   let wave = open;
   const outdated: [string, SiteProgress][] = [];
-  let { provenFrom } = run;
+  let { purpose } = run;
   for (const id of changed ?? fleet.keys()) {
     const member = fleet.get(id);
     if (member === undefined || (member.site.valuesSince ?? member.recordFloors) === undefined) continue;
@@ -153,13 +153,13 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
     if (progress === undefined) continue;
     const since = valuesSince(site);
     // A return normally skips the soaks, but no site has proved these new values.
-    if ((site.item?.record ?? since) < since) provenFrom = undefined;
+    if (purpose.kind === "return" && purpose.provenFrom !== null && (site.item?.record ?? since) < since)
+      purpose = { ...purpose, provenFrom: null };
     if (progress.assignedAt === null || site.sent?.run !== run.id || site.sent.record >= since) continue;
     outdated.push([id, pendingProgress(progress.wave, now)]);
     wave = Math.min(wave, progress.wave);
   }
-  if (outdated.length === 0 && provenFrom === run.provenFrom) return run;
-  const { provenFrom: _, promotedWaves, ...unproven } = run;
-  const stillPromoted = promotedWaves && { promotedWaves: promotedWaves.filter((index) => index < wave) };
-  return { ...unproven, ...stillPromoted, stage: { kind: "rolling", wave }, sites: run.sites.with(outdated) };
+  if (outdated.length === 0 && purpose === run.purpose) return run;
+  const promotedWaves = run.promotedWaves.filter((index) => index < wave);
+  return { ...run, purpose, promotedWaves, stage: { kind: "rolling", wave }, sites: run.sites.with(outdated) };
 }

@@ -16,6 +16,7 @@ import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import type { StoredRun } from "../rollout/model/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
+import { runFromRow } from "./run-row.ts";
 import { STORED_BEFORE } from "./schema.ts";
 import {
   type CommitStatus,
@@ -27,7 +28,7 @@ import {
   type Store,
   type StoredState,
 } from "./store.ts";
-import { assignedFromRow, progressFromRow, runFromRow } from "./stored-names.ts";
+import { assignedFromRow, progressFromRow } from "./stored-names.ts";
 import type { Value } from "./table.ts";
 
 /** Reads rows. The SQL is valid in both databases, with `?` for each value. */
@@ -54,7 +55,7 @@ export function readsOver(all: Query): Reads {
       meta: await loadMeta(all),
       sites: (await documents<Site>("SELECT body FROM sites ORDER BY id")).map(withStoredBlockCodes),
       runs: await loadLiveRuns(all),
-      archive: (await documents<ArchivedRun>("SELECT body FROM archive ORDER BY rowid")).map(runFromRow),
+      archive: (await documents("SELECT body FROM archive ORDER BY rowid")).map(runFromRow<ArchivedRun>),
       assignments: await loadAssignments(all),
       statuses: await documents<CommitStatus>("SELECT body FROM statuses ORDER BY rollout"),
       crashes: await documents<BundleCrashes>("SELECT body FROM crashes ORDER BY bundle"),
@@ -135,7 +136,7 @@ async function loadRun(all: Query, id: string): Promise<StoredRun | null> {
   const sites = await all<Body & { site: string }>("SELECT site, body FROM run_sites WHERE run = ? ORDER BY rowid", id);
   return {
     run: {
-      ...runFromRow(parseRow(row.body) as Omit<StoredRun["run"], "plan">),
+      ...runFromRow<Omit<StoredRun["run"], "plan">>(parseRow(row.body)),
       plan: parseRow(row.plan) as Run["plan"],
     },
     sites: sites.map(({ site, body }) => [site, progressFromRow(parseRow(body) as SiteProgress)] as const),

@@ -2,19 +2,11 @@ import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import type { SiteAssignment } from "./store.ts";
 
 /**
- * The rows say `return` for the glossary's rollback, and `back` for its return. Released hubs wrote
- * these names, so they stay in the rows, and the rest of the hub uses the words of the glossary.
+ * The rows say `return` for the glossary's rollback. Released hubs wrote this name, so it stays in
+ * the rows, and the rest of the hub uses the word of the glossary.
  */
 
 type AssignedByBundle = SiteAssignment["assigned"];
-
-export function runToRow<Run extends { isReturn: boolean }>(run: Run): Run {
-  return withKeyRenamed(run, "isReturn", "back");
-}
-
-export function runFromRow<Run extends { isReturn: boolean }>(row: Run): Run {
-  return withKeyRenamed(row, "back", "isReturn");
-}
 
 export function progressToRow(progress: SiteProgress): SiteProgress {
   return withKeyRenamed(progress, "rollbackTo", "returnTo");

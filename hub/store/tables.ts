@@ -1,8 +1,9 @@
 import { signedDocumentColumns } from "../../shared/database/rows.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { chainRows } from "../common/audit/chain.ts";
+import { runToRow } from "./run-row.ts";
 import { STORED_BEFORE } from "./schema.ts";
-import { assignedToRow, progressToRow, runToRow } from "./stored-names.ts";
+import { assignedToRow, progressToRow } from "./stored-names.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
 /**

@@ -7,6 +7,7 @@ import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
+import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { BehindReason, Standing } from "../rollout/status/standing.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import { knownVersions } from "./known-versions.ts";
@@ -32,7 +33,7 @@ export function laggingRollouts(snapshot: Snapshot): LaggingRollout[] {
   return standings
     .filter(({ behind }) => behind.size > 0)
     .map((standing) => {
-      const run = runs.findLast((seen) => seen.run.rollout === standing.rollout && !seen.run.keepsVersions)?.run;
+      const run = runs.findLast((seen) => seen.run.rollout === standing.rollout && !keepsVersions(seen.run))?.run;
       removals ??= digestsWith("removes", snapshot);
       return { ...standing, nameOf, removals, opensAt: windowOpenings(run?.spec.windows, now) };
     });

@@ -5,6 +5,7 @@ import type { BundleDetails } from "../common/contract/bundle.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
+import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { HubPort } from "./snapshot.ts";
 
 /** A chart cannot show more points in time than this. */
@@ -80,7 +81,7 @@ export function bundleHistory(
   changes: VersionChanges,
 ): BundleDetails["history"] {
   const byDigest = Map.groupBy(
-    runs.filter(({ keepsVersions }) => !keepsVersions),
+    runs.filter((run) => !keepsVersions(run)),
     ({ target }) => shortenDigest(target.digest),
   );
   const versions = [...byDigest].map(([digest, ofVersion]) => ({

@@ -5,7 +5,8 @@ import { crashSentences, crashTitle } from "../common/texts/crash-text.ts";
 import { crashCounts, sitesOfEntry } from "../crashes/crash-counts.ts";
 import { type CrashEntry, isListed, verdictOf, type WayBack } from "../crashes/crash-entry.ts";
 import { versionKey } from "../fleet/commits.ts";
-import { hasPause, isFinal, isForCrashes, type Run } from "../rollout/model/run.ts";
+import { isReturn } from "../rollout/model/purpose.ts";
+import { hasPause, isFinal, type Run } from "../rollout/model/run.ts";
 import { joinSentences } from "../rollout/status/sentences.ts";
 import { traitsInCommon } from "./failure-traits.ts";
 import type { Snapshot } from "./snapshot.ts";
@@ -43,7 +44,8 @@ function crashView(entry: CrashEntry, { bundle, isPartial }: Bundle, snapshot: S
     .filter((run) => run.superseded === undefined && versionKey(run.target) === entry.version);
   const paused = runs.filter((run) => hasPause(run, "crashes") && run.revert === undefined && !isFinal(run));
   const holdsLateSites = snapshot.runs.some(
-    ({ run }) => isForCrashes(run.catchUpPause) && run.revert === undefined && versionKey(run.target) === entry.version,
+    ({ run }) =>
+      run.lateSites.pause?.kind === "crashes" && run.revert === undefined && versionKey(run.target) === entry.version,
   );
   const wayBack = entry.blame?.wayBack;
   const facts = {
@@ -92,7 +94,7 @@ function adviceForVersion({ rollouts, passedFrom }: CrashEntry, wayBack: WayBack
     return `Release a fix. Sites cannot roll back, because ${NO_WAY_BACK[wayBack.code] ?? "they have no earlier version to return to"}`;
   if (passedFrom?.versions.includes(wayBack.version) === true)
     return `Release another fix. A revert would lead to ${wayBack.name}, which crashed too`;
-  const toRevert = runs.filter(({ revert, isReturn }) => revert?.covers !== "rollout" && !isReturn);
+  const toRevert = runs.filter((run) => run.revert?.covers !== "rollout" && !isReturn(run));
   if (toRevert.length > 0)
     return `To go back to ${wayBack.name}, run ${commands(
       "revert",

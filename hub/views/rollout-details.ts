@@ -50,7 +50,7 @@ export function resultOf({ phase, revert, milestones = {} }: AnyRun): Pick<RunSu
   return { result: result === "completed" && revert !== undefined ? "reverted" : result };
 }
 
-function originOf({ commit, startedBy, reason, approvals = [] }: AnyRun, { waves }: RunView) {
+function originOf({ commit, startedBy, reason, approvals }: AnyRun, { waves }: RunView) {
   return {
     commit,
     startedBy: startedBy ?? null,

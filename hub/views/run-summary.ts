@@ -7,8 +7,10 @@ import { hasNotStarted } from "../common/texts/code-text.ts";
 import { countHealth, type Health } from "../common/texts/site-health.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import { isPausing } from "../rollout/facts/blockers.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
+import { keepsVersions } from "../rollout/model/purpose.ts";
 import { hasPause, isFailure, isFinal, type Run } from "../rollout/model/run.ts";
 import { FAILURES } from "../rollout/model/site-progress.ts";
 import { unapprovedSites } from "../rollout/requests/takeover.ts";
@@ -84,7 +86,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     ...excusedSentences(status, run, fleet.versions),
     aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),
     describeStepBack(run, fleet),
-    run.keepsVersions && "This run only brings new site records, and each site keeps its version",
+    keepsVersions(run) && "This run only brings new site records, and each site keeps its version",
     lacksValues && aboutSites(olderValues, (names) => `The newest values are not at ${names}`),
     warningBeforeResume(run, fleet),
   ]);
@@ -125,11 +127,7 @@ function describeStepBack(run: Run, { runs }: FleetFacts): Sentence {
   return aboutSites(sites, (names) => `${names} ${sites.length === 1 ? "has" : "have"} ${result}`);
 }
 
-function detailsOf(
-  { target, keepsVersions, revert, sites }: Run,
-  health: HealthCounts,
-  fleet: FleetFacts,
-): StatusDetails {
+function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts, fleet: FleetFacts): StatusDetails {
   const unhealthy: string[] = [];
   for (const [site, { outcome }] of health.unhealthy > 0 ? sites : []) {
     if (outcome === "succeeded" && fleet.healthOf(site) === "unhealthy") unhealthy.push(site);
@@ -139,7 +137,7 @@ function detailsOf(
   for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {
     if (outcome === "reverted" && rollbackTo != null) versions.add(rollbackTo.version);
   }
-  const version = keepsVersions ? "the new site records" : target.version;
+  const version = purpose.kind === "records" ? "the new site records" : target.version;
   const hasUnchangedSites =
     revert !== undefined &&
     [...sites].some(([site, { outcome }]) => outcome === "reverted" && !hasRun(fleet.members.get(site), target));
@@ -159,7 +157,7 @@ export function runHealth({ sites }: Run, fleet: FleetFacts): HealthCounts {
 
 /** Every old run is superseded in the end, so the text first says how the run had ended. */
 export function describeSuperseded({ revert, milestones, pauses, superseded }: AnyRun): string {
-  const failure = pauses?.find(({ kind }) => kind === "gate")?.because;
+  const failure = pauses.find((pause) => pause.kind === "gate")?.verdict;
   return joinSentences([
     revert && `Reverted ${describeRevert(revert.because, { partial: true })}`,
     !revert && milestones?.completed !== undefined && "Completed",
@@ -184,13 +182,13 @@ export function nextStep(
       return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`} --reason TEXT\``;
     case "reverted":
     case "aborted":
-      if (run.keepsVersions) return "Correct the site records before you roll them out again";
+      if (keepsVersions(run)) return "Correct the site records before you roll them out again";
       // `start` would try the version in the file, which is no longer this run's.
       if (run.revert?.because.kind === "file")
         return `Release a fix. \`skerry rollout ls\` says why rollouts/${rollout}.yaml starts no run`;
       return `Release a fix, or try this version again with \`skerry rollout start ${rollout} --reason TEXT\``;
     case "paused": {
-      const kind = blockers.find((blocker) => "because" in blocker)?.kind;
+      const kind = blockers.find(isPausing)?.kind;
       if (kind === "fleet") return "To continue, run `skerry fleet resume --reason TEXT`";
       if (kind === "mirror")
         return "The run continues by itself when the mirror has the version. For the cause, run `skerry fleet status`";

@@ -7,6 +7,7 @@ import type { Preview } from "../preview/preview.ts";
 import { siteState, valuesSince } from "../rollout/facts/evidence.ts";
 import { finalStatus, phaseSince } from "../rollout/gates/phase.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../rollout/model/archived-run.ts";
+import { isReturn, keepsVersions } from "../rollout/model/purpose.ts";
 import { isFinal, type Run } from "../rollout/model/run.ts";
 import { approvalsFor } from "../rollout/requests/approvals.ts";
 import { describeStatus } from "../rollout/status/run-status.ts";
@@ -85,8 +86,8 @@ function headOf(
     version: run.target.version,
     digest: run.target.digest,
     values: run.target.given,
-    back: run.isReturn,
-    ...(run.keepsVersions && { recordsOnly: true }),
+    back: isReturn(run),
+    ...(keepsVersions(run) && { recordsOnly: true }),
     startedAt: formatTimestamp(run.startedAt),
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),

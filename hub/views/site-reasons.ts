@@ -14,6 +14,7 @@ import {
 import { versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { historyOf, stopsOf } from "../rollout/facts/history.ts";
+import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { rolloutOf } from "../rollout/model/run-id.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
@@ -87,7 +88,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     const facts = {
       bundle,
       site,
-      version: run.keepsVersions ? "its new site record" : run.target.version,
+      version: keepsVersions(run) ? "its new site record" : run.target.version,
       run: run.id,
       wave,
       isOpen,

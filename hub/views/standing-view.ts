@@ -5,8 +5,10 @@ import { command } from "../common/texts/behind-reasons.ts";
 import { formatCount } from "../common/texts/labels.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
-import { isForCrashes, isStopped } from "../rollout/model/run.ts";
+import { keepsVersions } from "../rollout/model/purpose.ts";
+import { isStopped } from "../rollout/model/run.ts";
 import { runNumber } from "../rollout/model/run-id.ts";
+import { isForCrashes } from "../rollout/status/released-names.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/status/sentences.ts";
 import type { BehindReason, Standing } from "../rollout/status/standing.ts";
 import { siteExplanation } from "./failure-reasons.ts";
@@ -164,7 +166,7 @@ export function whyNoRunOfFile(
   { runs, standings = [] }: Snapshot,
 ): string | null {
   const last = runs.findLast(({ run }) => run.rollout === name)?.run;
-  if (last?.keepsVersions !== true) return null;
+  if (last === undefined || !keepsVersions(last)) return null;
   const isFileStopped = standings.some((each) => each.rollout === name && each.isStopped);
   if (!isFileStopped && version === last.target.version) return null;
   return `${last.target.bundle} ${version} was stopped, and ${last.id} only brings new site records`;

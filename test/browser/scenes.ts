@@ -1,7 +1,7 @@
 import type { RunStatus } from "../../hub/common/contract/run-status.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
-import type { Run } from "../../hub/rollout/model/run.ts";
+import { type Run, UNTOUCHED } from "../../hub/rollout/model/run.ts";
 import type { SiteProgress } from "../../hub/rollout/model/site-progress.ts";
 import type { StoredEvent } from "../../hub/store/store.ts";
 import type { RunSnapshot, Snapshot } from "../../hub/views/snapshot.ts";
@@ -133,6 +133,7 @@ export function runFor(outcomes: Readonly<Record<string, SiteOutcome>>, phase: R
     },
     startedAt: now - 1_260_000,
     startedBy: "ada",
+    ...UNTOUCHED,
     ...inPhase(phase, 1),
     sites: ProgressMap.of(
       SHOPS.map((shop): [string, SiteProgress] => {
@@ -141,7 +142,8 @@ export function runFor(outcomes: Readonly<Record<string, SiteOutcome>>, phase: R
         return [shop.id, { wave: waveOf(shop), outcome, since, assignedAt: since, dueAt: null, code }];
       }),
     ),
-    isReturn: false,
+    purpose: { kind: "release" },
+    place: since,
   };
 }
 

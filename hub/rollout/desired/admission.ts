@@ -19,7 +19,8 @@ import {
   waitsAfterUpgrade,
 } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
-import { lastOpenedWave, plannedSites, type Run, rulesOf } from "../model/run.ts";
+import { isReturn, keepsVersions } from "../model/purpose.ts";
+import { lastOpenedWave, plannedSites, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import { isReady, preparesFirst } from "../progress/readiness.ts";
 import { takeoverWait } from "../requests/takeover.ts";
@@ -95,7 +96,7 @@ function applicantOf(owner: RunFacts, progress: SiteProgress, site: SiteState, f
   const begun = own !== undefined && !isAskedAgain && hasBegun(site.item, own) ? own : undefined;
   const isFirstInstall = owner.isStable && runsNothing(site, facts);
   // A site that is still below the version of a return has to upgrade, and so waits for its wave.
-  const skipsGates = run.isReturn && compareRunning(site, run.target, facts) >= 0 && hasProved(run, site, history);
+  const skipsGates = isReturn(run) && compareRunning(site, run.target, facts) >= 0 && hasProved(run, site, history);
   return { owner, site, facts, progress, own, request, retry, isAskedAgain, begun, isFirstInstall, skipsGates };
 }
 
@@ -122,7 +123,7 @@ function checkNotGivenUp({ progress, isAskedAgain }: Applicant): Wait | null {
 /** The pause concerns only the sites that would leave a version without a person's request. */
 function checkCatchUpNotPaused({ owner: { run }, site, facts, begun, request }: Applicant): Wait | null {
   const wouldMove = !lacksBundle(site, facts) && begun === undefined && request === undefined;
-  return run.catchUpPause !== undefined && wouldMove ? { reason: "failures" } : null;
+  return run.lateSites.pause !== null && wouldMove ? { reason: "failures" } : null;
 }
 
 function checkWaveOpen({ owner: { run }, progress, skipsGates }: Applicant): Wait | null {
@@ -227,10 +228,11 @@ export function completedRecord(run: Run, site: SiteState, facts: BundleFacts): 
  * It keeps that version if it is only to catch up, or to get a newer site record.
  */
 export function mayGoDown(run: Run, { member, item }: SiteState, { history, hub }: BundleFacts): boolean {
-  const { rollout, target, catchUp, keepsVersions } = run;
+  const { rollout, target } = run;
   const isLater = (pair = target.pair) => compareVersionOrder(pair, target.pair) > 0;
   if (isLater(item?.marks?.[0])) return true;
-  if (!catchUp && !keepsVersions && isLater(history.rollouts.get(rollout)?.lastPublished)) return true;
+  const isOfFile = !servesOnlyLateSites(run) && !keepsVersions(run);
+  if (isOfFile && isLater(history.rollouts.get(rollout)?.lastPublished)) return true;
   // An empty machine reports no marks, but its cluster still has those of a version that it left.
   const commits = item === undefined ? commitsOf(member.site, target.bundle) : [];
   const pairs = commits.map(({ digest }) => contentOf(digest, hub)?.pair);
@@ -243,7 +245,8 @@ export function mayGoDown(run: Run, { member, item }: SiteState, { history, hub 
  * other sites keep theirs.
  */
 function takenUnreported({ run, version }: RunFacts, { member, item }: SiteState): number | null {
-  if (run.stage.kind !== "completed" || run.catchUp || item === undefined || versionKey(item) !== version) return null;
+  if (run.stage.kind !== "completed" || servesOnlyLateSites(run) || item === undefined || versionKey(item) !== version)
+    return null;
   return ownValue(run.plan.had, member.id) === undefined ? item.record : null;
 }
 

@@ -10,7 +10,15 @@ import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "../facts/evidence.ts";
 import { comesAfter } from "../facts/lineage.ts";
-import { isFinal, isForCrashes, isUnderWay, type Run, rulesOf, type SiteRules } from "../model/run.ts";
+import {
+  isFinal,
+  isUnderWay,
+  type Run,
+  rulesOf,
+  type SiteRules,
+  servesOnlyLateSites,
+  withLateSites,
+} from "../model/run.ts";
 import type { LateResults, SiteCounts } from "../progress/site-counts.ts";
 import { completedRecord, runsNothing } from "./admission.ts";
 import { compareRunning, isOriginOf, lacksBundle, selects, stableRunFor } from "./membership.ts";
@@ -22,7 +30,7 @@ export function missedRun(owner: RunFacts, site: SiteState, facts: BundleFacts):
   const stable = facts.runs.get(stableRunFor(rollout, site, facts)?.id ?? "");
   if (stable === undefined) return undefined;
   const isInherited = stable.run.rollout !== rollout;
-  if ((!isInherited && stable.run.catchUp === undefined) || !lacksRevision(stable.run, site, facts)) return undefined;
+  if ((!isInherited && !servesOnlyLateSites(stable.run)) || !lacksRevision(stable.run, site, facts)) return undefined;
   if (!isInherited) return stable;
   // The parts of a split file share the run, but each has its own windows, and is resumed alone.
   const restores = owner.blockers.filter(({ kind }) => kind === "restore");
@@ -102,14 +110,13 @@ export function rolloutWithStable({ id }: Run, { current, history }: BundleFacts
 export function followFile(run: Run, facts: BundleFacts): Run | null {
   const rollout = isFinal(run) ? rolloutWithStable(run, facts) : undefined;
   const newest = rollout === undefined ? undefined : runOfFile(facts, rollout);
-  const { catchUp: before, ...rest } = run;
-  if (newest === undefined) return before === undefined ? null : rest;
+  if (newest === undefined) return servesOnlyLateSites(run) ? withLateSites(run, { rules: null }) : null;
   const { windows, pace, prepare, failure, site, late } = newest.spec;
   // A site prepares only one version at a time, and the gates of the candidate wait for its answer.
   const isPreparing = isUnderWay(newest) && newest.revert === undefined;
   const optional = { ...(windows && { windows }), ...(pace && { pace }), ...(prepare && !isPreparing && { prepare }) };
-  const catchUp: SiteRules = { failure, site, late, ...optional };
-  return equalJson(before ?? null, catchUp) ? null : { ...rest, catchUp };
+  const rules: SiteRules = { failure, site, late, ...optional };
+  return equalJson(run.lateSites.rules, rules) ? null : withLateSites(run, { rules });
 }
 
 /**
@@ -120,11 +127,12 @@ export function followFile(run: Run, facts: BundleFacts): Run | null {
 export function judgeLateSites(run: Run, counts: SiteCounts): Run | null {
   const { over, minSample } = rulesOf(run).failure;
   const { failed, ended } = withoutExcused(counts.lateResults(), run);
-  const { catchUpPause, ...rest } = run;
+  const { pause } = run.lateSites;
   const isTooMany = exceeds(failed.length, over, Math.max(ended, minSample));
-  if (isTooMany === (catchUpPause !== undefined) || isForCrashes(catchUpPause)) return null;
+  if (isTooMany === (pause !== null) || pause?.kind === "crashes") return null;
   const wave = run.plan.waves.at(-1)?.name as string;
-  return isTooMany ? { ...rest, catchUpPause: { kind: "failures", wave, failed, ended, over } } : rest;
+  const verdict = { kind: "failures", wave, failed, ended, over } as const;
+  return withLateSites(run, { pause: isTooMany ? { kind: "gate", verdict } : null });
 }
 
 /** As in a wave, a few sites do not count if only that fails which was unhealthy there before. */
@@ -140,8 +148,6 @@ function withoutExcused({ failed, ended }: LateResults, { sites }: Run): LateRes
  */
 export function resumeCatchUp(rollout: string, { runs, history, now }: BundleFacts): Run | null {
   const stables = history.rollouts.get(rollout)?.stables.map(({ id }) => runs.get(id)?.run);
-  const stable = stables?.find((each) => each?.catchUpPause !== undefined);
-  if (stable === undefined) return null;
-  const { catchUpPause: _, ...run } = stable;
-  return { ...run, catchUpResumedAt: now };
+  const stable = stables?.find((each) => each?.lateSites.pause);
+  return stable === undefined ? null : withLateSites(stable, { pause: null, resumedAt: now });
 }

@@ -1,6 +1,7 @@
 import { versionKey } from "../../fleet/commits.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
 import { assignmentOfRun, isUpdating, requestFor, type SiteState } from "../facts/evidence.ts";
+import { keepsVersions } from "../model/purpose.ts";
 import { admission } from "./admission.ts";
 import { missedRun, whyNoCatchUp } from "./catch-up.ts";
 import { ownerOf } from "./membership.ts";
@@ -33,7 +34,7 @@ const PINNED: Wait = { reason: "pinned" };
 export function desiredVersion(site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Desired {
   const owner = ownerOf(site, facts);
   if (owner === undefined) return unlessAdmitted(owner, null, site, facts, takeSlot);
-  if (owner.run.keepsVersions) return withNewestRecord(owner, site, facts, takeSlot);
+  if (keepsVersions(owner.run)) return withNewestRecord(owner, site, facts, takeSlot);
   const admitted = activePin(site)?.from === owner.version ? PINNED : admission(owner, site, facts, takeSlot);
   if (!("target" in admitted)) return unlessAdmitted(owner, admitted, site, facts, takeSlot);
   return { reason: "admitted", revision: admitted, owner, waits: null, rollbackPlan: null, catchUp: null };
@@ -119,7 +120,7 @@ function withNewestRecord(owner: RunFacts, site: SiteState, facts: BundleFacts, 
 
 /** Returns the run that may ask the site to prepare a version, if there is one. */
 export function preparingRun({ owner, catchUp }: Desired): RunFacts | undefined {
-  if (catchUp?.stable.run.catchUp?.prepare === undefined) return owner;
+  if (catchUp?.stable.run.lateSites.rules?.prepare === undefined) return owner;
   return isCatchingUp(catchUp) ? catchUp.stable : undefined;
 }
 

@@ -41,7 +41,7 @@ export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: n
  * paused run, a site may stay `preparing` until a person resumes, so it takes no slot either.
  */
 function sitesOnTheirWay({ run, counts }: CountedRun): number {
-  const isPaused = (run.pauses ?? []).length > 0;
+  const isPaused = run.pauses.length > 0;
   return counts.count(null, isPaused ? UPDATING : [...UPDATING, "preparing"], [
     run.revert === undefined ? "out" : "rollback",
   ]);
@@ -49,7 +49,7 @@ function sitesOnTheirWay({ run, counts }: CountedRun): number {
 
 export function recordAssignments(run: Run, count: number, now: number): Run {
   if (rulesOf(run).pace?.perMinute === undefined || count === 0) return run;
-  return { ...run, given: [...recentAssignments(run, now), ...Array.from({ length: count }, () => now)] };
+  return { ...run, slotsTakenAt: [...recentAssignments(run, now), ...Array.from({ length: count }, () => now)] };
 }
 
 /** Returns when `perMinute` next allows another site to start. */
@@ -57,6 +57,6 @@ export function nextFreeSlot(run: Run, now: number): number {
   return Math.min(Number.POSITIVE_INFINITY, ...recentAssignments(run, now).map((at) => at + MINUTE_MS));
 }
 
-function recentAssignments({ given = [] }: Run, now: number): number[] {
-  return given.filter((at) => at > now - MINUTE_MS);
+function recentAssignments({ slotsTakenAt }: Run, now: number): number[] {
+  return slotsTakenAt.filter((at) => at > now - MINUTE_MS);
 }

@@ -3,6 +3,7 @@ import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { FleetMember, Pin, Site } from "../../fleet/site.ts";
 import { type BundleFacts, isFromBackup, lastRunOf } from "../facts/bundle-facts.ts";
 import { hasAcknowledged, hasBegun, holdOfBundle, itemOf, requestFor, type SiteState } from "../facts/evidence.ts";
+import { keepsVersions } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { usableRecord } from "./revert-destination.ts";
@@ -22,7 +23,8 @@ export function withEndedPins(site: Site, assigned: FleetMember["assigned"], run
   for (const [bundle, { pin, ...rest }] of Object.entries(site.asked)) {
     const sent = ownValue(assigned, bundle);
     if (pin === undefined || sent === undefined || sent.kind !== undefined) continue;
-    if (versionKey(sent) === pin.from || runs.get(sent.run)?.keepsVersions) continue;
+    const run = runs.get(sent.run);
+    if (versionKey(sent) === pin.from || (run && keepsVersions(run))) continue;
     if (hasAcknowledged(site, sent) && hasBegun(itemOf(site, bundle), sent))
       asked[bundle] = { ...rest, pin: { ...pin, ended: true } };
   }
@@ -46,7 +48,7 @@ function pinnedRecord(pin: Pin, site: SiteState, facts: BundleFacts): number {
   const { member, item } = site;
   if (item === undefined) return member.record;
   const last = lastRunOf(facts, rolloutOf(pin.run));
-  const older = last?.keepsVersions && last.revert ? ownValue(last.plan.had, member.id) : undefined;
+  const older = last?.revert && keepsVersions(last) ? ownValue(last.plan.had, member.id) : undefined;
   return usableRecord(hasReachedPin(pin, site) ? (older ?? item.record) : pin.record, pin.run, pin.target, site);
 }
 

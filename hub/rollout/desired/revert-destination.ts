@@ -18,6 +18,7 @@ import {
 } from "../facts/evidence.ts";
 import { comesAfter, inheritsFrom } from "../facts/lineage.ts";
 import type { AnyRun } from "../model/archived-run.ts";
+import { confirmedTerm, isReturn, keepsVersions, repeatsFor } from "../model/purpose.ts";
 import { isAutomatic, isWhollyReverted, type Run } from "../model/run.ts";
 import { rolloutOf, runNumber } from "../model/run-id.ts";
 import { isOriginOf, isPastRemoval, selects } from "./membership.ts";
@@ -68,7 +69,8 @@ function newestRun(rollout: string, facts: BundleFacts): Run | undefined {
 }
 
 function isRevertFromBackup({ rollout, revert }: AnyRun, facts: BundleFacts): boolean {
-  return isFromBackup(Math.max(revert?.term ?? 0, newestRun(rollout, facts)?.confirmedIn ?? 0), rollout, facts);
+  const last = newestRun(rollout, facts);
+  return isFromBackup(Math.max(revert?.term ?? 0, (last && confirmedTerm(last)) ?? 0), rollout, facts);
 }
 
 /**
@@ -103,7 +105,7 @@ function rollbackAfterHold(site: SiteState, facts: BundleFacts): RollbackPlan | 
  */
 function isHaltedByReturn({ id, rollout }: AnyRun, facts: BundleFacts): boolean {
   const last = newestRun(rollout, facts);
-  if (last?.isReturn !== true || last.abort === undefined || last.confirmedIn !== undefined) return false;
+  if (last?.abort === undefined || !isReturn(last) || confirmedTerm(last) !== null) return false;
   const replaced = facts.history.rollouts.get(last.rollout)?.replaced;
   return replaced === undefined || !comesAfter(replaced, id);
 }
@@ -155,7 +157,7 @@ function covers(run: AnyRun, site: SiteState, facts: BundleFacts): boolean {
   if (scope !== "changed") return run.sites.get(id)?.wave === scope;
   // A run that repeats the stable version has not changed the sites that caught up to it.
   const sentBy = site.sent?.run ?? run.id;
-  return run.repeats === undefined || (runNumber(sentBy) >= runNumber(run.id) && !comesAfter(run, sentBy));
+  return repeatsFor(run) === undefined || (runNumber(sentBy) >= runNumber(run.id) && !comesAfter(run, sentBy));
 }
 
 /**
@@ -317,12 +319,12 @@ function olderRecord(
   const scope = run?.revert?.covers;
   if (sent === undefined || run === undefined || scope === undefined) return null;
   const [had, progress] = [ownValue(run.plan.had, member.id), run.sites.get(member.id)];
-  const target = (run.keepsVersions && targetOf(sent, sent, facts)) ?? run.target;
+  const target = (keepsVersions(run) ? targetOf(sent, sent, facts) : undefined) ?? run.target;
   if (had === undefined || asked?.again?.run === run.id || versionKey(item) !== versionKey(target)) return null;
   if (scope !== "changed" && scope !== progress?.wave) return null;
   // The site may have got its version with a newer record since the run was planned.
   const first = commitsOf(member.site, site.bundle).find((commit) => versionKey(commit) === versionKey(item));
-  const record = run.keepsVersions ? Math.max(had, first?.record ?? 0) : had;
+  const record = keepsVersions(run) ? Math.max(had, first?.record ?? 0) : had;
   if (item.record <= record && (sent.record <= record || !hasAcknowledged(member.site, sent))) return null;
   // The site's refusal disappears with the refused assignment, so the run has to remember it.
   const isRefused = refusesRecord(site) || (progress?.rollbackTo === null && progress.code === "floor");

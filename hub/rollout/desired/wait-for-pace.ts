@@ -2,7 +2,7 @@ import { durationMs } from "../../../shared/documents/schema-types.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { hasAcknowledged, isDownloading, isSent, type SiteState } from "../facts/evidence.ts";
-import { type Run, rulesOf } from "../model/run.ts";
+import { type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import type { TakeSlot } from "./pace.ts";
 import type { Revision } from "./revision.ts";
@@ -24,7 +24,7 @@ export function waitForPace(
   // The slot of an update does not serve for its rollback.
   const progress = (found?.rollbackTo != null) === (kind === "rollback") ? found : undefined;
   // A site that once had the stable version needs a new slot to catch up to it again.
-  const isAgain = run.catchUp !== undefined && progress?.outcome === "succeeded" && !hasIt;
+  const isAgain = servesOnlyLateSites(run) && progress?.outcome === "succeeded" && !hasIt;
   const assignedAt = isAgain ? null : (progress?.assignedAt ?? null);
   const offlineAfter = durationMs(rulesOf(run).site.offlineAfter);
   if (assignedAt === null) {

@@ -1,10 +1,21 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
-import type { BlockingRun, PauseReason, RunStatus } from "../../common/contract/run-status.ts";
+import type { BlockingRun, RunStatus } from "../../common/contract/run-status.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
 import type { Fleet } from "../../fleet/site.ts";
-import { isFinal, isStopped, isUnderWay, type Pause, type Run, rulesOf } from "../model/run.ts";
+import { hasSafeguard } from "../model/purpose.ts";
+import {
+  isFinal,
+  isStopped,
+  isUnderWay,
+  type Pause,
+  type PauseCause,
+  type Run,
+  rulesOf,
+  type SiteRules,
+  servesOnlyLateSites,
+} from "../model/run.ts";
 import type { SeenRollout } from "../model/seen-rollout.ts";
 import { describeStop } from "../status/run-status.ts";
 import { completedAt, type History, stopsOf } from "./history.ts";
@@ -17,12 +28,10 @@ export type Blocker = PausingBlocker | WaitingBlocker;
  * These blockers show the run as paused. `resume` ends the blockers of the first kind that the run
  * has, but never `stopped` or `mirror`.
  */
-export interface PausingBlocker {
-  kind: Pause["kind"] | "fleet" | "freeze" | "file" | "staging" | "stopped" | "mirror";
+export type PausingBlocker = PauseCause & {
   /** The id stays the same for as long as the blocker lasts. */
   id: string;
-  because: PauseReason;
-}
+};
 
 /** These blockers delay a run that has not begun. The run will begin without a person's help. */
 export interface WaitingBlocker {
@@ -50,7 +59,7 @@ export interface BlockerFacts {
  * the list is empty.
  */
 export function blockers(run: Run, facts: BlockerFacts): Blocker[] {
-  if (run.catchUp !== undefined) return blockersOfCatchUp(run, facts);
+  if (servesOnlyLateSites(run)) return blockersOfCatchUp(run, facts);
   return [...ownBlockers(run, facts), ...otherRollout(run, facts)];
 }
 
@@ -60,20 +69,19 @@ export function blockers(run: Run, facts: BlockerFacts): Blocker[] {
  */
 function blockersOfCatchUp(run: Run, facts: BlockerFacts): Blocker[] {
   const last = facts.runs.findLast(({ rollout }) => rollout === run.rollout) as Run;
-  const restores =
-    facts.restored === null ? (isFinal(last) ? {} : last) : { pauses: [restorePause(run, facts.restored)] };
+  const restores = facts.restored === null ? (isFinal(last) ? [] : last.pauses) : [restorePause(run, facts.restored)];
   return [
     ...storedPauses(restores, "restore"),
-    ...pausesOfFleet(run, facts.fleetPauses),
-    ...precedingRollouts(run, facts).filter(({ id }) => run.passes?.includes(id) !== true),
+    ...pausesOfFleet(rulesOf(run), facts.fleetPauses),
+    ...precedingRollouts(run, facts).filter(({ id }) => !run.passes.includes(id)),
     ...stoppedVersion(run, facts),
     ...unavailableVersion(run, facts),
   ];
 }
 
 export function restorePause({ rollout }: Run, cause: string): Pause {
-  const reason = `${cause}; to continue, run \`skerry rollout resume ${rollout} --reason TEXT\``;
-  return { kind: "restore", because: { kind: "person", who: "hub", reason } };
+  const message = `${cause}; to continue, run \`skerry rollout resume ${rollout} --reason TEXT\``;
+  return { kind: "restore", message };
 }
 
 /** Returns true if a rollout has reverted or aborted the run's version or its content. */
@@ -90,39 +98,41 @@ export function isOfMirror({ kind }: Blocker): boolean {
   return kind === "mirror";
 }
 
+export function isPausing(blocker: Blocker): blocker is PausingBlocker {
+  return blocker.kind !== "after" && blocker.kind !== "queued";
+}
+
 /** Returns true if `resume` can end the blocker. */
 export function isResumable(blocker: Blocker): boolean {
-  return "because" in blocker && blocker.kind !== "stopped" && !isOfMirror(blocker);
+  return isPausing(blocker) && blocker.kind !== "stopped" && !isOfMirror(blocker);
 }
 
 function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
   const all = [
-    ...storedPauses(run, "person"),
-    ...storedPauses(run, "gate"),
-    ...storedPauses(run, "crashes"),
-    ...storedPauses(run, "restore"),
-    ...pausesOfFleet(run, facts.fleetPauses),
+    ...storedPauses(run.pauses, "person"),
+    ...storedPauses(run.pauses, "gate"),
+    ...storedPauses(run.pauses, "crashes"),
+    ...storedPauses(run.pauses, "restore"),
+    ...pausesOfFleet(rulesOf(run), facts.fleetPauses),
     ...invalidFile(run, facts),
     ...precedingRollouts(run, facts),
     ...stoppedVersion(run, facts),
     ...unavailableVersion(run, facts),
   ];
-  return all.filter(({ id }) => run.passes?.includes(id) !== true);
+  return all.filter(({ id }) => !run.passes.includes(id));
 }
 
-function storedPauses({ pauses = [] }: Pick<Run, "pauses">, kind: Pause["kind"]): Blocker[] {
+function storedPauses(pauses: readonly Pause[], kind: Pause["kind"]): Blocker[] {
   return pauses.filter((pause) => pause.kind === kind).map((pause, index) => ({ ...pause, id: `${kind} ${index}` }));
 }
 
 /** An emergency run ignores freezes, because it has to wait for its approvals anyway. */
-export function pausesOfFleet(run: Pick<Run, "spec" | "catchUp">, entries: readonly PauseEntry[]): PausingBlocker[] {
+export function pausesOfFleet({ lane }: SiteRules, entries: readonly PauseEntry[]): PausingBlocker[] {
   const ofKind = (kind: "fleet" | "freeze") =>
     entries
       .filter(({ isFreeze = false }) => isFreeze === (kind === "freeze"))
-      .map(({ who, reason }): PausingBlocker => {
-        return { kind, id: `${kind} ${who} ${reason}`, because: { kind: "person", who, reason } };
-      });
-  return [...ofKind("fleet"), ...(rulesOf(run).lane === "emergency" ? [] : ofKind("freeze"))];
+      .map(({ who, reason }): PausingBlocker => ({ kind, id: `${kind} ${who} ${reason}`, who, reason }));
+  return [...ofKind("fleet"), ...(lane === "emergency" ? [] : ofKind("freeze"))];
 }
 
 /**
@@ -130,26 +140,28 @@ export function pausesOfFleet(run: Pick<Run, "spec" | "catchUp">, entries: reado
  * be set again later.
  */
 export function withoutEndedPasses(run: Run, fleetPauses: readonly PauseEntry[]): Run {
-  if (run.passes === undefined) return run;
-  const holding = new Set(pausesOfFleet(run, fleetPauses).map(({ id }) => id));
+  if (run.passes.length === 0) return run;
+  const holding = new Set(pausesOfFleet(rulesOf(run), fleetPauses).map(({ id }) => id));
   const passes = run.passes.filter((id) => holding.has(id) || !/^(fleet|freeze) /.test(id));
   return passes.length === run.passes.length ? run : { ...run, passes };
 }
 
-/** A run does not need its file if it has passed all waves, or gives no version of the file. */
-function invalidFile({ rollout, stage, keepsVersions }: Run, { files }: BlockerFacts): Blocker[] {
+/** A run does not need its file once it has passed all waves. */
+function invalidFile(run: Run, { files }: BlockerFacts): Blocker[] {
+  const { rollout, stage } = run;
   const file = files.get(rollout);
   const message = file?.sha256 === null ? `rollouts/${rollout}.yaml was deleted` : (file?.refused ?? null);
-  if (message === null || stage.kind === "completed" || keepsVersions) return [];
-  return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, because: { kind: "file", words: message } }];
+  if (message === null || stage.kind === "completed" || !hasSafeguard(run, "validFile")) return [];
+  return [{ kind: "file", id: `file ${file?.commit} ${file?.sha256}`, message }];
 }
 
 /**
  * Before it begins, a run waits for the rollouts in `after`. Once it has begun, it is blocked only
  * if one of those rollouts takes the version back.
  */
-function precedingRollouts({ spec, isReturn, stage, target }: Run, { history, now }: BlockerFacts): Blocker[] {
-  return (isReturn ? [] : (spec.after ?? [])).flatMap(({ rollout, soak = "0" }): Blocker[] => {
+function precedingRollouts(waiting: Run, { history, now }: BlockerFacts): Blocker[] {
+  const { spec, stage, target } = waiting;
+  return (hasSafeguard(waiting, "after") ? (spec.after ?? []) : []).flatMap(({ rollout, soak = "0" }): Blocker[] => {
     const at = completedAt(history, rollout, target);
     if (stage.kind === "planned") {
       const [forSeconds, soakSeconds] = [
@@ -165,12 +177,7 @@ function precedingRollouts({ spec, isReturn, stage, target }: Run, { history, no
         run.rollout === rollout && digest === target.digest && values !== target.values,
     );
     if (stop === undefined) return [];
-    const because = {
-      kind: "person",
-      who: `rollout ${rollout}`,
-      reason: `it has taken ${target.version} back`,
-    } as const;
-    return [{ kind: "staging", id: `staging ${stop.id}`, because }];
+    return [{ kind: "staging", id: `staging ${stop.id}`, rollout, message: `it has taken ${target.version} back` }];
   });
 }
 
@@ -180,19 +187,19 @@ export function precedingOf({ spec }: Pick<Run, "spec">): string[] {
 
 function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   const preceding = run.stage.kind === "completed" ? [] : precedingOf(run);
-  const [stop] = run.keepsVersions ? [] : stopsOf(history, versionKey(run.target), run.rollout, ...preceding);
+  const [stop] = hasSafeguard(run, "stops") ? stopsOf(history, versionKey(run.target), run.rollout, ...preceding) : [];
   const stopped = isStopped(run) ? run : stop && { ...stop.run, target: stop.target };
   if (stopped === undefined) return [];
-  const reason = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
-  const because = { kind: "person", who: `rollout ${stopped.rollout}`, reason } as const;
-  return [{ kind: "stopped", id: `stopped ${stopped.id}`, because }];
+  const message = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
+  return [{ kind: "stopped", id: `stopped ${stopped.id}`, rollout: stopped.rollout, message }];
 }
 
-/** A return never waits for the mirror, because sites keep their previous version on disk. */
-function unavailableVersion({ target, isReturn, keepsVersions }: Run, { unavailable }: BlockerFacts): Blocker[] {
-  if (isReturn || keepsVersions || unavailable?.has(target.digest) !== true) return [];
-  const reason = `sites cannot download ${target.bundle} ${target.version} from the hub's mirror`;
-  return [{ kind: "mirror", id: "mirror", because: { kind: "person", who: "hub", reason } }];
+function unavailableVersion(run: Run, { unavailable }: BlockerFacts): Blocker[] {
+  const { bundle, version, digest } = run.target;
+  if (!hasSafeguard(run, "mirror") || unavailable?.has(digest) !== true) return [];
+  return [
+    { kind: "mirror", id: "mirror", message: `sites cannot download ${bundle} ${version} from the hub's mirror` },
+  ];
 }
 
 /** Two rollouts never update the same bundle at a site at the same time, so one of them waits. */
@@ -213,8 +220,7 @@ function goesFirst(other: Run, run: Run, facts: BlockerFacts): boolean {
   if (other.rollout !== run.rollout && comesAfter(run, other.id)) return false;
   if (isUnderWay(other)) return true;
   if (other.stage.kind !== "planned" || isFinal(other) || ownBlockers(other, facts).length > 0) return false;
-  const [its, own] = [other.place ?? other.startedAt, run.place ?? run.startedAt];
-  return its < own || (its === own && other.id < run.id);
+  return other.place < run.place || (other.place === run.place && other.id < run.id);
 }
 
 /**

@@ -4,7 +4,8 @@ import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
 import type { Assigned, Fleet } from "../../fleet/site.ts";
 import type { ArchivedRun } from "../model/archived-run.ts";
-import { hasPause, isFinal, isStopped, type Run, rulesOf } from "../model/run.ts";
+import { keepsVersions } from "../model/purpose.ts";
+import { hasPause, isFinal, isStopped, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SeenRollout } from "../model/seen-rollout.ts";
 import { type Blocker, blockers } from "./blockers.ts";
 import { type History, historyOf } from "./history.ts";
@@ -78,7 +79,7 @@ export function bundleFacts(
   const history = before?.historyKey === historyKey ? before.history : historyOf([...archived(), ...runs], deleted);
   const facts = { ...hub, runs, history, now };
   const all = runs.map((run): RunFacts => {
-    const isServing = run.superseded === undefined || run.catchUp !== undefined;
+    const isServing = run.superseded === undefined || servesOnlyLateSites(run);
     const last = before?.runs.get(run.id);
     return {
       run,
@@ -88,7 +89,7 @@ export function bundleFacts(
       windows: windowsAt(
         isServing ? rulesOf(run).windows : undefined,
         now,
-        last?.run.catchUp === run.catchUp ? (last?.windows ?? null) : null,
+        (last?.run.lateSites.rules ?? null) === run.lateSites.rules ? (last?.windows ?? null) : null,
       ),
     };
   });
@@ -97,11 +98,10 @@ export function bundleFacts(
   const current = all.filter(({ run }) => run.superseded === undefined).toReversed();
   const stages = all.map(({ run, blockers: held }) => [
     run.stage,
-    run.confirmedIn,
-    run.provenFrom,
-    run.takeovers?.length,
-    run.catchUp,
-    run.catchUpPause?.kind,
+    run.purpose.kind === "return" && [run.purpose.confirmedIn, run.purpose.provenFrom],
+    run.takeovers.length,
+    run.lateSites.rules,
+    run.lateSites.pause?.kind,
     held.map(({ id }) => id),
   ]);
   return {
@@ -128,11 +128,11 @@ function successorFirst(a: Run, b: Run): number {
   return Number(comesAfter(b, a.id)) - Number(comesAfter(a, b.id));
 }
 
-function historyKeyOf({ id, begunAt, stage, revert, passed, abort, superseded, inherits }: Run): string {
+function historyKeyOf({ id, begunAt, stage, revert, alsoReverted, abort, superseded, inherits }: Run): string {
   const reverted =
     revert &&
     `${revert.because.kind} ${revert.covers} ${revert.term} ${revert.finishedAt} ${revert.isAborted} ${revert.isLocal}`;
-  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${passed?.length} ${abort?.at} ${superseded?.by} ${inherits && JSON.stringify(inherits)}`;
+  return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${alsoReverted.length} ${abort?.at} ${superseded?.by} ${inherits && JSON.stringify(inherits)}`;
 }
 
 /** Builds the facts from scratch, for commands and previews that have no earlier pass to reuse. */
@@ -150,7 +150,9 @@ export function lastRunOf({ current }: BundleFacts, rollout: string): Run | unde
 /** Is like `lastRunOf`, but looks past the runs that keep each site's version. */
 export function runOfFile(facts: BundleFacts, rollout: string): Run | undefined {
   const last = lastRunOf(facts, rollout);
-  return last?.keepsVersions ? facts.runs.get(facts.history.rollouts.get(last.rollout)?.newest ?? "")?.run : last;
+  return last && keepsVersions(last)
+    ? facts.runs.get(facts.history.rollouts.get(last.rollout)?.newest ?? "")?.run
+    : last;
 }
 
 /**

@@ -7,6 +7,7 @@ import { cloneProblem } from "../../fleet/clones.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned, FleetMember, Site } from "../../fleet/site.ts";
 import type { Revision } from "../desired/revision.ts";
+import { keepsVersions } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 
@@ -54,9 +55,9 @@ export function valuesSince({ member, bundle }: Pick<SiteState, "member" | "bund
  * Returns the assignment with which the run gave the site its target. While the run is rolling, an
  * assignment with older values does not count.
  */
-export function assignmentOfRun({ id, target, stage, keepsVersions }: Run, site: SiteState): Assigned | undefined {
-  const { sent } = site;
-  if (sent?.run !== id || sent.kind !== undefined || (sent.digest !== target.digest && !keepsVersions))
+export function assignmentOfRun(run: Run, site: SiteState): Assigned | undefined {
+  const [{ id, target, stage }, { sent }] = [run, site];
+  if (sent?.run !== id || sent.kind !== undefined || (sent.digest !== target.digest && !keepsVersions(run)))
     return undefined;
   return stage.kind === "rolling" && sent.record < valuesSince(site) ? undefined : sent;
 }

@@ -8,7 +8,8 @@ import { compareVersions } from "../../../shared/version-order.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../model/archived-run.ts";
-import { isWhollyReverted } from "../model/run.ts";
+import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
+import { isStopped, isWhollyReverted } from "../model/run.ts";
 import { comesAfter, inheritsFrom, lineagesOf, positionOf } from "./lineage.ts";
 
 /**
@@ -89,7 +90,7 @@ export interface RolloutHistory {
 /** `deleted` names the rollouts whose file was deleted. */
 export function historyOf(runsOfBundle: Iterable<AnyRun>, deleted: ReadonlySet<string> = new Set()): History {
   const all = [...runsOfBundle].toSorted((a, b) => positionOf(a) - positionOf(b));
-  const runs = all.filter(({ keepsVersions }) => !keepsVersions);
+  const runs = all.filter((run) => !keepsVersions(run));
   const lineages = lineagesOf(all);
   const heirs = [...lineages.values()].flatMap((each) => (each.at(-1)?.inherits ? (each.at(-1) as AnyRun) : []));
   const rolloutsOf = ({ id, rollout }: AnyRun): string[] => [
@@ -97,7 +98,7 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>, deleted: ReadonlySet<s
     ...heirs.flatMap((heir) => (heir.rollout !== rollout && comesAfter(heir, id) ? heir.rollout : [])),
   ];
   const lifting = Map.groupBy(
-    runs.flatMap((run) => (run.lifts ?? []).map((id) => ({ id, run }))),
+    runs.flatMap((run) => run.lifts.map((id) => ({ id, run }))),
     ({ id }) => id,
   );
   const stops = new Map<string, Stop[]>();
@@ -149,14 +150,14 @@ function historyOfRollout(runs: readonly AnyRun[], ofSuccessors: readonly AnyRun
   for (const run of runs) {
     const { target, stage, revert } = run;
     if (stage.kind === "completed" && revert === undefined) good.push(run);
-    if (run.keepsVersions) continue;
+    if (keepsVersions(run)) continue;
     const version = versionKey(target);
     if (stage.kind === "completed") completed.add(version);
     if (compareVersions(target, highest) > 0) highest = target;
     if (compareVersionOrder(target.pair, lastPublished) > 0) lastPublished = target.pair;
     if (versionKey(newest.target) !== version) replaced = newest;
     // A new name must not take sites from the other rollouts that select them.
-    if (!run.isRenamed) begunAt = Math.max(begunAt, run.begunAt ?? 0);
+    if (run.renamed === undefined) begunAt = Math.max(begunAt, run.begunAt ?? 0);
     newest = run;
     versions.set(version, run);
     reverted.delete(version);
@@ -184,8 +185,8 @@ function revertedBy(run: AnyRun): Target[] {
 
 function withoutReverted(good: AnyRun[], run: AnyRun): AnyRun[] {
   const bad = revertedBy(run);
-  const isReverted = ({ id, target, keepsVersions }: AnyRun): boolean =>
-    !keepsVersions && comesAfter(run, id) && bad.some((each) => isSameVersion(target, each));
+  const isReverted = (earlier: AnyRun): boolean =>
+    !keepsVersions(earlier) && comesAfter(run, earlier.id) && bad.some((each) => isSameVersion(earlier.target, each));
   return bad.length === 0 ? good : good.filter((each) => !isReverted(each));
 }
 
@@ -197,9 +198,9 @@ function stablesAmong(good: readonly AnyRun[], newest: AnyRun): AnyRun[] {
   const stables: AnyRun[] = [];
   const later: AnyRun[] = [];
   for (const run of good.toReversed()) {
-    const { id, rollout, target, keepsVersions } = run;
+    const { id, rollout, target } = run;
     const isInherited = rollout !== newest.rollout;
-    if (keepsVersions || later.some((each) => comesAfter(each, id))) continue;
+    if (keepsVersions(run) || later.some((each) => comesAfter(each, id))) continue;
     if (isInherited && compareVersions(target, newest.target) > 0) continue;
     later.push(run);
     if (!isInherited || !target.removes) stables.push(run);
@@ -218,20 +219,19 @@ export function selectorOf(run: AnyRun): LabelSelector | undefined {
 
 function stopsBy(run: AnyRun): Omit<Stop, "rollouts" | "liftedIn">[] {
   if (!stopsVersion(run)) return [];
-  const passed = (run.passed ?? []).map(({ target, isLocal = false }) => {
+  const passed = run.alsoReverted.map(({ target, isLocal = false }) => {
     return { id: `${stopId(run)} ${versionKey(target)}`, run, target, isLocal };
   });
   return [{ id: stopId(run), run, target: run.target, isLocal: run.revert?.isLocal === true }, ...passed];
 }
 
 /** A revert after an abort is a new stop. */
-export function stopId({ id, stoppedAs = id, revert }: Pick<AnyRun, "id" | "stoppedAs" | "revert">): string {
-  return `${stoppedAs} ${revert === undefined ? "abort" : "revert"}`;
+export function stopId({ id, renamed, revert }: Pick<AnyRun, "id" | "renamed" | "revert">): string {
+  return `${renamed?.stoppedAs ?? id} ${revert === undefined ? "abort" : "revert"}`;
 }
 
-/** Ending a run that only brought newer site records says nothing against the run's version. */
-function stopsVersion({ revert, abort, repeats }: AnyRun): boolean {
-  return repeats === "records" ? revert?.covers === "rollout" : revert !== undefined || abort !== undefined;
+function stopsVersion(run: AnyRun): boolean {
+  return isAboutRecords(run) ? run.revert?.covers === "rollout" : isStopped(run);
 }
 
 /** Returns the stops of this version that reach one of these rollouts, even if they were lifted. */

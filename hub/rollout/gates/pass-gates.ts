@@ -3,9 +3,10 @@ import { namesExcusedSites, type PauseReason, type RunStatus } from "../../commo
 import { exceeds } from "../../common/waves/percent.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Fleet } from "../../fleet/site.ts";
-import { isOfFleet, isStop } from "../facts/blockers.ts";
+import { isOfFleet, isPausing, isStop } from "../facts/blockers.ts";
 import { type BundleFacts, isFromBackup, type RunFacts } from "../facts/bundle-facts.ts";
 import { stopsOf } from "../facts/history.ts";
+import { hasSafeguard } from "../model/purpose.ts";
 import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from "../model/run.ts";
 import { NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
 import { preparesFirst } from "../progress/readiness.ts";
@@ -13,6 +14,7 @@ import type { SiteCounts } from "../progress/site-counts.ts";
 import { missingApproval } from "../requests/approvals.ts";
 import { withRevert } from "../requests/record-revert.ts";
 import { guardsTakeovers } from "../requests/takeover.ts";
+import { releasedReason } from "../status/released-names.ts";
 import { passedGate } from "./passed-gate.ts";
 import { readyGate } from "./ready-gate.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
@@ -60,10 +62,10 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
   const { stage, revert } = run;
   const { facts, reconnecting } = context;
   if (revert !== undefined) {
-    const [restore] = run.pauses?.filter(({ kind }) => kind === "restore") ?? [];
+    const restore = run.pauses.find(({ kind }) => kind === "restore");
     const isWaiting = restore !== undefined && isFromBackup(revert.term, run.rollout, facts);
     return isWaiting
-      ? { status: { kind: "paused", why: restore.because } }
+      ? { status: { kind: "paused", why: releasedReason(restore) } }
       : followRevert(run, revert, counts, context);
   }
   if (stage.kind === "completed" && !hasPause(run, "restore")) return { status: completedStatus(seen, counts, facts) };
@@ -94,7 +96,7 @@ function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
   if (verdict.kind === "wait")
     return { status: (verdict.because.kind === "quorum" ? missingTakeovers(run, counts) : null) ?? verdict.because };
   return {
-    run: verdict.kind === "pass" ? enterWave(run, 0, now) : withPause(run, { kind: "gate", because: verdict.because }),
+    run: verdict.kind === "pass" ? enterWave(run, 0, now) : withPause(run, { kind: "gate", verdict: verdict.because }),
   };
 }
 
@@ -138,14 +140,11 @@ function exceedsFailureRule(because: PauseReason, { spec }: Run): boolean {
   return !because.broken && exceeds(because.failed.length, spec.failure.over, because.counted);
 }
 
-/**
- * Reverts the run if its file asks for that after failures, and otherwise pauses it. A return is
- * always paused.
- */
+/** Reverts the run if its file asks for that after failures, and otherwise pauses it. */
 function afterFailures(run: Run, because: PauseReason, { facts, fleet }: GateContext): Run {
   const { then } = run.spec.failure;
-  if (!exceedsFailureRule(because, run) || then === "pause" || run.isReturn) {
-    return hasPause(run, "gate") ? run : withPause(run, { kind: "gate", because });
+  if (!exceedsFailureRule(because, run) || then === "pause" || !hasSafeguard(run, "automaticRevert")) {
+    return hasPause(run, "gate") ? run : withPause(run, { kind: "gate", verdict: because });
   }
   const isOfWave = then === "revertWave" && "wave" in because;
   const covers = isOfWave ? run.plan.waves.findIndex(({ name }) => name === because.wave) : "changed";
@@ -158,7 +157,7 @@ function blockedStatus(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): 
   // stopped the version.
   const isSelfEnding = (kind: string) => kind === "stopped" && waiting?.kind === "after";
   const [why, ...also] = seen.blockers.flatMap((each) =>
-    "because" in each && !isSelfEnding(each.kind) ? [each.because] : [],
+    isPausing(each) && !isSelfEnding(each.kind) ? [releasedReason(each)] : [],
   );
   if (why === undefined) return waiting?.status as RunStatus;
   const finishing = counts.sample(null, ["applying", "verifying"]);
@@ -191,13 +190,13 @@ function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts:
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
   const isHeldBack = behind.count > 0 && blockers.some(isOfFleet);
-  const stop = blockers.find(isStop);
+  const stop = blockers.filter(isPausing).find(isStop);
   return {
     kind: "completed",
     healthy,
     of: healthy + behind.count,
     behind,
     ...(isHeldBack && { fleetPaused: true }),
-    ...(stop !== undefined && "because" in stop && { stopped: stop.because, ...sitesKeeping(run, counts, facts) }),
+    ...(stop !== undefined && { stopped: releasedReason(stop), ...sitesKeeping(run, counts, facts) }),
   };
 }

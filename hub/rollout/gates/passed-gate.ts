@@ -1,5 +1,6 @@
 import { minCount } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
+import { hasSafeguard } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 import { FAILURES } from "../model/site-progress.ts";
 import { SAMPLE_SIZE, type SiteCounts } from "../progress/site-counts.ts";
@@ -12,8 +13,9 @@ import { waveSites } from "./wave-sites.ts";
  * that. Sites that are offline or still updating count neither for the wave nor against it.
  */
 export function passedGate(run: Run, index: number, counts: SiteCounts): GateVerdict {
-  // A return and an emergency run are how people get away from a broken version.
-  if (run.isReturn || run.spec.lane === "emergency" || run.promotedWaves?.includes(index)) return PASS;
+  // An emergency run is how people get away from a broken version.
+  if (!hasSafeguard(run, "passedWaves") || run.spec.lane === "emergency" || run.promotedWaves.includes(index))
+    return PASS;
   const { name: wave, success } = run.plan.waves[index] as PlannedWave;
   const sites = waveSites(index, counts);
   const { counted: witnesses, quorum } = quorumOf(sites, run.spec);

@@ -1,6 +1,7 @@
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { RunStatus } from "../../common/contract/run-status.ts";
-import { isFailure, isForCrashes, type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
+import { isFailure, type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
+import { isForCrashes, NO_SUCCESSOR } from "../status/released-names.ts";
 
 const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
 
@@ -21,9 +22,10 @@ export function withPhase(run: Run, status: RunStatus, now: number): Run {
 }
 
 function phaseOf(run: Run, status: RunStatus, now: number): Phase {
-  const { stage, phase } = run;
+  const { stage, phase, superseded } = run;
   if (run.abort !== undefined) return { kind: "aborted", ...run.abort };
-  if (run.superseded !== undefined && status.kind !== "completed") return { kind: "superseded", ...run.superseded };
+  if (superseded !== undefined && status.kind !== "completed")
+    return { kind: "superseded", by: superseded.by ?? NO_SUCCESSOR, at: superseded.at };
   if (status.kind === "paused" || status.kind === "reverting")
     return { kind: status.kind, because: status.why, since: now };
   if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };
@@ -51,5 +53,5 @@ export function phaseSince({ phase, startedAt }: Pick<Run, "phase" | "startedAt"
 /** Returns the status of a run that was aborted or superseded. */
 export function finalStatus({ abort, superseded }: Pick<Run, "abort" | "superseded">): RunStatus {
   if (abort !== undefined) return { kind: "aborted", who: abort.who, reason: abort.reason };
-  return { kind: "superseded", by: superseded?.by ?? "" };
+  return { kind: "superseded", by: superseded?.by ?? NO_SUCCESSOR };
 }

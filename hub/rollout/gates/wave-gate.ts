@@ -2,6 +2,7 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { NotCounted, PauseReason, RunStatus } from "../../common/contract/run-status.ts";
 import { exceeds, minCount } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
+import { isProvenWave } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 import { FAILURES, NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
 import type { SiteCounts } from "../progress/site-counts.ts";
@@ -114,9 +115,9 @@ function pause(because: PauseReason): GateVerdict {
  * An emergency run needs no soak, and neither does a version that has already proved itself for the
  * remaining sites.
  */
-export function soakOf({ provenFrom, spec, plan }: Run, wave: PlannedWave): number {
-  const isProven = provenFrom !== undefined && plan.waves.indexOf(wave) >= provenFrom;
-  return isProven || spec.lane === "emergency" ? 0 : wave.soakSeconds;
+export function soakOf(run: Run, wave: PlannedWave): number {
+  const isProven = isProvenWave(run, run.plan.waves.indexOf(wave));
+  return isProven || run.spec.lane === "emergency" ? 0 : wave.soakSeconds;
 }
 
 /**

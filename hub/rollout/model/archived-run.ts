@@ -2,7 +2,8 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
 import type { SiteCounts } from "../progress/site-counts.ts";
-import type { Phase, Run } from "./run.ts";
+import { keepsVersions } from "./purpose.ts";
+import { type Phase, type Run, servesOnlyLateSites } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 
 /**
@@ -18,7 +19,7 @@ export type OutcomeCounts = Partial<Record<SiteOutcome, number>>;
  * because the plan and the sites stay in the store. The hub loads the run again if a revert makes
  * its version the stable one.
  */
-export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites" | "given" | "ran" | "requests" | "takeovers"> {
+export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites"> {
   /** This is `sites` from the rollout file. Hubs before 0.5.0 did not keep it. */
   selector?: LabelSelector;
   phase: Extract<Phase, { kind: "aborted" | "superseded" }>;
@@ -34,9 +35,9 @@ export function runsToArchive(runs: readonly Run[], counts: ReadonlyMap<string, 
   const old = [...Map.groupBy(runs, ({ rollout }) => rollout).values()].flatMap((all) => all.slice(0, -LIVE_RUNS));
   // The last run of a bundle stays, because only bundles with a run in memory are reconciled.
   const isLastOfBundle = (run: Run) => runs.findLast(({ target }) => target.bundle === run.target.bundle) === run;
-  const isOfFile = (run: Run) => runs.findLast((each) => each.rollout === run.rollout && !each.keepsVersions) === run;
+  const isOfFile = (run: Run) => runs.findLast((each) => each.rollout === run.rollout && !keepsVersions(each)) === run;
   return old.flatMap((run) =>
-    run.catchUp || isOfFile(run) || isLastOfBundle(run) || mayStillRollBack(run, runs, counts.get(run.id))
+    servesOnlyLateSites(run) || isOfFile(run) || isLastOfBundle(run) || mayStillRollBack(run, runs, counts.get(run.id))
       ? []
       : (summarize(run) ?? []),
   );
@@ -50,23 +51,22 @@ function mayStillRollBack(run: Run, runs: readonly Run[], counts: SiteCounts | u
   if (run.revert === undefined || counts === undefined) return run.revert !== undefined;
   const isOwed = counts.ofRoles(["rollback", "stays"]) > counts.count(null, ["reverted"], ["rollback"]);
   const isLater = ({ id, rollout }: Run) => rollout === run.rollout && runNumber(id) > runNumber(run.id);
-  return isOwed || !runs.some((other) => isLater(other) && !other.keepsVersions && other.stage.kind === "completed");
+  return isOwed || !runs.some((other) => isLater(other) && !keepsVersions(other) && other.stage.kind === "completed");
 }
 
 function summarize(run: Run): ArchivedRun | null {
-  const {
-    spec,
-    plan: _plan,
-    given: _given,
-    ran: _ran,
-    requests: _requests,
-    takeovers: _takeovers,
-    sites: _sites,
-    phase,
-    ...kept
-  } = run;
+  const { spec, plan: _plan, sites: _sites, phase, purpose, ...kept } = run;
   if (phase.kind !== "aborted" && phase.kind !== "superseded") return null;
-  return { ...kept, phase, selector: spec.sites, waves: countedWaves(run) };
+  return {
+    ...kept,
+    purpose: purpose.kind === "return" ? { ...purpose, jobs: [] } : purpose,
+    slotsTakenAt: [],
+    requests: [],
+    takeovers: [],
+    phase,
+    selector: spec.sites,
+    waves: countedWaves(run),
+  };
 }
 
 export function countedWaves(run: AnyRun): ArchivedRun["waves"] {

@@ -1,4 +1,5 @@
 /** This file says which runs and versions the hub still needs after the retention has ended. */
+
 import { compareVersionOrder, shortenDigest, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
@@ -8,6 +9,7 @@ import type { HubFacts } from "../facts/bundle-facts.ts";
 import { historyOf } from "../facts/history.ts";
 import { positionOf } from "../facts/lineage.ts";
 import type { AnyRun } from "./archived-run.ts";
+import { keepsVersions } from "./purpose.ts";
 import { isStopped } from "./run.ts";
 
 export interface SiteNeeds {
@@ -74,7 +76,7 @@ export function expiredRuns(hub: Runs, needs: SiteNeeds, { before, isPublished }
   const mayComeBack = ({ target }: Pick<AnyRun, "target">): boolean =>
     digests.has(shortenDigest(target.digest)) || isPublished(target);
   const decidesStop = (run: AnyRun): boolean =>
-    (isStopped(run) || run.lifts !== undefined) && [run, ...(run.passed ?? [])].some(mayComeBack);
+    (isStopped(run) || run.lifts.length > 0) && [run, ...run.alsoReverted].some(mayComeBack);
   // The oldest run comes first, so that a completion is deleted before the revert that undid it.
   return all.filter((run) => !kept.has(run) && !decidesStop(run));
 }
@@ -84,8 +86,8 @@ export function expiredRuns(hub: Runs, needs: SiteNeeds, { before, isPublished }
  * last had the version, and when it first and last completed with it.
  */
 function firstAndLast(runs: readonly AnyRun[], keyOf: (target: Target) => string): AnyRun[] {
-  const groups = Map.groupBy(runs, ({ rollout, target, keepsVersions, stage }) =>
-    [rollout, keyOf(target), keepsVersions, stage.kind].join(),
+  const groups = Map.groupBy(runs, (run) =>
+    [run.rollout, keyOf(run.target), keepsVersions(run), run.stage.kind].join(),
   );
   return [...groups.values()].flatMap((group) => [...group.slice(0, 1), ...group.slice(-1)]);
 }

@@ -3,13 +3,48 @@ import type { FinishedJob, PauseReason } from "../../common/contract/run-status.
 import type { Plan, Target } from "../../common/waves/plan.ts";
 import type { PastRequest } from "../../fleet/requests.ts";
 import type { ProgressMap } from "./progress-map.ts";
+import { isReturn, type Purpose, repeatsFor } from "./purpose.ts";
 
 /**
  * Holds the facts about one execution of a rollout. A command or a Git commit only adds or removes
  * a fact, and `blockers` and `desiredVersion` compute what follows. A run is stored as JSON, with
  * its sites in separate rows. Times are in ms on the hub's clock.
  */
-export interface Run {
+export interface Run extends Order, Interventions {
+  purpose: Purpose;
+  plan: Plan;
+  startedAt: number;
+  /** This time orders the run among rollouts that update the same sites. */
+  place: number;
+  /**
+   * Names the rollouts of deleted files whose place this rollout has taken, each with the number of
+   * the last run that it has inherited. See `facts/lineage.ts`.
+   */
+  inherits?: Readonly<Record<string, number>>;
+  /**
+   * Is set if the run only continues the work of a deleted file under another name. It then shares
+   * its revert or abort with the run `stoppedAs`, unless that is null.
+   */
+  renamed?: { stoppedAs: string | null };
+
+  /** Says when the run's sites began to prepare, or when its first wave opened. */
+  begunAt?: number;
+  stage: Stage;
+  /** `by` is the id of the next run, or null if the rollout has ended without a file. */
+  superseded?: { by: string | null; at: number };
+  lateSites: LateSites;
+  /** Lists when sites took a slot in the last minute, if the pace has `perMinute`. */
+  slotsTakenAt: readonly number[];
+
+  /** Holds the sites of the plan and the sites that joined later. */
+  sites: ProgressMap;
+  /** Summarizes these facts for people. The phase is stored because it records when it started. */
+  phase: Phase;
+  milestones?: Milestones;
+}
+
+/** Says who asked for the run, and for what. */
+export interface Order {
   /** The id is the rollout's name and a number, as in `pos-3`. */
   id: string;
   rollout: string;
@@ -19,95 +54,73 @@ export interface Run {
   /** This is the rollout file as it was when the run was planned. */
   spec: Rollout;
   target: Target;
-  plan: Plan;
-  startedAt: number;
   startedBy?: string;
   /** Names who wrote the version, in case a pipeline started the run for that person. */
   author?: string;
   /** Says why a person started the run with `start`. A run that a commit started has no reason. */
   reason?: string;
-  /**
-   * This time orders the run among rollouts that update the same sites. It defaults to `startedAt`.
-   */
-  place?: number;
-  /** Is true if the run is a return, in which the file stepped back to a proven version. */
-  isReturn: boolean;
-  /** In a return, the version has proved itself for all sites from the wave with this index on. */
-  provenFrom?: number;
-  /** In a return, this lists the Jobs that ran at the run's sites and are not undone. */
-  ran?: readonly FinishedJob[];
-  /**
-   * Is set if the rollout has completed with this target before. `records` means that a person
-   * started the run only to bring newer site records.
-   */
-  repeats?: "records" | "sites";
-  /**
-   * Is set if the run brings each site its newest site record with the version that the site runs.
-   * `target` is then only the stable version, for people to read.
-   */
-  keepsVersions?: true;
-  /** Lists the ids of the stops that a person has lifted by asking for the run's version again. */
-  lifts?: readonly string[];
-  /**
-   * Names the rollouts of deleted files whose place this rollout has taken, each with the number of
-   * the last run that it has inherited. See `lineage.ts`.
-   */
-  inherits?: Readonly<Record<string, number>>;
-  /** Is set if the run only continues the work of a deleted file under another name. */
-  isRenamed?: true;
-  /** Such a run may have taken over the revert or abort of the run with this id. */
-  stoppedAs?: string;
+}
 
-  /** Says when the run's sites began to prepare, or when its first wave opened. */
-  begunAt?: number;
-  stage: Stage;
-  approvals?: readonly Approval[];
+/** Holds what people, and the gates on their behalf, have decided about the run. */
+interface Interventions {
+  /** Lists the ids of the stops that a person has lifted by asking for the run's version again. */
+  lifts: readonly string[];
+  approvals: readonly Approval[];
   /** Each approval of takeovers maps the approved sites to the hashes of their diffs. */
-  takeovers?: readonly Readonly<Record<string, string>>[];
+  takeovers: readonly Readonly<Record<string, string>>[];
   /** Lists the indexes of the waves that a person has promoted past their gate. */
-  promotedWaves?: readonly number[];
-  pauses?: readonly Pause[];
+  promotedWaves: readonly number[];
+  pauses: readonly Pause[];
   /**
    * Lists the ids of the blockers, such as a freeze, that a person has allowed this run to pass.
    */
-  passes?: readonly string[];
+  passes: readonly string[];
   revert?: Revert;
   /** A file that stepped back from this run has also reverted these earlier versions. */
-  passed?: readonly { target: Target; isLocal?: true }[];
+  alsoReverted: readonly { target: Target; isLocal?: true }[];
   abort?: { who: string; reason: string; at: number };
-  /**
-   * In a return, this is the term in which a person's `revert` let the sites continue the return.
-   */
-  confirmedIn?: number;
-  /** `by` is the id of the next run, or `NO_SUCCESSOR` if the rollout has ended without a file. */
-  superseded?: { by: string; at: number };
-  /**
-   * While a superseded run has the stable version, sites catch up under these rules of the file.
-   */
-  catchUp?: SiteRules;
-  /** Names the failures or crashes after the run's completion that keep sites from catching up. */
-  catchUpPause?: PauseReason;
-  /** Says when a person last ended that pause. */
-  catchUpResumedAt?: number;
-  requests?: readonly PastRequest[];
-  /**
-   * Lists when sites took a slot in the last minute. It is kept only if the pace has `perMinute`.
-   */
-  given?: readonly number[];
+  requests: readonly PastRequest[];
+}
 
-  /** Holds the sites of the plan and the sites that joined later. */
-  sites: ProgressMap;
-  /** Summarizes these facts for people. The phase is stored because it records when it started. */
-  phase: Phase;
-  milestones?: Milestones;
+/** The run with a rollout's stable version keeps serving the sites that have missed it. */
+export interface LateSites {
+  /** Once a newer run has superseded the run, sites catch up under these rules of today's file. */
+  rules: SiteRules | null;
+  /** Failures or crashes after the run's completion keep further sites from catching up. */
+  pause: Extract<Pause, { kind: "gate" | "crashes" }> | null;
+  /** Says when a person last ended that pause. */
+  resumedAt: number | null;
+}
+
+/** A run has these facts as long as nothing has happened to it. */
+export const UNTOUCHED: Interventions & Pick<Run, "lateSites" | "slotsTakenAt"> = {
+  lifts: [],
+  approvals: [],
+  takeovers: [],
+  promotedWaves: [],
+  pauses: [],
+  passes: [],
+  alsoReverted: [],
+  requests: [],
+  lateSites: { rules: null, pause: null, resumedAt: null },
+  slotsTakenAt: [],
+};
+
+export function withLateSites(run: Run, changes: Partial<LateSites>): Run {
+  return { ...run, lateSites: { ...run.lateSites, ...changes } };
+}
+
+/** Returns true if the run is superseded or aborted, but still has the stable version. */
+export function servesOnlyLateSites({ lateSites }: Pick<Run, "lateSites">): boolean {
+  return lateSites.rules !== null;
 }
 
 /** These settings of a rollout file say when a site starts, and how its result is judged. */
 export type SiteRules = Pick<Rollout, "windows" | "pace" | "prepare" | "failure" | "site" | "late"> &
   Partial<Pick<Rollout, "lane">>;
 
-export function rulesOf({ catchUp, spec }: Pick<Run, "catchUp" | "spec">): SiteRules {
-  return catchUp ?? spec;
+export function rulesOf({ lateSites, spec }: Pick<Run, "lateSites" | "spec">): SiteRules {
+  return lateSites.rules ?? spec;
 }
 
 /** Says how far a run has come. A pause, a revert or a newer run does not change the stage. */
@@ -118,10 +131,19 @@ export type Stage =
   | { kind: "completed"; at: number };
 
 /** A person, a gate, crashes or a restore can pause a run. The pause lasts until `resume`. */
-export interface Pause {
-  kind: "person" | "gate" | "crashes" | "restore";
-  because: PauseReason;
-}
+export type Pause =
+  | { kind: "person"; who: string; reason: string }
+  | { kind: "gate"; verdict: PauseReason }
+  | { kind: "crashes"; message: string }
+  | { kind: "restore"; message: string };
+
+/** Beside its own pauses, these facts of the fleet show a run as paused while they last. */
+export type PauseCause =
+  | Pause
+  | { kind: "fleet" | "freeze"; who: string; reason: string }
+  | { kind: "file" | "mirror"; message: string }
+  /** `rollout` has stopped the version, or precedes this rollout and has stopped the content. */
+  | { kind: "stopped" | "staging"; rollout: string; message: string };
 
 export interface Revert {
   /** The cause is a person, a file that stepped back, or the failures in a wave. */
@@ -185,11 +207,9 @@ export function isFinal({ abort, superseded }: Pick<Run, "abort" | "superseded">
   return abort !== undefined || superseded !== undefined;
 }
 
-export const NO_SUCCESSOR = "";
-
 /** Returns true if the run's file was deleted, and its rollout has ended with this run. */
 export function hasEnded({ superseded }: Pick<Run, "superseded">): boolean {
-  return superseded?.by === NO_SUCCESSOR;
+  return superseded?.by === null;
 }
 
 /** Returns true if the run was reverted or aborted. */
@@ -198,8 +218,8 @@ export function isStopped({ revert, abort }: Pick<Run, "revert" | "abort">): boo
 }
 
 /** Returns true for a return that nobody has reverted. A revert then only lets it continue. */
-export function isUnrevertedReturn({ isReturn, revert }: Pick<Run, "isReturn" | "revert">): boolean {
-  return isReturn && revert === undefined;
+export function isUnrevertedReturn(run: Pick<Run, "purpose" | "revert">): boolean {
+  return isReturn(run) && run.revert === undefined;
 }
 
 /** Returns the index of the open wave, even while the run is paused, or null if no wave is open. */
@@ -213,8 +233,9 @@ export function plannedSites({ plan }: Pick<Run, "plan">): number {
 }
 
 /** Returns true if the revert marks the version as bad at all sites of the rollout. */
-export function isWhollyReverted({ revert, repeats }: Pick<Run, "revert" | "repeats">): boolean {
-  return revert?.covers === "rollout" || (revert?.covers === "changed" && repeats === undefined);
+export function isWhollyReverted(run: Pick<Run, "revert" | "purpose">): boolean {
+  const covers = run.revert?.covers;
+  return covers === "rollout" || (covers === "changed" && repeatsFor(run) === undefined);
 }
 
 /** Returns -1 before the first wave has opened. */
@@ -237,25 +258,21 @@ export function isFailure({ kind }: PauseReason): boolean {
   return kind === "failures" || kind === "cannotPass";
 }
 
-export function isForCrashes(why: PauseReason | null | undefined): boolean {
-  return why?.kind === "person" && why.crashes === true;
-}
-
 /** Returns true if `revertAll` or `revertWave` in the rollout file caused the revert. */
 export function isAutomatic({ because }: Pick<Revert, "because">): boolean {
   return isFailure(because);
 }
 
 export function hasPause({ pauses }: Pick<Run, "pauses">, kind: Pause["kind"]): boolean {
-  return pauses?.some((pause) => pause.kind === kind) === true;
+  return pauses.some((pause) => pause.kind === kind);
 }
 
 export function withPause(run: Run, pause: Pause): Run {
-  return { ...run, pauses: [...(run.pauses ?? []), pause] };
+  return { ...run, pauses: [...run.pauses, pause] };
 }
 
 export function withoutPauses(run: Run, kind: Pause["kind"]): Run {
-  return { ...run, pauses: (run.pauses ?? []).filter((pause) => pause.kind !== kind) };
+  return { ...run, pauses: run.pauses.filter((pause) => pause.kind !== kind) };
 }
 
 /** Opens the wave with this index, or completes the run if there is none. */

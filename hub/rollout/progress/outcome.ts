@@ -9,7 +9,8 @@ import type { Revision } from "../desired/revision.ts";
 import type { Wait } from "../desired/wait.ts";
 import { assignmentOfRun, hasAcknowledged, hasBegun, isSent, isUpdating, type SiteState } from "../facts/evidence.ts";
 import { stopsReaching } from "../facts/history.ts";
-import { isFinal, isUnderWay, lastOpenedWave } from "../model/run.ts";
+import { isReturn } from "../model/purpose.ts";
+import { isFinal, isUnderWay, lastOpenedWave, servesOnlyLateSites } from "../model/run.ts";
 import { pendingProgress, type SiteProgress, type SiteVerdict, UPDATING } from "../model/site-progress.ts";
 import { withVerdict } from "./deadline.ts";
 import { assignedAs, followAssignment, onItsWay } from "./follow-assignment.ts";
@@ -32,7 +33,7 @@ export function nextProgress(
   if (before.rollbackTo !== undefined) return progressAfterRollback(before, site, desired, context);
   if (before.outcome === "skipped") return before;
   // The stable run of a deleted file can serve the sites of its successor before it is superseded.
-  if (run.catchUp !== undefined || desired.catchUp?.stable.run.id === run.id)
+  if (servesOnlyLateSites(run) || desired.catchUp?.stable.run.id === run.id)
     return progressOfCatchUp(before, site, desired, context);
   return isFinal(run) ? before : withHealthMarks(before, evaluate(before, site, desired, context), site, context);
 }
@@ -212,7 +213,7 @@ function ifPreparing({ before, site, desired, context, waits }: Unadmitted): Sit
 /** In a return, sites may skip the waves, so each site shows what it waits for. */
 function ifWaveIsClosed({ before, context: { run } }: Unadmitted): SiteVerdict | null {
   const isClosed = run.stage.kind === "planned" || (before.wave > lastOpenedWave(run) && !preparesFirst(run));
-  return isClosed && !run.isReturn ? PENDING : null;
+  return isClosed && !isReturn(run) ? PENDING : null;
 }
 
 function belongsToAnotherRun({ desired: { owner }, context: { run } }: Unadmitted): boolean {

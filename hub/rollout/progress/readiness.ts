@@ -4,14 +4,15 @@ import { type PreparedRevision } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { RunFacts } from "../facts/bundle-facts.ts";
 import { holdOfBundle, isDownloading, refusalCode, type SiteState } from "../facts/evidence.ts";
+import { hasSafeguard } from "../model/purpose.ts";
 import { isStopped, type Run, rulesOf } from "../model/run.ts";
 import type { SiteProgress, SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
 
-/** A run skips the preparation if it is a return or an emergency. */
-export function preparesFirst(run: Pick<Run, "spec" | "catchUp" | "isReturn">): boolean {
+/** An emergency run skips the preparation. */
+export function preparesFirst(run: Pick<Run, "spec" | "lateSites" | "purpose">): boolean {
   const { prepare, lane } = rulesOf(run);
-  return prepare !== undefined && !run.isReturn && lane !== "emergency";
+  return prepare !== undefined && hasSafeguard(run, "prepare") && lane !== "emergency";
 }
 
 /** A site that did not answer gets this error code. */

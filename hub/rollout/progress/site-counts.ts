@@ -62,9 +62,9 @@ export class SiteCounts {
   #soakStepOf = new Int16Array(0);
   #isOffline = new Uint8Array(0);
 
-  constructor({ plan, sites, stage, catchUpResumedAt }: Run, soakSeconds: (wave: PlannedWave) => number) {
+  constructor({ plan, sites, stage, lateSites }: Run, soakSeconds: (wave: PlannedWave) => number) {
     this.sites = sites;
-    this.#lateAfter = stage.kind === "completed" ? (catchUpResumedAt ?? stage.at) : Number.POSITIVE_INFINITY;
+    this.#lateAfter = stage.kind === "completed" ? (lateSites.resumedAt ?? stage.at) : Number.POSITIVE_INFINITY;
     this.#waves = plan.waves.map((wave) => new WaveCounts(soakSeconds(wave)));
     let begin = 0;
     this.#begins = [0, ...plan.waves.map((wave) => (begin += wave.sites.length))];

@@ -7,7 +7,8 @@ import type { BundleFacts, RunFacts } from "../facts/bundle-facts.ts";
 import { siteState } from "../facts/evidence.ts";
 import type { ReconnectStatus } from "../gates/reconnect-status.ts";
 import { soakOf } from "../gates/wave-gate.ts";
-import { isFinal, lastOpenedWave, type Run, rulesOf } from "../model/run.ts";
+import { isReturn } from "../model/purpose.ts";
+import { isFinal, lastOpenedWave, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import { FAILURES, pendingProgress, type SiteProgress } from "../model/site-progress.ts";
 import { needsDeletedFile } from "../requests/deleted-files.ts";
 import { whyBehind } from "../status/behind.ts";
@@ -73,7 +74,7 @@ export class SiteEvaluator {
    */
   evaluate(facts: BundleFacts, changed: Iterable<string> | null): void {
     const runs = [...facts.runs.values()].filter(
-      ({ run }) => (run.revert ?? run.catchUp) !== undefined || !isFinal(run),
+      ({ run }) => run.revert !== undefined || servesOnlyLateSites(run) || !isFinal(run),
     );
     const isCounted = changed !== null && runs.every(({ run }) => this.counts.get(run.id)?.sites === run.sites);
     if (!isCounted) {
@@ -177,7 +178,7 @@ export class SiteEvaluator {
       const after = desired ? nextProgress(before, site, desired, context) : withoutRecord(before, now);
       isUnsettled ||= after.outcome !== "succeeded" || run.revert !== undefined;
       // Most sites had the stable version before the candidate came, and need not be counted again.
-      if (run.catchUp && after === before && isEarlierSuccess(before, run)) continue;
+      if (servesOnlyLateSites(run) && after === before && isEarlierSuccess(before, run)) continue;
       counts.update(index, after, member, facts.bundle);
       if (desired) counts.deadlines.add(index, nextSiteCheck(after, member, desired, context));
       if (after === before) continue;
@@ -231,6 +232,6 @@ function* waitingSites({ run, blockers }: RunFacts, counts: SiteCounts): Generat
   const opened = lastOpenedWave(run);
   for (let wave = 0; wave < run.plan.waves.length; wave += 1) {
     if (wave <= opened) yield* counts.indexes(wave, ["pending", "ready"], ["out"]);
-    else if (run.isReturn || preparesFirst(run)) yield* counts.indexes(wave, ["pending"], ["out"]);
+    else if (isReturn(run) || preparesFirst(run)) yield* counts.indexes(wave, ["pending"], ["out"]);
   }
 }

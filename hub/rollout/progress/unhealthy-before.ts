@@ -4,6 +4,7 @@ import { unhealthyObjects } from "../../common/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import { assignmentOfRun, failureOf, hasBegun, isUpdating, type SiteState } from "../facts/evidence.ts";
+import { repeatsFor } from "../model/purpose.ts";
 import type { EarlierTrouble, SiteProgress, SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
 
@@ -37,7 +38,7 @@ export function troubleBefore(
   // A version that has not completed yet may itself be the cause of the trouble.
   const hasTriedIt =
     isSameVersion(item, run.target) || failureOf(item, { ...run.target, record: item.record }) !== null;
-  if (hasTriedIt && run.repeats === undefined) return known ?? troubleInEarlierRun(site, context);
+  if (hasTriedIt && repeatsFor(run) === undefined) return known ?? troubleInEarlierRun(site, context);
   return isUpdating(item) ? known : presentTrouble(item, known);
 }
 

@@ -4,6 +4,7 @@ import type { Fleet } from "../../fleet/site.ts";
 import { type Blocker, isResumable } from "../facts/blockers.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { nextRetry, siteState } from "../facts/evidence.ts";
+import { withConfirmation } from "../model/purpose.ts";
 import { enterWave, hasPause, isUnrevertedReturn, openWave, type Run, withoutPauses, withPause } from "../model/run.ts";
 import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
 import { withApproval } from "./approvals.ts";
@@ -36,9 +37,10 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
     hasPause(run, "gate") ? withoutPauses(run, "gate") : withoutFirstBlocker(run, blockers, facts, fleet);
   switch (command.verb) {
     case "pause": {
-      if (run.pauses?.some((pause) => equalJson(pause.because, because))) return { run, news: null };
+      const pause = { kind: "person", who, reason } as const;
+      if (run.pauses.some((each) => equalJson(each, pause))) return { run, news: null };
       const isShown = blockers[0]?.kind !== "person";
-      return { run: withPause(run, { kind: "person", because }), news: isShown ? null : `${id} paused` };
+      return { run: withPause(run, pause), news: isShown ? null : `${id} paused` };
     }
     case "resume":
       return { run: withoutFirstBlocker(run, blockers, facts, fleet), news: `${id} resumed` };
@@ -71,8 +73,10 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
       return { run: { ...pastItsGate(), sites }, news };
     }
     case "revert":
-      if (isUnrevertedReturn(run))
-        return { run: { ...run, confirmedIn: facts.hub.term }, news: `${id}: the return continued` };
+      if (isUnrevertedReturn(run)) {
+        const purpose = withConfirmation(run.purpose, facts.hub.term);
+        return { run: { ...run, purpose }, news: `${id}: the return continued` };
+      }
       return {
         run: withRevert(
           run,
@@ -83,7 +87,7 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
         news: run.superseded === undefined ? null : `${id} reverted`,
       };
     case "abort": {
-      const { confirmedIn: _, ...rest } = withoutUnaccepted(run, now);
+      const rest = { ...withoutUnaccepted(run, now), purpose: withConfirmation(run.purpose, null) };
       const revert = run.revert && { revert: { ...run.revert, isAborted: true } as const };
       return { run: { ...rest, ...revert, abort: { who, reason, at: now } }, news: null };
     }
@@ -99,7 +103,7 @@ function promoted(run: Run, now: number): Run {
   if (open === null) return enterWave(run, 0, now);
   const broken = [...run.sites].filter(([, { wave, isBroken }]) => isBroken && wave < open);
   const sites = run.sites.with(broken.map(([site, progress]) => [site, { ...progress, isWaived: true }]));
-  return enterWave({ ...run, sites, promotedWaves: [...(run.promotedWaves ?? []), open] }, open + 1, now);
+  return enterWave({ ...run, sites, promotedWaves: [...run.promotedWaves, open] }, open + 1, now);
 }
 
 /**
@@ -111,7 +115,7 @@ function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: Bund
   if (kind === "restore") return withoutRestorePause(run, facts, fleet);
   if (kind === "person" || kind === "gate" || kind === "crashes") return withoutPauses(run, kind);
   const ids = blockers.filter((blocker) => blocker.kind === kind).map(({ id }) => id);
-  return { ...run, passes: [...(run.passes ?? []), ...ids] };
+  return { ...run, passes: [...run.passes, ...ids] };
 }
 
 function retried(
@@ -130,7 +134,7 @@ function retried(
   return { ...pendingProgress(wave, now), retriedAt, ...marks };
 }
 
-export function supersededBy(run: Run, { id, startedAt }: Pick<Run, "id" | "startedAt">): Run {
+export function supersededBy(run: Run, { id, startedAt }: { id: string | null; startedAt: number }): Run {
   return { ...withoutUnaccepted(run, startedAt), superseded: { by: id, at: startedAt } };
 }
 

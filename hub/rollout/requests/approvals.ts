@@ -1,5 +1,6 @@
 import type { RunStatus } from "../../common/contract/run-status.ts";
 import { approvalsAfter } from "../../common/waves/approvals.ts";
+import { isProvenWave } from "../model/purpose.ts";
 import { type Approval, openWave, type Run } from "../model/run.ts";
 
 const EMERGENCY_APPROVALS = 2;
@@ -9,9 +10,9 @@ const EMERGENCY_APPROVALS = 2;
  * for the end of the run.
  */
 export function approvalsFor(run: Run, wave: number): { needed: number; given: readonly Approval[] } {
-  const { plan, spec, approvals = [], provenFrom = Number.POSITIVE_INFINITY } = run;
+  const { plan, spec, approvals } = run;
   const neededFirst = spec.lane === "emergency" ? EMERGENCY_APPROVALS : 0;
-  const neededLater = wave < provenFrom ? approvalsAfter(spec, plan.waves[wave - 1]?.name) : 0;
+  const neededLater = isProvenWave(run, wave) ? 0 : approvalsAfter(spec, plan.waves[wave - 1]?.name);
   return { needed: wave === 0 ? neededFirst : neededLater, given: approvals.filter(({ opens }) => opens === wave) };
 }
 
@@ -29,7 +30,7 @@ export function missingApproval(run: Run, wave: number): Extract<RunStatus, { ki
 export function withApproval(run: Run, { who, aliases, reason }: Named & { reason: string }, at: number): Run {
   const person = { who, ...(aliases && { aliases }) };
   const opens = (openWave(run) ?? -1) + 1;
-  const { approvals = [] } = run;
+  const { approvals } = run;
   if (approvals.some((approval) => approval.opens === opens && isSamePerson(approval, person))) return run;
   return { ...run, approvals: [...approvals, { opens, ...person, reason, at }] };
 }

@@ -4,7 +4,7 @@ import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import { claims, runsRemoval } from "../desired/membership.ts";
 import { type BundleFacts, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
 import type { SiteState } from "../facts/evidence.ts";
-import { hasEnded, isStopped, NO_SUCCESSOR, type Run } from "../model/run.ts";
+import { hasEnded, isStopped, type Run } from "../model/run.ts";
 import { supersededBy } from "./apply-verb.ts";
 
 /** Returns true if the site belongs to a rollout without a file, and keeps it from ending. */
@@ -25,7 +25,7 @@ export function needsDeletedFile(site: SiteState, owner: RunFacts, facts: Bundle
 
 /** Ends the rollout whose last run this is. Its history, its stops and its rollbacks remain. */
 export function withEndOfRollout(run: Run, now: number): Run {
-  return supersededBy(run, { id: NO_SUCCESSOR, startedAt: now });
+  return supersededBy(run, { id: null, startedAt: now });
 }
 
 /**

@@ -84,18 +84,18 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
 }
 
 /** A site that has moved here with a passed version joins the run, so that the revert covers it. */
-function withPassed(run: Run, passed: NonNullable<Run["passed"]>, fleet: Fleet, now: number): Run {
+function withPassed(run: Run, passed: Run["alsoReverted"], fleet: Fleet, now: number): Run {
   const joining = [...fleet.values()]
     .filter(({ id }) => run.spec.late !== "ignore" && !run.sites.has(id))
     .map((member) => siteState(member, run.target.bundle))
     .filter((site) => selects(run, site) && passed.some(({ target }) => isSameVersion(site.item, target)));
   const progress = pendingProgress(run.plan.waves.length - 1, now);
   const sites = run.sites.with(joining.map(({ member }) => [member.id, progress]));
-  return { ...run, sites, passed: [...(run.passed ?? []), ...passed] };
+  return { ...run, sites, alsoReverted: [...run.alsoReverted, ...passed] };
 }
 
 /** Lists the versions between the target and the last run that are not reverted yet. */
-function passedVersions(last: Run, target: Target, history: History): NonNullable<Run["passed"]> {
+function passedVersions(last: Run, target: Target, history: History): Run["alsoReverted"] {
   const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutHistory;
   const own = completed.has(versionKey(target)) ? versions.get(versionKey(target)) : undefined;
   return [...versions].flatMap(([version, run]) => {

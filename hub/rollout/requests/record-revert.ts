@@ -7,6 +7,7 @@ import { desiredVersion } from "../desired/desired-version.ts";
 import { type Destination, takesValuesBack } from "../desired/revert-destination.ts";
 import { type BundleFacts, bundleFacts } from "../facts/bundle-facts.ts";
 import { siteState } from "../facts/evidence.ts";
+import { isAboutRecords, isReturn, jobsOfReturn } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
 
 /** Describes what a revert would do, for the people who decide about it. */
@@ -30,8 +31,8 @@ export interface RollbackPreview {
 type Scope = Pick<Revert, "because" | "covers" | "isLocal">;
 
 /** If a run only brought newer site records, a person's revert takes back only those records. */
-export function scopeOfPerson({ repeats }: Run, because: PauseReason): Scope {
-  return { because, covers: repeats === "records" ? "changed" : "rollout" };
+export function scopeOfPerson(run: Run, because: PauseReason): Scope {
+  return { because, covers: isAboutRecords(run) ? "changed" : "rollout" };
 }
 
 /**
@@ -48,7 +49,7 @@ function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: Bu
   return {
     ...(run.superseded === undefined ? revived : run),
     // Sites that the run has just started must take no slot from the sites that roll back.
-    ...(run.given !== undefined && run.revert === undefined && { given: [] }),
+    ...(run.revert === undefined && { slotsTakenAt: [] }),
     revert: { ...scope, jobs, at: now, term: hub.term },
   };
 }
@@ -58,10 +59,10 @@ function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: Bu
  * the preview shows what the return itself does.
  */
 export function rollbackPreview(run: Run, facts: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
-  if (!run.isReturn) return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members);
+  if (!isReturn(run)) return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members);
   const ids = new Set([...members].map(({ id }) => id));
   const sites = [...run.sites].filter(([site]) => ids.has(site)).length;
-  return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: run.ran ?? [] };
+  return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: jobsOfReturn(run) };
 }
 
 /**

@@ -8,11 +8,13 @@ import { type Desired, desiredVersion } from "../desired/desired-version.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { activePin } from "../desired/pin.ts";
 import { lastKnownGood, takesValuesBack } from "../desired/revert-destination.ts";
-import { isOfFleet } from "../facts/blockers.ts";
+import { isOfFleet, isPausing } from "../facts/blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../facts/bundle-facts.ts";
 import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "../facts/evidence.ts";
+import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { describePause } from "../status/pause-text.ts";
+import { releasedReason } from "../status/released-names.ts";
 
 /**
  * This file handles what people request for one bundle at one site. Each request becomes a fact
@@ -43,9 +45,9 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const run = owner?.run ?? lastRunOf(facts, rolloutOf(sent?.run ?? ""));
   const from = targetOf(item, sent, facts);
   if (run === undefined || from === undefined) throw refuse("no rollout selects it any more");
-  const isOnlyRecord = run.keepsVersions
+  const isOnlyRecord = keepsVersions(run)
     ? sent?.run === run.id
-    : run.repeats === "records" && versionKey(run.target) === versionKey(item);
+    : isAboutRecords(run) && versionKey(run.target) === versionKey(item);
   const older = isOnlyRecord ? ownValue(run.plan.had, member.id) : undefined;
   const isForbidden = (older ?? 0) < (ownValue(member.recordFloors, bundle) ?? 0);
   const found =
@@ -114,13 +116,13 @@ function whyNotAgain(desired: Desired, { member, bundle }: SiteState, sent: Assi
     catchUp?.stable.run.id === sent.run ? [catchUp.stable, catchUp.waits] : [desired.owner, desired.waits];
   const held = holdOfBundle(member.site, bundle);
   if (held !== null) return `${member.id} is held: ${held}`;
-  const blocker = owner?.blockers.find((each) => "because" in each);
+  const blocker = owner?.blockers.find(isPausing);
   if (owner === undefined || blocker === undefined) {
     return waits?.why ?? `${sent.run}, which assigned ${bundle} to ${member.id}, no longer gives it this version`;
   }
   const { id, rollout } = owner.run;
   if (isOfFleet(blocker)) return "the fleet is paused: see `skerry fleet status`";
-  if (blocker.kind === "mirror") return `${id} is paused ${describePause(blocker.because)}`;
-  if (blocker.kind === "stopped") return `${id} is stopped ${describePause(blocker.because)}`;
+  if (blocker.kind === "mirror") return `${id} is paused ${describePause(releasedReason(blocker))}`;
+  if (blocker.kind === "stopped") return `${id} is stopped ${describePause(releasedReason(blocker))}`;
   return `${id} is paused: \`skerry rollout retry ${rollout} --reason TEXT\` tries its failed sites again, and ends the pause`;
 }

@@ -10,7 +10,16 @@ import { itemOf, siteState } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
 import { withInherited } from "../facts/lineage.ts";
 import { ProgressMap } from "../model/progress-map.ts";
-import { isFinal, isUnrevertedReturn, isWhollyReverted, type Run, withoutPauses } from "../model/run.ts";
+import { isReturn, keepsVersions, type Purpose, type Repeats, repeatsFor, withRepeats } from "../model/purpose.ts";
+import {
+  isFinal,
+  isUnrevertedReturn,
+  isWhollyReverted,
+  type Order,
+  type Run,
+  UNTOUCHED,
+  withoutPauses,
+} from "../model/run.ts";
 import { nextRunId } from "../model/run-id.ts";
 import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
 import { stepsBack } from "./file-change.ts";
@@ -18,9 +27,7 @@ import { withBrokenSitesKept } from "./keep-broken-sites.ts";
 import { planOwnSites } from "./planned-sites.ts";
 import { keptPauses, successionOf, withKeptSkips, withSuccession } from "./succession.ts";
 
-type Ordered = "id" | "rollout" | "commit" | "committedAt" | "spec" | "target" | "startedBy" | "author" | "reason";
-
-export interface RunOrder extends Pick<Run, Ordered> {
+export interface RunOrder extends Order {
   seed: string;
   /** Is true if a person asks for the version, with `start` or with a file that goes up to it. */
   liftsStops: boolean;
@@ -51,13 +58,17 @@ export function startRun(
   const isProven = (site: string) =>
     hasProved(past, siteState(members.get(site) as FleetMember, target.bundle), history);
   const isRenamedReturn = succession.continued.length > 0 && succession.continued.every(isUnrevertedReturn);
-  const isStepBack =
-    continued?.isReturn ?? (isRenamedReturn || (last !== undefined && stepsBack(last, target, history)));
+  const isStepBack = continued
+    ? isReturn(continued)
+    : isRenamedReturn || (last !== undefined && stepsBack(last, target, history));
   const provenFrom = isStepBack ? plan.waves.findLastIndex(({ sites }) => !sites.every(isProven)) + 1 : 0;
-  const isReturn = isStepBack && (hasCompleted(past, history) || provenFrom === 0);
+  const jobs = () => jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]);
+  const purpose: Purpose =
+    isStepBack && (hasCompleted(past, history) || provenFrom === 0)
+      ? { kind: "return", provenFrom, jobs: jobs(), confirmedIn: null }
+      : { kind: "release" };
   const had = continued === undefined ? sitesWith(past, facts, fleet) : continued.plan.had;
-  const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : continued.repeats;
-  const ran = isReturn ? jobsOfDowngrades(plan, fleet, target, [...facts.hub.published.values()]) : [];
+  const repeats = continued === undefined ? repeatedFor(past, last, history, had, members) : repeatsFor(continued);
   const lifts = liftsStops
     ? stopsReaching(history, version, rollout, ...precedingOf(order)).map(({ id }) => id)
     : (continued?.lifts ?? []);
@@ -67,14 +78,12 @@ export function startRun(
   const sites = initialProgress(plan, now);
   const run: Run = {
     ...order,
-    isReturn,
-    ...(isReturn && { provenFrom }),
-    ...(ran.length > 0 && { ran }),
-    ...(repeats && { repeats }),
-    ...(lifts.length > 0 && { lifts }),
-    ...(pauses.length > 0 && { pauses }),
+    ...UNTOUCHED,
+    purpose: withRepeats(purpose, repeats),
+    lifts,
+    pauses,
     // A new run inherits the queue position of the unfinished run that it supersedes.
-    ...(isUnfinished && !isFinal(last) && { place: last.place ?? last.startedAt }),
+    place: isUnfinished && !isFinal(last) ? last.place : now,
     plan: had === undefined ? plan : { ...plan, had },
     startedAt: now,
     stage: { kind: "planned" },
@@ -110,9 +119,9 @@ export function startRunOfRecords(
     target,
     startedBy: who,
     reason,
-    isReturn: false,
-    repeats: "records",
-    keepsVersions: true,
+    ...UNTOUCHED,
+    purpose: { kind: "records" },
+    place: now,
     ...(inherits && { inherits }),
     plan: { ...plan, had: Object.fromEntries(had) },
     startedAt: now,
@@ -141,13 +150,13 @@ function sitesWith(
   const version = versionKey(target);
   if (
     stopsReaching(facts.history, version, rollout).some(
-      ({ run }) => run.revert !== undefined && run.repeats === undefined,
+      ({ run }) => run.revert !== undefined && repeatsFor(run) === undefined,
     )
   )
     return undefined;
   const unfinished = hasCompleted(order, facts.history)
     ? undefined
-    : [...facts.runs.values()].findLast((each) => each.version === version && !each.run.keepsVersions)?.run;
+    : [...facts.runs.values()].findLast((each) => each.version === version && !keepsVersions(each.run))?.run;
   const had = fleet.flatMap(({ id, site }) => {
     if (unfinished?.sites.has(id) === true && !Object.hasOwn(unfinished.plan.had ?? {}, id)) return [];
     const commit = commitsOf(site, target.bundle).at(-1);
@@ -162,10 +171,10 @@ function repeatedFor(
   history: History,
   had: Plan["had"],
   members: ReadonlyMap<string, FleetMember>,
-): Run["repeats"] {
+): Repeats | undefined {
   if (!hasCompleted(order, history)) {
     // An automatic revert has stopped the version at the new sites, but it is still the stable one.
-    const isStillStable = last?.repeats === "sites" && !isWhollyReverted(last);
+    const isStillStable = last !== undefined && repeatsFor(last) === "sites" && !isWhollyReverted(last);
     return isStillStable && versionKey(last.target) === versionKey(order.target) ? "sites" : undefined;
   }
   const hasNewRecord = Object.entries(had ?? {}).some(([site, record]) => members.get(site)?.record !== record);
@@ -193,7 +202,7 @@ export function withoutRestorePause(paused: Run, { history }: BundleFacts, fleet
   if (hasOtherVersion || !hasNewRecord) return run;
   // The hub knows nothing about sites without a commit, so a revert leaves them as they are.
   const had = Object.fromEntries(sites.map(({ member, commit }) => [member.id, commit?.record ?? member.record]));
-  return { ...run, repeats: "records", plan: { ...plan, had } };
+  return { ...run, purpose: withRepeats(run.purpose, "records"), plan: { ...plan, had } };
 }
 
 export function initialProgress({ waves }: Plan, startedAt: number): ProgressMap {

@@ -12,6 +12,7 @@ import { type BundleFacts, runOfFile } from "../facts/bundle-facts.ts";
 import { completionsOf } from "../facts/history.ts";
 import { comesAfter, withInherited } from "../facts/lineage.ts";
 import type { ProgressMap } from "../model/progress-map.ts";
+import { confirmedTerm, repeatsFor, withConfirmation, withRepeats } from "../model/purpose.ts";
 import { hasEnded, isStopped, type Pause, type Run } from "../model/run.ts";
 
 type Successor = Pick<Run, "rollout" | "spec" | "target">;
@@ -82,12 +83,12 @@ export function withSuccession(run: Run, { predecessors, continued }: Succession
   if (predecessors.length === 0 || run.reason !== undefined) return heir;
   const isOpen = (each: Run) => !hasEnded(each) || completionsOf(facts.history, each.target).length === 0;
   const inherited = predecessors.filter(isOpen).flatMap((each) => keptPauses(lastOf(each, facts), run));
-  const pauses = [...(run.pauses ?? []), ...inherited];
+  const pauses = [...run.pauses, ...inherited];
   const sites = predecessors.reduce((progress, each) => withKeptSkips(progress, each, run), run.sites);
-  const next: Run = { ...heir, sites, ...(pauses.length > 0 && { pauses }) };
+  const next: Run = { ...heir, sites, pauses };
   const [only, second] = continued;
   if (only === undefined) return next;
-  return { ...next, isRenamed: true, ...(second === undefined && isStopped(only) && stopOf(only, run)) };
+  return second === undefined && isStopped(only) ? withStopOf(only, next) : { ...next, renamed: { stoppedAs: null } };
 }
 
 /** Returns the rollout's newest run, which has its pauses even if it only brings site records. */
@@ -95,15 +96,17 @@ function lastOf(run: Run, { current }: BundleFacts): Run {
   return { ...(current.find((each) => each.run.rollout === run.rollout)?.run ?? run), target: run.target };
 }
 
-function stopOf({ id, stoppedAs = id, revert, abort, confirmedIn, repeats, plan }: Run, run: Run): Partial<Run> {
+/** The run shows the revert or abort of the run that it continues, and takes its commands. */
+function withStopOf(stopped: Run, run: Run): Run {
+  const { id, renamed, revert, abort, plan } = stopped;
   // The waves of the new run have other sites, so the rollback of a wave stays with the old run.
   const covers = typeof revert?.covers === "number" ? -1 : revert?.covers;
   return {
-    stoppedAs,
+    ...run,
+    renamed: { stoppedAs: renamed?.stoppedAs ?? id },
+    purpose: withConfirmation(withRepeats(run.purpose, repeatsFor(stopped)), confirmedTerm(stopped)),
     ...(revert && covers !== undefined && { revert: { ...revert, covers } }),
     ...(abort && { abort }),
-    ...(confirmedIn !== undefined && { confirmedIn }),
-    ...(repeats && { repeats }),
     ...(plan.had && { plan: { ...run.plan, had: plan.had } }),
   };
 }
@@ -113,7 +116,7 @@ function stopOf({ id, stoppedAs = id, revert, abort, confirmedIn, repeats, plan 
  * failures but do not address a person's reason to pause. Crashes pause each run anew, because the
  * file may no longer ask for that.
  */
-export function keptPauses({ pauses = [], target, revert, abort }: Run, next: Pick<Run, "target">): Pause[] {
+export function keptPauses({ pauses, target, revert, abort }: Run, next: Pick<Run, "target">): Pause[] {
   if (target.digest !== next.target.digest || revert !== undefined || abort !== undefined) return [];
   return pauses.filter(({ kind }) => kind !== "crashes" && (kind !== "gate" || target.values === next.target.values));
 }

@@ -35,7 +35,7 @@ export function takeoverWait(run: Run, progress: SiteProgress, site: SiteState, 
   if (progress.assignedAt !== null || progress.retriedAt !== undefined) return null;
   const { diff, code, harmless } = dryRunOf(run, site.member) ?? {};
   if (diff === undefined || code !== undefined) return NO_DRY_RUN;
-  return harmless || run.takeovers?.some((diffs) => ownValue(diffs, site.member.id) === diff) ? null : NOT_APPROVED;
+  return harmless || run.takeovers.some((diffs) => ownValue(diffs, site.member.id) === diff) ? null : NOT_APPROVED;
 }
 
 export function unapprovedSites(run: Run): string[] {
@@ -58,5 +58,5 @@ export function withApprovedTakeovers(run: Run, sites: readonly string[], fleet:
     const diff = member && dryRunOf(run, member)?.diff;
     return diff === undefined ? [] : [[site, diff]];
   });
-  return { ...run, takeovers: [...(run.takeovers ?? []), Object.fromEntries(diffs)] };
+  return { ...run, takeovers: [...run.takeovers, Object.fromEntries(diffs)] };
 }

@@ -1,5 +1,6 @@
 import { allowedVerbs, isVerbAllowed, type RunVerb, VERBS, type Verb, WAVE_VERBS } from "../../../shared/run-verbs.ts";
 import { type Blocker, isOfMirror, isResumable } from "../facts/blockers.ts";
+import { confirmedTerm } from "../model/purpose.ts";
 import {
   type Approval,
   hasEnded,
@@ -141,10 +142,10 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
 
 /** A revert is refused only if the sites are already rolling back, so that it would add nothing. */
 function whyNoRevert(run: Run): string | null {
-  const { id, phase, revert, abort, confirmedIn, superseded } = run;
+  const { id, phase, revert, abort, superseded } = run;
   if (isUnrevertedReturn(run)) {
     const isHeld =
-      superseded === undefined && ((abort !== undefined && confirmedIn === undefined) || hasPause(run, "restore"));
+      superseded === undefined && ((abort !== undefined && confirmedTerm(run) === null) || hasPause(run, "restore"));
     return isHeld ? null : hasSteppedBackText(run);
   }
   const isComplete =

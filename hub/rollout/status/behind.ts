@@ -9,7 +9,9 @@ import { type Blocker, isOfFleet, isOfMirror, isStop } from "../facts/blockers.t
 import { type BundleFacts, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
 import { holdOfBundle, isUpdating, type SiteState } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
+import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import { isFinal, isStopped, type Run, rulesOf } from "../model/run.ts";
+import { releasedReason } from "./released-names.ts";
 import type { Behind, BehindReason, Standing } from "./standing.ts";
 
 /** `behind` holds the sites that are behind, and `served` those of each rollout without a file. */
@@ -22,7 +24,9 @@ export function standingsOf(
   return facts.current.map(({ run: { rollout }, blockers }): Standing => {
     const newest = runOfFile(facts, rollout) as Run;
     const stables = history.rollouts.get(rollout)?.stables ?? [];
-    const stable = stables.find(({ id }) => runs.get(id)?.run.catchUpPause !== undefined) ?? stables[0];
+    const pauseOf = (id = "") => runs.get(id)?.run.lateSites.pause ?? null;
+    const stable = stables.find(({ id }) => pauseOf(id) !== null) ?? stables[0];
+    const pause = pauseOf(stable?.id);
     const otherStables = stables.flatMap((each) => (each === stable ? [] : each.id));
     const serves = served.get(rollout);
     const hasStop = ({ target }: Pick<Run, "target">) => stopsOf(history, versionKey(target), rollout).length > 0;
@@ -36,14 +40,14 @@ export function standingsOf(
               run: stable.id,
               target: stable.target,
               isStopped: hasStop(stable),
-              pausedBy: runs.get(stable.id)?.run.catchUpPause ?? null,
+              pausedBy: pause && releasedReason(pause),
             },
       ...(otherStables.length > 0 && { otherStables }),
       ...(serves && { serves }),
       candidate: newest.id === stable?.id ? null : { run: newest.id, target: newest.target },
       isStopped:
         hasStop(newest) ||
-        (newest.repeats !== "records" && (isStopped(newest) || (!isFinal(newest) && blockers.some(isStop)))),
+        (!isAboutRecords(newest) && (isStopped(newest) || (!isFinal(newest) && blockers.some(isStop)))),
       behind: behind.get(rollout) ?? new Map(),
     };
   });
@@ -73,7 +77,7 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
   if (rollbackPlan?.kind === "stays") return { reason: "no-rollback", why: rollbackPlan.why };
   if (rollbackPlan !== null)
     return { reason: WHILE_ROLLING_BACK[rollbackPlan.waits?.reason ?? "pace"] ?? "rolling-back" };
-  if (activePin(site) !== undefined && (desired.reason !== "admitted" || owner.run.keepsVersions))
+  if (activePin(site) !== undefined && (desired.reason !== "admitted" || keepsVersions(owner.run)))
     return { reason: "pinned" };
   if (site.item === undefined ? desired.reason === "staying" && desired.revision?.mayStart : isUpdating(site.item))
     return UPDATING;

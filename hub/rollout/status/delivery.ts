@@ -1,3 +1,4 @@
+import { keepsVersions } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 
 /**
@@ -23,17 +24,14 @@ export interface Delivery {
 /** The API and the metrics show the last 30 days. */
 export const DELIVERY_WINDOW_MS = 30 * 86_400_000;
 
-type FinishedRun = Pick<
-  Run,
-  "rollout" | "startedAt" | "begunAt" | "committedAt" | "milestones" | "phase" | "keepsVersions"
->;
+type FinishedRun = Pick<Run, "rollout" | "startedAt" | "begunAt" | "committedAt" | "milestones" | "phase" | "purpose">;
 
 /**
  * Counts what happened after `since`. `runs` must belong to one bundle and be sorted oldest first.
  */
 export function deliveryOf(runs: readonly FinishedRun[], since: number): Delivery {
   const begun = runs
-    .filter((run) => run.begunAt !== undefined && !run.keepsVersions)
+    .filter((run) => run.begunAt !== undefined && !keepsVersions(run))
     .map((run) => ({ run, ...milestonesOf(run) }));
   const completed = begun.filter(({ completed: at }) => at !== undefined && at >= since);
   const failed = begun.filter(({ failed: at }) => at !== undefined && at >= since);

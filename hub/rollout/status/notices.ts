@@ -1,8 +1,9 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { PauseReason } from "../../common/contract/run-status.ts";
-import { hasEnded, isForCrashes, openWave, type Phase, type Run } from "../model/run.ts";
+import { hasEnded, openWave, type Phase, type Run } from "../model/run.ts";
 import { describePause, pauseDetails } from "./pause-text.ts";
+import { releasedReason } from "./released-names.ts";
 import { describeRollback } from "./run-status.ts";
 
 /** Describes an event of a run for people to read. */
@@ -51,9 +52,11 @@ function describeChange(before: Run, after: Run): string | null {
   if (was !== null && wave !== null && wave < was) {
     return `${id}: site records have new values, so wave ${plan.waves[wave]?.name} gets them first`;
   }
-  if (after.catchUpPause !== undefined && before.catchUpPause === undefined) {
-    const cause = isForCrashes(after.catchUpPause) ? "it crashes too often" : "too many have failed";
-    return withDetails(`${id}: no further site catches up to ${target.version}, because ${cause}`, after.catchUpPause);
+  const { pause } = after.lateSites;
+  if (pause !== null && before.lateSites.pause === null) {
+    const cause = pause.kind === "crashes" ? "it crashes too often" : "too many have failed";
+    const message = `${id}: no further site catches up to ${target.version}, because ${cause}`;
+    return withDetails(message, releasedReason(pause));
   }
   if (hasEnded(after) && !hasEnded(before)) return `rollout ${after.rollout} has ended, because its file was deleted`;
   if (before.phase === phase) return null;

@@ -2,8 +2,9 @@ import { downloadsImages, UNAPPROVED } from "../../../shared/documents/rollout.t
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
-import { NO_SUCCESSOR, type Revert, type Run } from "../model/run.ts";
+import { type Revert, type Run } from "../model/run.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
+import { NO_SUCCESSOR } from "./released-names.ts";
 import { aboutSites, joinSentences, MAX_NAMES, type Sentence } from "./sentences.ts";
 
 type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
@@ -90,8 +91,10 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   superseded: ({ by }) => [describeSuccessor(by)],
 };
 
-export function describeSuccessor(by: string = NO_SUCCESSOR): string {
-  return by === NO_SUCCESSOR ? "The rollout has ended, because its file was deleted" : `Superseded by ${by}`;
+export function describeSuccessor(by: string | null = null): string {
+  return by === null || by === NO_SUCCESSOR
+    ? "The rollout has ended, because its file was deleted"
+    : `Superseded by ${by}`;
 }
 
 const ONLY_OWN = "Only your sites are counted";

@@ -5,6 +5,7 @@ import type { Site } from "../../../hub/fleet/site.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";
 import type { ArchivedRun } from "../../../hub/rollout/model/archived-run.ts";
+import { UNTOUCHED } from "../../../hub/rollout/model/run.ts";
 import type { SeenRollout } from "../../../hub/rollout/model/seen-rollout.ts";
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import type { StoredRun } from "../../../hub/rollout/model/stored-run.ts";
@@ -48,7 +49,9 @@ export function run(id: string, changes: Partial<StoredRun["run"]> = {}, sites: 
     startedAt: 1_000,
     stage: { kind: "rolling", wave: 0 },
     phase: { kind: "rolling", wave: 0, step: "opening", since: 1_000 },
-    isReturn: false,
+    place: changes.startedAt ?? 1_000,
+    purpose: { kind: "release" },
+    ...UNTOUCHED,
     ...changes,
   };
   return { run: stored, sites };
@@ -56,7 +59,8 @@ export function run(id: string, changes: Partial<StoredRun["run"]> = {}, sites: 
 
 export function archived(id: string): ArchivedRun {
   const { plan: _plan, spec: _spec, ...rest } = run(id).run;
-  return { ...rest, phase: { kind: "superseded", by: "r9", at: 2_000 }, waves: [] };
+  const waves = [{ name: "rest", soakSeconds: 0, success: "100%", counts: { succeeded: 1 } }];
+  return { ...rest, phase: { kind: "superseded", by: "r9", at: 2_000 }, waves };
 }
 
 export function progress(wave: number, outcome: SiteOutcome = "pending"): SiteProgress {

@@ -53,8 +53,9 @@ describe("on the disk", () => {
     const file = temporaryFile("hub.db");
     const store = await writing(file);
     const sent = { run: "r1", digest: "d1", values: "", record: 4, introduced: [1, 5], at: 1_000 } as const;
+    const purpose = { kind: "return", provenFrom: 0, jobs: [], confirmedIn: null } as const;
     const state = {
-      runs: [run("r1", { isReturn: true }, [["s-1", { ...progress(0), rollbackTo: null }]])],
+      runs: [run("r1", { purpose }, [["s-1", { ...progress(0), rollbackTo: null }]])],
       archive: [archived("r0")],
       assignments: [assignment("s-1", { assigned: { pos: { ...sent, kind: "rollback" } } })],
     };

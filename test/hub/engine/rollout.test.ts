@@ -103,7 +103,7 @@ test("a failed site pauses the run; a commit with the older version supersedes i
   lab.deploy(rollout("1.0.0"));
   await lab.pass(15);
   expect(lab.run("pos-2").run.phase).toMatchObject({ kind: "superseded", by: "pos-3" });
-  expect(lab.run("pos-3").run).toMatchObject({ isReturn: true, phase: { kind: "completed" } });
+  expect(lab.run("pos-3").run).toMatchObject({ purpose: { kind: "return" }, phase: { kind: "completed" } });
 });
 
 test("a verb is stored with its reason, and refused where the phase does not allow it", async () => {
@@ -306,7 +306,7 @@ test("a person starts the version of the file again after the last run, and site
   await lab.pass(10);
   expect(lab.site("s-2").set?.items[0]?.record).toBe(1);
   const run = await lab.hub.act(start);
-  expect(run).toMatchObject({ id: "pos-2", startedBy: "kim", reason: "new records", isReturn: false });
+  expect(run).toMatchObject({ id: "pos-2", startedBy: "kim", reason: "new records", purpose: { kind: "release" } });
   // Repeated, because the answer was lost.
   expect((await lab.hub.act(start)).id).toBe("pos-2");
   await lab.pass(20);

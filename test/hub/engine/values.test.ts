@@ -48,7 +48,7 @@ test("values reach the sites, and a change of values alone starts a run", async 
   await lab.pass(7);
   expect([valuesAt("s-1"), valuesAt("s-2")]).toEqual([{ REPLICAS: 3, TIER: "b" }, { REPLICAS: 2 }]);
   await lab.pass(12);
-  expect(lab.run("pos-2").run).toMatchObject({ isReturn: false, phase: { kind: "completed" } });
+  expect(lab.run("pos-2").run).toMatchObject({ purpose: { kind: "release" }, phase: { kind: "completed" } });
   expect(valuesAt("s-2")).toEqual({ REPLICAS: 3, TIER: "b" });
 });
 

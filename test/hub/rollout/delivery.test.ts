@@ -9,6 +9,7 @@ function run(startedAt: number, milestones?: Milestones, more: { rollout?: strin
   const inMs = Object.entries(milestones ?? {}).map(([name, at]) => [name, at * HOUR]);
   return {
     rollout: more.rollout ?? "pos",
+    purpose: { kind: "release" } as const,
     startedAt: startedAt * HOUR,
     begunAt: startedAt * HOUR,
     committedAt: (startedAt - 0.5) * HOUR,
@@ -59,7 +60,7 @@ test.each([
   ["a failure before the period is not counted", run(1, { failed: 2 }), null],
   [
     "a run that only brings site records is not counted",
-    { ...run(4, { failed: 5 }), keepsVersions: true as const },
+    { ...run(4, { failed: 5 }), purpose: { kind: "records" } as const },
     null,
   ],
   [

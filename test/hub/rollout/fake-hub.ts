@@ -8,7 +8,7 @@ import type { RolloutChange } from "../../../hub/engine/rollout-changes.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { type BundleFacts, factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
 import { type ArchivedRun, countedWaves } from "../../../hub/rollout/model/archived-run.ts";
-import type { Run } from "../../../hub/rollout/model/run.ts";
+import { type Run, UNTOUCHED } from "../../../hub/rollout/model/run.ts";
 import type { SeenRollout } from "../../../hub/rollout/model/seen-rollout.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
 import type { SiteAssignment } from "../../../hub/store/store.ts";
@@ -108,7 +108,9 @@ export class FakeHub {
       commit,
       target,
       startedAt,
-      isReturn: false,
+      place: startedAt,
+      purpose: { kind: "release" },
+      ...UNTOUCHED,
       stage,
       phase,
       waves: countedWaves(run),

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Run } from "../../../hub/rollout/model/run.ts";
+import { type Run, withLateSites } from "../../../hub/rollout/model/run.ts";
 import { noticesOf } from "../../../hub/rollout/status/notices.ts";
 import { fleetAfter } from "./tables/events.ts";
 
@@ -23,8 +23,8 @@ it("a pause by a person names that person, and a pause for crashes names nobody"
 
 it("a pause of the catching up says if crashes are its cause", () => {
   const run = fleetAfter(STABLE).hub.run("north");
-  const catchUpPause = { kind: "person", who: "hub", reason: "pos 1.1.0 crashes too often", crashes: true } as const;
-  expect(noticesOf(run, { ...run, catchUpPause })).toMatchObject([
+  const pause = { kind: "crashes", message: "pos 1.1.0 crashes too often" } as const;
+  expect(noticesOf(run, withLateSites(run, { pause }))).toMatchObject([
     { message: "north-1: no further site catches up to 1.1.0, because it crashes too often" },
   ]);
 });

@@ -49,11 +49,7 @@ export const NO_FACTS: HubFacts = {
 };
 
 /** A run before its first step. */
-export function runOf(
-  members: readonly FleetMember[],
-  more: Partial<RunOrder & Pick<Run, "isReturn">> = {},
-  now = 0,
-): Run {
+export function runOf(members: readonly FleetMember[], more: Partial<RunOrder> = {}, now = 0): Run {
   const common = {
     id: "pos-1",
     rollout: "pos",
@@ -64,10 +60,7 @@ export function runOf(
     seed: "x",
   };
   const order = { ...common, ...more };
-  return {
-    ...startRun(order, factsOfBundle(order.target.bundle, NO_FACTS, now), members),
-    isReturn: more.isReturn ?? false,
-  };
+  return startRun(order, factsOfBundle(order.target.bundle, NO_FACTS, now), members);
 }
 
 export function memberOf(id: string, labels: Labels = {}, more: Partial<FleetMember> = {}): FleetMember {

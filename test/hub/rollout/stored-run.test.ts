@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { countedWaves } from "../../../hub/rollout/model/archived-run.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { changesToStore, runFromStore } from "../../../hub/rollout/model/stored-run.ts";
+import { runFromRow, runToRow } from "../../../hub/store/run-row.ts";
 import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
@@ -51,11 +52,12 @@ it.each([
   const runs = [...hub.runs.values()].map((run) => changesToStore(run, undefined));
   const facts = { runs, members: [...hub.fleet.values()] };
   expect(JSON.parse(JSON.stringify(facts))).toStrictEqual(facts);
+  for (const { run } of runs) expect(runFromRow(JSON.parse(JSON.stringify(runToRow(run))))).toStrictEqual(run);
 });
 
 it("an ordinary run stores none of the fields for special cases", () => {
   const { hub } = fleetAfter("a opens, north completes v1, north names v2 one-by-one");
   const special = ["provenFrom", "ran", "repeats", "lifts", "pauses", "place", "given", "milestones"];
-  expect(special.filter((field) => field in hub.run("north"))).toEqual([]);
+  expect(special.filter((field) => field in runToRow(hub.run("north")))).toEqual([]);
   expect(hub.run("north").plan).not.toHaveProperty("had");
 });

@@ -79,7 +79,7 @@ const renamedAfter = (events: string) =>
 
 it("a new name for a run that was not stopped has no pause and no stop", () => {
   const run = renamedAfter("north names v2");
-  expect(["pauses", "stoppedAs", "revert", "abort"].filter((field) => field in run)).toEqual([]);
+  expect([...run.pauses, run.renamed?.stoppedAs, run.revert, run.abort].filter(Boolean)).toEqual([]);
 });
 
 it("the rollback of a wave does not reach the wave of that number under a new name", () => {

@@ -3,7 +3,7 @@ import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
-import type { Phase, Run } from "../../../hub/rollout/model/run.ts";
+import { type Phase, type Run, UNTOUCHED } from "../../../hub/rollout/model/run.ts";
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
 import type { BehindReason, Standing } from "../../../hub/rollout/status/standing.ts";
@@ -90,9 +90,11 @@ export function runOf(
       doubly: [],
     },
     startedAt: NOW - 120_000,
+    place: NOW - 120_000,
+    ...UNTOUCHED,
     ...inPhase(more.phase ?? { kind: "rolling", wave: 0, step: "opening", since }),
     sites: ProgressMap.of(sites),
-    isReturn: false,
+    purpose: { kind: "release" },
     ...more,
   };
 }
@@ -101,7 +103,7 @@ export function runOf(
 export function inPhase(
   phase: Phase,
   wave = 0,
-): Pick<Run, "phase" | "stage" | "pauses" | "revert" | "abort" | "superseded"> {
+): Pick<Run, "phase" | "stage" | "revert" | "abort" | "superseded"> & Partial<Pick<Run, "pauses">> {
   const stage = { kind: "rolling", wave: phase.kind === "rolling" ? phase.wave : wave } as const;
   switch (phase.kind) {
     case "planned":
@@ -111,12 +113,10 @@ export function inPhase(
       return { phase, stage: { kind: "preparing" } };
     case "rolling":
       return { phase, stage };
-    case "paused":
-      return {
-        phase,
-        stage,
-        pauses: [{ kind: phase.because.kind === "person" ? "person" : "gate", because: phase.because }],
-      };
+    case "paused": {
+      const { because } = phase;
+      return { phase, stage, pauses: [because.kind === "person" ? because : { kind: "gate", verdict: because }] };
+    }
     case "aborted":
       return { phase, stage, abort: phase };
     case "superseded":
@@ -140,7 +140,7 @@ export function standingOf(behind: Readonly<Record<string, BehindReason>>, bundl
   };
 }
 
-export function blockersOf({ pauses = [] }: Run): Blocker[] {
+export function blockersOf({ pauses }: Run): Blocker[] {
   return pauses.map((pause) => ({ ...pause, id: pause.kind }));
 }
 

@@ -22,7 +22,7 @@ function runAfterStable({ runs }: Facts, run: ObservedRun): ObservedRun | undefi
   const own = [...runs.values()].filter(({ rollout }) => rollout === run.rollout);
   const stable = own.findLast(({ stage, revert, target }, index) => {
     const reverts = own.slice(index).filter((later) => later.revert?.covers === "rollout");
-    const reverted = reverts.flatMap((later) => [later, ...(later.passed ?? [])]);
+    const reverted = reverts.flatMap((later) => [later, ...later.alsoReverted]);
     const isReverted = reverted.some(
       (each) => each.target.digest === target.digest && each.target.values === target.values,
     );

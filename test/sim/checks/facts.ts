@@ -151,3 +151,8 @@ export function verdictOf(
   const isThere = item.state === "committed" || item.state === "reverted";
   return isThere && item.objects?.healthy === item.objects?.total ? "healthy" : "neither";
 }
+
+/** From this wave on, a return claims that it needs neither soaks nor approvals. */
+export function provenFrom({ purpose }: ObservedRun): number {
+  return (purpose.kind === "return" ? purpose.provenFrom : null) ?? Number.POSITIVE_INFINITY;
+}

@@ -24,7 +24,7 @@ export function compareWithFullStep(
       const parts = {
         phase: [run.phase, other?.run.phase],
         sites: [[...run.sites], [...(other?.run.sites ?? [])]],
-        given: [run.given, other?.run.given],
+        given: [run.slotsTakenAt, other?.run.slotsTakenAt],
         because: [status, other?.status],
       };
       for (const [part, [a, b]] of Object.entries(parts)) {

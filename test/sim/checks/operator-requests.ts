@@ -92,7 +92,7 @@ export class OperatorRequests {
 const OUT: ReadonlySet<string> = new Set(["skipped", "ineligible"]);
 
 function isDone(
-  { phase, sites, isReturn, pauses = [], approvals = [] }: ObservedRun,
+  { phase, sites, purpose, pauses, approvals }: ObservedRun,
   who: string,
   { verb, site, opens }: OperatorRequest,
 ): boolean {
@@ -105,7 +105,7 @@ function isDone(
       return phase.kind === "aborted";
     case "revert":
       // For a return, it only lets the sites go on.
-      return isReturn;
+      return purpose.kind === "return";
     case "skip":
       // The site may be ineligible by its record.
       return site !== undefined && OUT.has(sites.get(site)?.outcome ?? "");

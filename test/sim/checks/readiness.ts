@@ -5,8 +5,8 @@ import type { Report } from "../../../shared/messages/report.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 
 /** A return and an emergency skip the preparation. */
-function asksFirst({ spec, isReturn }: ObservedRun): boolean {
-  return spec.prepare !== undefined && !isReturn && spec.lane !== "emergency";
+function asksFirst({ spec, purpose }: ObservedRun): boolean {
+  return spec.prepare !== undefined && purpose.kind !== "return" && spec.lane !== "emergency";
 }
 
 /** The site needs no preparation, or is ready. */

@@ -1,6 +1,5 @@
 import { durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Facts, ObservedRun } from "./facts.ts";
-import { mayHaveLeft } from "./facts.ts";
+import { type Facts, mayHaveLeft, type ObservedRun, provenFrom } from "./facts.ts";
 
 /** What a run and its waves wait for besides reports: commits, other runs and people. */
 export function checkStart(checker: Facts, before: ObservedRun | undefined, run: ObservedRun, now: number): void {
@@ -51,8 +50,8 @@ function checkApart(checker: Facts, run: ObservedRun): void {
 }
 
 /** A return does not wait, and a person may promote the run. */
-function checkAfter(checker: Facts, { id, isReturn, spec, target }: ObservedRun, now: number): void {
-  if (isReturn || checker.asks.promoting.has(id)) return;
+function checkAfter(checker: Facts, { id, purpose, spec, target }: ObservedRun, now: number): void {
+  if (purpose.kind === "return" || checker.asks.promoting.has(id)) return;
   for (const { rollout, soak = "0" } of spec.after ?? []) {
     const ends = checker.completions.filter((run) => run.rollout === rollout && run.digest === target.digest);
     if (ends.some(({ at }) => now - at >= durationMs(soak))) continue;
@@ -63,20 +62,19 @@ function checkAfter(checker: Facts, { id, isReturn, spec, target }: ObservedRun,
 }
 
 /** Only a return goes on without approvals, and only with a version that has been at some site. */
-function checkUnchanged(checker: Facts, { id, isReturn, target, provenFrom, plan }: ObservedRun): void {
-  if (provenFrom === undefined) return;
-  if (!isReturn) checker.fail("approved", `${id} is no return, and leaves out approvals`, [id]);
+function checkUnchanged(checker: Facts, run: ObservedRun): void {
+  const { id, target, plan } = run;
   if (checker.completions.some(({ digest }) => digest === target.digest)) return;
-  for (const site of plan.waves.slice(provenFrom).flatMap(({ sites }) => sites)) {
+  for (const site of plan.waves.slice(provenFrom(run)).flatMap(({ sites }) => sites)) {
     if (checker.committedBy.has(`${site} ${shortenDigest(target.digest)}`)) continue;
     checker.fail("approved", `${id} needs no approval for ${site}, which has never committed its version`, [id, site]);
   }
 }
 
 function checkApprovals(checker: Facts, before: ObservedRun | undefined, run: ObservedRun): void {
-  const { id, plan, spec, startedBy, provenFrom = Number.POSITIVE_INFINITY } = run;
+  const { id, plan, spec, startedBy } = run;
   for (let opens = opened(before) + 1; opens <= opened(run); opens += 1) {
-    if (opens > 0 && opens >= provenFrom) continue;
+    if (opens > 0 && opens >= provenFrom(run)) continue;
     const passed = spec.waves.find(({ name }) => name === plan.waves[opens - 1]?.name);
     const needed = opens === 0 ? (spec.lane === "emergency" ? 2 : 0) : (passed?.approve ?? 0);
     const said = [...(checker.asks.approvals.get(`${id} ${opens}`) ?? [])].filter((who) => who !== startedBy);

@@ -8,6 +8,7 @@ import {
   mayBeAhead,
   mayHaveLeft,
   type ObservedRun,
+  provenFrom,
   verdictOf,
 } from "./facts.ts";
 import { mayBeAssigned } from "./readiness.ts";
@@ -30,7 +31,7 @@ export function checkGate(checker: Facts, before: ObservedRun, run: ObservedRun,
 
 /** A wave that has passed must not have lost its share of healthy sites through broken ones. */
 function checkStillHealthy(checker: Facts, run: ObservedRun, wave: number, now: number): void {
-  if (run.isReturn || run.spec.lane === "emergency" || checker.asks.wasPromoted(run.id, wave)) return;
+  if (run.purpose.kind === "return" || run.spec.lane === "emergency" || checker.asks.wasPromoted(run.id, wave)) return;
   const { broken, countedAtMost } = tally(checker, run, wave, now, true);
   const success = run.plan.waves[wave]?.success ?? "100%";
   if (broken.length > 0 && countedAtMost - broken.length < Math.max(1, minCount(success, countedAtMost)))
@@ -94,7 +95,7 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
     broken,
     others,
   };
-  const isUrgent = wave >= (run.provenFrom ?? Number.POSITIVE_INFINITY) || run.spec.lane === "emergency";
+  const isUrgent = wave >= provenFrom(run) || run.spec.lane === "emergency";
   const soak = isUrgent ? 0 : (run.plan.waves[wave]?.soakSeconds ?? 0);
   for (const [site, progress] of run.sites) {
     // Sites that join in this step come after the gate.

@@ -9,9 +9,9 @@ const ZONES: Readonly<Record<string, number>> = { "Europe/Berlin": 60, "Asia/Kat
 export const SITE_ZONES = Object.keys(ZONES);
 
 /** Only an emergency or a return may start outside a window. */
-export function checkWindow(checker: Facts, { id, isReturn, spec }: ObservedRun, site: string, at: number): void {
+export function checkWindow(checker: Facts, { id, purpose, spec }: ObservedRun, site: string, at: number): void {
   const [window] = spec.windows ?? [];
-  if (window === undefined || isReturn || spec.lane === "emergency") return;
+  if (window === undefined || purpose.kind === "return" || spec.lane === "emergency") return;
   const zone = window.zone === "site" ? (checker.zones.get(site) ?? "") : window.zone;
   const minute = (Math.floor(at / MINUTE_MS) + (ZONES[zone] ?? 0)) % EVERY;
   if (minute >= FOR)

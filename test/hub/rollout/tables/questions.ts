@@ -1,4 +1,5 @@
 /** This file lists what a row of the tables can expect. */
+import { isReturn, repeatsFor } from "../../../../hub/rollout/model/purpose.ts";
 import { rollbackPreview } from "../../../../hub/rollout/requests/record-revert.ts";
 import { unapprovedSites } from "../../../../hub/rollout/requests/takeover.ts";
 import { availableVerbs } from "../../../../hub/rollout/requests/verb-rules.ts";
@@ -33,7 +34,7 @@ const OF_SITE: Readonly<Record<string, (site: TableSite, run: string) => string>
 /** These questions follow the id of a run, or the name of a rollout for its newest run. */
 const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standing: Standing }) => string>> = {
   is: ({ run }) => run.phase.kind,
-  "is a return": ({ run }) => (run.isReturn ? "yes" : "no"),
+  "is a return": ({ run }) => (isReturn(run) ? "yes" : "no"),
   "is stopped": ({ standing }) => (standing.isStopped ? "yes" : "no"),
   "is blocked by": ({ blockers }) => words(blockers.map(({ kind }) => kind)),
   "has reached": ({ run }) => words(Object.keys(run.milestones ?? {})),
@@ -46,10 +47,10 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   plans: ({ run }) => words(run.plan.waves.flatMap(({ sites }) => sites).toSorted()),
   "leaves out": ({ run }) => words(run.plan.left.map(({ site, why }) => `${site}: ${why}`)),
   "asks to approve": ({ run }) => words(unapprovedSites(run)),
-  "has promoted": ({ run }) => words((run.promotedWaves ?? []).map((index) => run.plan.waves[index]?.name)),
+  "has promoted": ({ run }) => words(run.promotedWaves.map((index) => run.plan.waves[index]?.name)),
   "has waived": ({ run }) => words([...run.sites].map(([site, { isWaived }]) => isWaived && site)),
-  "has paused for": ({ run }) => words((run.pauses ?? []).map(({ kind }) => kind)),
-  repeats: ({ run }) => words([run.repeats]),
+  "has paused for": ({ run }) => words(run.pauses.map(({ kind }) => kind)),
+  repeats: ({ run }) => words([repeatsFor(run)]),
   inherits: ({ run }) => words(Object.keys(run.inherits ?? {}).toSorted()),
   candidate: ({ standing }) => nameOf(standing.candidate?.target),
   allows: ({ run, blockers, standing }) =>

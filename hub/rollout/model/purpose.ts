@@ -1,0 +1,109 @@
+import type { FinishedJob } from "../../common/contract/run-status.ts";
+
+/** Says what a run is for. */
+export type Purpose = Release | Return | SiteRecords;
+
+/** The run brings the version of the rollout file to its sites, wave by wave. */
+interface Release {
+  kind: "release";
+  repeats?: Repeats;
+}
+
+/** The file has stepped back to a proven version. Sites that have proved it skip the waves. */
+interface Return {
+  kind: "return";
+  repeats?: Repeats;
+  /**
+   * The version has proved itself for all sites from the wave with this index on. This is null once
+   * site records have brought values that no site has proved.
+   */
+  provenFrom: number | null;
+  /** Lists the Jobs that ran at the run's sites and are not undone. */
+  jobs: readonly FinishedJob[];
+  /** In this term of the hub, a person's `revert` let the sites continue the return. */
+  confirmedIn: number | null;
+}
+
+/**
+ * The run brings each site its newest site record with the version that the site runs. The run's
+ * `target` is only the stable version, for people to read.
+ */
+interface SiteRecords {
+  kind: "records";
+}
+
+/**
+ * The rollout has completed with the run's target before. The run repeats it for further `sites`,
+ * or because a person wants it with newer site `records`.
+ */
+export type Repeats = "sites" | "records";
+
+interface HasPurpose {
+  purpose: Purpose;
+}
+
+/**
+ * This table says which safeguards apply to which purpose. A return is how people get away from a
+ * broken version, so little may hold it up. A run of site records gives no site another version.
+ */
+const SAFEGUARDS = {
+  /** The run pauses while its file is invalid or deleted. */
+  validFile: { release: true, return: true, records: false },
+  /** The run gives no site a version that somebody has reverted or aborted. */
+  stops: { release: true, return: true, records: false },
+  /** The run waits for the rollouts in `after`. */
+  after: { release: true, return: false, records: false },
+  /** The run waits for the hub's mirror. In a return, sites have the version on disk. */
+  mirror: { release: true, return: false, records: false },
+  /** With `prepare`, sites try the version before the first wave. */
+  prepare: { release: true, return: false, records: false },
+  /** The waves that have passed must stay healthy. */
+  passedWaves: { release: true, return: false, records: true },
+  /** Failures revert the run if its file asks for that. Otherwise they only pause it. */
+  automaticRevert: { release: true, return: false, records: true },
+} as const satisfies Record<string, Record<Purpose["kind"], boolean>>;
+
+export function hasSafeguard({ purpose }: HasPurpose, safeguard: keyof typeof SAFEGUARDS): boolean {
+  return SAFEGUARDS[safeguard][purpose.kind];
+}
+
+export function isReturn({ purpose }: HasPurpose): boolean {
+  return purpose.kind === "return";
+}
+
+/** Returns true if each site keeps its version, so that the run is no part of their history. */
+export function keepsVersions({ purpose }: HasPurpose): boolean {
+  return purpose.kind === "records";
+}
+
+/** Returns undefined if the run's target is new to its rollout. */
+export function repeatsFor({ purpose }: HasPurpose): Repeats | undefined {
+  return purpose.kind === "records" ? "records" : purpose.repeats;
+}
+
+/** Stopping a run that is only about site records says nothing against its version. */
+export function isAboutRecords(run: HasPurpose): boolean {
+  return repeatsFor(run) === "records";
+}
+
+export function withRepeats(purpose: Purpose, repeats: Repeats | undefined): Purpose {
+  return purpose.kind === "records" || repeats === undefined ? purpose : { ...purpose, repeats };
+}
+
+/** Returns true if the wave with this index needs neither a soak nor approvals. */
+export function isProvenWave({ purpose }: HasPurpose, wave: number): boolean {
+  return purpose.kind === "return" && purpose.provenFrom !== null && wave >= purpose.provenFrom;
+}
+
+export function jobsOfReturn({ purpose }: HasPurpose): readonly FinishedJob[] {
+  return purpose.kind === "return" ? purpose.jobs : [];
+}
+
+/** Returns the term in which a person has confirmed the run's return, or null if nobody has. */
+export function confirmedTerm({ purpose }: HasPurpose): number | null {
+  return purpose.kind === "return" ? purpose.confirmedIn : null;
+}
+
+export function withConfirmation(purpose: Purpose, term: number | null): Purpose {
+  return purpose.kind === "return" ? { ...purpose, confirmedIn: term } : purpose;
+}

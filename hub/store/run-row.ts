@@ -1,0 +1,89 @@
+/**
+ * The row of a run has the flat fields that released hubs wrote, and leaves out what is empty. This
+ * file translates between that row and the model of `hub/rollout`.
+ */
+import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
+import { type Purpose, type Repeats, repeatsFor, withRepeats } from "../rollout/model/purpose.ts";
+import { type LateSites, type Pause, type Run, type SiteRules, UNTOUCHED } from "../rollout/model/run.ts";
+import { isForCrashes, NO_SUCCESSOR, releasedReason } from "../rollout/status/released-names.ts";
+
+/** A live run and the summary of an archived run both have these facts. */
+type RunFacts = Omit<Run, "spec" | "plan" | "sites">;
+
+/** Lists the fields whose name or form differs from the model. */
+interface RunRow {
+  startedAt: number;
+  back: boolean;
+  keepsVersions?: true;
+  repeats?: Repeats;
+  provenFrom?: number;
+  ran?: readonly FinishedJob[];
+  confirmedIn?: number;
+  place?: number;
+  isRenamed?: true;
+  stoppedAs?: string;
+  pauses?: readonly { kind: Pause["kind"]; because: PauseReason }[];
+  passed?: Run["alsoReverted"];
+  superseded?: { by: string; at: number };
+  catchUp?: SiteRules;
+  catchUpPause?: PauseReason;
+  catchUpResumedAt?: number;
+  given?: readonly number[];
+}
+
+export function runToRow(run: RunFacts): object {
+  const { purpose, place, renamed, pauses, alsoReverted, superseded, lateSites, slotsTakenAt, ...same } = run;
+  const ofReturn = purpose.kind === "return" ? purpose : undefined;
+  const row: { [Key in keyof RunRow]-?: RunRow[Key] | null | undefined } = {
+    ...same,
+    back: purpose.kind === "return",
+    keepsVersions: purpose.kind === "records" || null,
+    repeats: repeatsFor(run),
+    provenFrom: ofReturn?.provenFrom,
+    ran: ofReturn?.jobs,
+    confirmedIn: ofReturn?.confirmedIn,
+    place: place === run.startedAt ? null : place,
+    isRenamed: renamed && true,
+    stoppedAs: renamed?.stoppedAs,
+    pauses: pauses.map((pause) => ({ kind: pause.kind, because: releasedReason(pause) })),
+    passed: alsoReverted,
+    superseded: superseded && { by: superseded.by ?? NO_SUCCESSOR, at: superseded.at },
+    catchUp: lateSites.rules,
+    catchUpPause: lateSites.pause && releasedReason(lateSites.pause),
+    catchUpResumedAt: lateSites.resumedAt,
+    given: slotsTakenAt,
+  };
+  const isEmpty = (value: unknown) => value == null || (Array.isArray(value) && value.length === 0);
+  return Object.fromEntries(Object.entries(row).filter(([, value]) => !isEmpty(value)));
+}
+
+/** Fields that this file does not know stay, because `earlier-releases.ts` still needs them. */
+export function runFromRow<Facts extends RunFacts>(row: unknown): Facts {
+  const { back, keepsVersions, repeats, provenFrom = null, ran = [], confirmedIn = null, ...rest } = row as RunRow;
+  const { place, isRenamed, stoppedAs = null, pauses = [], passed = [], superseded, given = [], ...others } = rest;
+  const { catchUp = null, catchUpPause, catchUpResumedAt = null, ...same } = others;
+  const purpose: Purpose = back
+    ? { kind: "return", provenFrom, jobs: ran, confirmedIn }
+    : { kind: keepsVersions ? "records" : "release" };
+  const translated = {
+    purpose: withRepeats(purpose, repeats),
+    place: place ?? same.startedAt,
+    ...(isRenamed && { renamed: { stoppedAs } }),
+    pauses: pauses.map(({ kind, because }) => pauseFromRow(kind, because)),
+    alsoReverted: passed,
+    ...(superseded && { superseded: { ...superseded, by: superseded.by === NO_SUCCESSOR ? null : superseded.by } }),
+    lateSites: { rules: catchUp, pause: latePauseFromRow(catchUpPause), resumedAt: catchUpResumedAt },
+    slotsTakenAt: given,
+  } satisfies Partial<RunFacts>;
+  return { ...UNTOUCHED, ...same, ...translated } as unknown as Facts;
+}
+
+function pauseFromRow(kind: Pause["kind"], because: PauseReason): Pause {
+  if (kind === "gate" || because.kind !== "person") return { kind: "gate", verdict: because };
+  return kind === "person" ? { kind, who: because.who, reason: because.reason } : { kind, message: because.reason };
+}
+
+function latePauseFromRow(because: PauseReason | undefined): LateSites["pause"] {
+  if (because === undefined) return null;
+  return pauseFromRow(isForCrashes(because) ? "crashes" : "gate", because) as LateSites["pause"];
+}
