@@ -77,7 +77,7 @@ function planVerb(run: Run, command: RunCommand & { verb: RunVerb }, state: Engi
   if (verb !== "pause" && isRepeated(run.requests, request)) return { input: null, result };
   const facts = factsOfBundle(run.target.bundle, state.hubFacts(), now);
   const refusal = refusalReason(run, command, facts.runs.get(run.id)?.blockers ?? []);
-  if (verb === "abort" && facts.deleted.has(run.rollout) && run.superseded === undefined) {
+  if (verb === "abort" && facts.runs.get(run.id)?.rollout.isDeleted && run.superseded === undefined) {
     // A run that is under way is aborted, too. The version of a completed run is not stopped.
     const last = refusal === null ? applyVerb(run, command, facts, state.members).run : run;
     const runs = [{ ...withEndOfRollout(last, now), requests: withRequest(run.requests, request) }];

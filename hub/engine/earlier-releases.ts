@@ -9,7 +9,7 @@ import type { Target } from "../common/waves/plan.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { Asked, Assigned, Site } from "../fleet/site.ts";
 import { pausesOfFleet } from "../rollout/facts/blockers.ts";
-import { stopId } from "../rollout/facts/history.ts";
+import { stopId } from "../rollout/facts/stops.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import { isAboutRecords, isReturn, type Purpose } from "../rollout/model/purpose.ts";
 import { isAutomatic, type Pause, type Phase, type Revert, type Run, type Stage } from "../rollout/model/run.ts";

@@ -29,6 +29,6 @@ export function runsAfterDeletions(stored: BundleFacts, hub: HubFacts): Run[] {
       return owner !== undefined && needsDeletedFile(site, owner, facts) ? owner.run.rollout : [];
     }),
   );
-  const idle = facts.current.filter(({ run }) => facts.deleted.has(run.rollout) && !needed.has(run.rollout));
+  const idle = facts.current.filter(({ rollout }) => rollout.isDeleted && !needed.has(rollout.name));
   return [...heirs, ...idle.map(({ run }) => withEndOfRollout(run, facts.now))];
 }

@@ -8,6 +8,7 @@ import { siteState, valuesSince } from "./facts/evidence.ts";
 import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
 import { finalStatus, withPhase } from "./gates/phase.ts";
 import type { ReconnectStatus } from "./gates/reconnect-status.ts";
+import { withoutProof } from "./model/purpose.ts";
 import { hasPause, isFinal, openWave, type Run, withPause } from "./model/run.ts";
 import { pendingProgress, type SiteProgress } from "./model/site-progress.ts";
 import type { SiteCounts } from "./progress/site-counts.ts";
@@ -145,20 +146,20 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
   if (open === null) return run;
   let wave = open;
   const outdated: [string, SiteProgress][] = [];
-  let { purpose } = run;
+  let hasNewValues = false;
   for (const id of changed ?? fleet.keys()) {
     const member = fleet.get(id);
     if (member === undefined || (member.site.valuesSince ?? member.recordFloors) === undefined) continue;
     const [site, progress] = [siteState(member, run.target.bundle), run.sites.get(id)];
     if (progress === undefined) continue;
     const since = valuesSince(site);
-    // A return normally skips the soaks, but no site has proved these new values.
-    if (purpose.kind === "return" && purpose.provenFrom !== null && (site.item?.record ?? since) < since)
-      purpose = { ...purpose, provenFrom: null };
+    hasNewValues ||= (site.item?.record ?? since) < since;
     if (progress.assignedAt === null || site.sent?.run !== run.id || site.sent.record >= since) continue;
     outdated.push([id, pendingProgress(progress.wave, now)]);
     wave = Math.min(wave, progress.wave);
   }
+  // A return normally skips the soaks, but no site has proved these new values.
+  const purpose = hasNewValues ? withoutProof(run.purpose) : run.purpose;
   if (outdated.length === 0 && purpose === run.purpose) return run;
   const promotedWaves = run.promotedWaves.filter((index) => index < wave);
   return { ...run, purpose, promotedWaves, stage: { kind: "rolling", wave }, sites: run.sites.with(outdated) };

@@ -7,6 +7,7 @@ import { entryOf, type Freeze, isInEffect } from "../fleet/pause-entry.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 import { holdOfBundle, itemOf, valuesSince } from "../rollout/facts/evidence.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
+import { isReturn, keepsVersions } from "../rollout/model/purpose.ts";
 import { isFinal, type Run } from "../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress } from "../rollout/model/site-progress.ts";
 import { missingApproval } from "../rollout/requests/approvals.ts";
@@ -82,7 +83,7 @@ function goesOnAt(seen: RunSnapshot, completed: ReturnType<typeof completions>, 
 
 /** A freeze that has begun does not hold a run that a person has allowed to pass it. */
 function freezesOf({ run, blockers = [] }: RunSnapshot, { freezes = [], paused }: ForecastFacts): Freeze[] {
-  const reasons = new Set(blockers.map((each) => "because" in each && "reason" in each.because && each.because.reason));
+  const reasons = new Set(blockers.map((each) => "reason" in each && each.reason));
   const holds = (freeze: Freeze) => !isInEffect(freeze, paused) || reasons.has(entryOf(freeze).reason);
   return run.spec.lane === "emergency" ? [] : freezes.filter(holds);
 }
@@ -96,13 +97,13 @@ function courseSite(
   const { bundle, digest, values } = run.target;
   const { assignedAt } = progress;
   const item = itemOf(member.site, bundle);
-  const hasVersion = run.keepsVersions || (item?.digest === shortenDigest(digest) && item.values === values);
+  const hasVersion = keepsVersions(run) || (item?.digest === shortenDigest(digest) && item.values === values);
   const hasIt = hasVersion && item !== undefined && item.record >= valuesSince({ member, bundle });
   const isWaitingForOthers = progress.outcome === "deferred" && progress.code !== null && progress.code !== "rushed";
   return {
     labels: member.labels,
     // Neither a return nor the first installation of a stable version waits for a window.
-    mayStartAtOnce: assignedAt !== null || hasIt || run.isReturn || (isStable && item === undefined),
+    mayStartAtOnce: assignedAt !== null || hasIt || isReturn(run) || (isStable && item === undefined),
     mayBeAbsent:
       member.site.presence !== "online" ||
       holdOfBundle(member.site, bundle) !== null ||

@@ -106,7 +106,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
  * Explains that a site stays on a version that a run has reverted, if no run is about to move it.
  */
 export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundle: BundleView) => string | null {
-  const history = historyOf(allRuns(snapshot).filter(({ revert, lifts }) => (revert ?? lifts) !== undefined));
+  const history = historyOf(allRuns(snapshot).filter(({ revert, lifts }) => revert !== undefined || lifts.length > 0));
   const keeping = snapshot.runs.filter(({ status }) => "keeping" in status).map(({ run }) => run);
   return ({ id, assigned, retired }, { bundle, digest, values }) => {
     if (history.stops.size === 0 || retired === true || digest === null || values === null) return null;

@@ -3,13 +3,15 @@
  * after a newer run has superseded it. This file says which sites those are, and `admission` says
  * when they start.
  */
+
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { isSettled } from "../../../shared/messages/report.ts";
 import { exceeds, tolerableUnhealthy } from "../../common/waves/percent.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
-import { type BundleFacts, lastRunOf, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
+import { type BundleFacts, lastRunOf, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "../facts/evidence.ts";
 import { comesAfter } from "../facts/lineage.ts";
+import type { RolloutRecord } from "../facts/rollout-record.ts";
 import {
   isFinal,
   isUnderWay,
@@ -59,7 +61,7 @@ export function whyNoCatchUp(
   if (asked?.pin?.from === version) return { reason: "pinned" };
   if (item === undefined || (isSameVersion(item, run.target) && !isSettled(item))) return null;
   if (!lacksBundle(site, facts)) {
-    if (hasCandidate(runOfFile(facts, owner.run.rollout) as Run)) return { reason: "candidate" };
+    if (hasCandidate(newestOfFile(owner.rollout, facts))) return { reason: "candidate" };
     if (hasLaterVersion(run, owner.run, site, facts)) return { reason: "ahead" };
   }
   const { failed } = item;
@@ -98,9 +100,8 @@ function hasLaterVersion(stable: Run, owner: Run, site: SiteState, facts: Bundle
 /**
  * Returns a rollout in which the run's version is stable: its own, or one that has inherited it.
  */
-export function rolloutWithStable({ id }: Run, { current, history }: BundleFacts): string | undefined {
-  return current.find(({ run }) => history.rollouts.get(run.rollout)?.stables.some((each) => each.id === id))?.run
-    .rollout;
+export function rolloutWithStable({ id }: Run, { current }: BundleFacts): RolloutRecord | undefined {
+  return current.find(({ rollout }) => rollout.stables.some((each) => each.id === id))?.rollout;
 }
 
 /**
@@ -109,7 +110,7 @@ export function rolloutWithStable({ id }: Run, { current, history }: BundleFacts
  */
 export function followFile(run: Run, facts: BundleFacts): Run | null {
   const rollout = isFinal(run) ? rolloutWithStable(run, facts) : undefined;
-  const newest = rollout === undefined ? undefined : runOfFile(facts, rollout);
+  const newest = rollout && newestOfFile(rollout, facts);
   if (newest === undefined) return servesOnlyLateSites(run) ? withLateSites(run, { rules: null }) : null;
   const { windows, pace, prepare, failure, site, late } = newest.spec;
   // A site prepares only one version at a time, and the gates of the candidate wait for its answer.

@@ -7,7 +7,7 @@ import { ineligibleReason } from "../../common/waves/eligibility.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { Commit } from "../../fleet/site.ts";
-import { type BundleFacts, contentOf, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
+import { type BundleFacts, contentOf, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import { isSentBy, originOf, type SiteState } from "../facts/evidence.ts";
 import { selectorOf } from "../facts/history.ts";
 import { comesAfter, inheritsFrom } from "../facts/lineage.ts";
@@ -24,9 +24,9 @@ import type { Wait } from "./wait.ts";
  * it.
  */
 export function ownerOf(site: SiteState, facts: BundleFacts): RunFacts | undefined {
-  const selecting = facts.current.filter(({ run }) => claims(run, site, facts));
+  const selecting = facts.current.filter((last) => claims(last, site, facts));
   if (selecting.length < 2) return selecting[0];
-  const serving = selecting.filter(({ run }) => hasVersionFor(runOfFile(facts, run.rollout) as Run, site, facts));
+  const serving = selecting.filter(({ rollout }) => hasVersionFor(newestOfFile(rollout, facts), site, facts));
   return serving.find(({ run }) => run.id === site.sent?.run && isUnderWay(run)) ?? serving[0] ?? selecting[0];
 }
 
@@ -46,10 +46,10 @@ const OUTSIDE_REMOVAL: ReadonlySet<SiteOutcome | undefined> = new Set([
  * Returns true if the site may belong to the rollout whose last run this is. A rollout without a
  * file leaves a site to its successor, and gives a removal to no further site.
  */
-export function claims(run: Run, site: SiteState, facts: BundleFacts): boolean {
+export function claims({ run, rollout }: RunFacts, site: SiteState, facts: BundleFacts): boolean {
   if (!selects(run, site)) return false;
-  if (!facts.deleted.has(run.rollout)) return true;
-  const { id, target, sites } = runOfFile(facts, run.rollout) as Run;
+  if (!rollout.isDeleted) return true;
+  const { id, target, sites } = newestOfFile(rollout, facts);
   if (target.removes) return isSentBy(run.rollout, site) || !OUTSIDE_REMOVAL.has(sites.get(site.member.id)?.outcome);
   return !facts.current.some(({ run: other }) => other !== run && comesAfter(other, id) && selects(other, site));
 }
@@ -78,8 +78,8 @@ export function runsRemoval({ item }: SiteState, { history }: BundleFacts): bool
 /** Returns true if this is a removal, and the site now belongs to a rollout that never had it. */
 export function isPastRemoval(commit: Commit, site: SiteState, facts: BundleFacts): boolean {
   if (!facts.history.removals.has(commit.digest)) return false;
-  const first = facts.current.find(({ run }) => claims(run, site, facts))?.run;
-  return first !== undefined && facts.history.rollouts.get(first.rollout)?.versions.has(versionKey(commit)) !== true;
+  const first = facts.current.find((last) => claims(last, site, facts));
+  return first !== undefined && !first.rollout.versions.has(versionKey(commit));
 }
 
 /** A site that has removed the bundle runs nothing, as far as other rollouts are concerned. */

@@ -2,6 +2,7 @@ import { durationMs } from "../../../shared/documents/schema-types.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { hasAcknowledged, isDownloading, isSent, type SiteState } from "../facts/evidence.ts";
+import { offlineWithoutAnswerAt } from "../facts/offline.ts";
 import { type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import type { TakeSlot } from "./pace.ts";
@@ -32,7 +33,7 @@ export function waitForPace(
   }
   // A site that falls silent before it has accepted its assignment gives up its slot, and needs a
   // new one when it reconnects.
-  const isSilent = now - Math.max(site.member.site.heardAt, assignedAt) >= offlineAfter;
+  const isSilent = now >= offlineWithoutAnswerAt(site.member.site, assignedAt, offlineAfter);
   return isSilent && !(hasIt && worksOnAssignment(site)) ? { reason: "offline" } : afterStartOfHub;
 }
 

@@ -10,6 +10,7 @@ import type { SeenRollout } from "../model/seen-rollout.ts";
 import { type Blocker, blockers } from "./blockers.ts";
 import { type History, historyOf } from "./history.ts";
 import { comesAfter, inheritsFrom } from "./lineage.ts";
+import type { RolloutRecord } from "./rollout-record.ts";
 import { type WindowStates, windowsAt } from "./windows.ts";
 
 /** The hub derives all its decisions about rollouts from these stored facts. */
@@ -41,8 +42,6 @@ export interface BundleFacts {
    * otherwise the rollout that began last.
    */
   current: readonly RunFacts[];
-  /** Names the rollouts whose file was deleted, whether or not they have ended. */
-  deleted: ReadonlySet<string>;
   now: number;
   /**
    * While the fingerprint stays the same, these facts give the same result for an unchanged site.
@@ -54,6 +53,7 @@ export interface BundleFacts {
 
 export interface RunFacts {
   run: Run;
+  rollout: RolloutRecord;
   /** This is the `versionKey` of the run's target. */
   version: string;
   /** Is true if the run has the stable version of its rollout. */
@@ -81,10 +81,12 @@ export function bundleFacts(
   const all = runs.map((run): RunFacts => {
     const isServing = run.superseded === undefined || servesOnlyLateSites(run);
     const last = before?.runs.get(run.id);
+    const rollout = history.rollouts.get(run.rollout) as RolloutRecord;
     return {
       run,
+      rollout,
       version: versionKey(run.target),
-      isStable: history.rollouts.get(run.rollout)?.stables.some(({ id }) => id === run.id) === true,
+      isStable: rollout.stables.some(({ id }) => id === run.id),
       blockers: isServing ? blockers(run, facts) : [],
       windows: windowsAt(
         isServing ? rulesOf(run).windows : undefined,
@@ -93,8 +95,6 @@ export function bundleFacts(
       ),
     };
   });
-  const begunAt = ({ run }: RunFacts) => history.rollouts.get(run.rollout)?.begunAt ?? 0;
-  const rank = ({ run }: RunFacts) => Number(isExclusive(run, deleted));
   const current = all.filter(({ run }) => run.superseded === undefined).toReversed();
   const stages = all.map(({ run, blockers: held }) => [
     run.stage,
@@ -109,8 +109,7 @@ export function bundleFacts(
     hub,
     history,
     runs: new Map(all.map((each) => [each.run.id, each])),
-    current: current.toSorted((a, b) => rank(b) - rank(a) || begunAt(b) - begunAt(a) || successorFirst(a.run, b.run)),
-    deleted,
+    current: current.toSorted(byPrecedence),
     now,
     fingerprint: JSON.stringify([historyKey, stages, hub.term, hub.restored, hub.fleetPauses.length]),
     historyKey,
@@ -120,12 +119,16 @@ export function bundleFacts(
 /**
  * A rollout keeps its sites from later runs only while it has a file, and nobody has stopped it.
  */
-export function isExclusive(run: Run, deleted: BundleFacts["deleted"]): boolean {
-  return run.spec.exclusive === true && !isStopped(run) && !deleted.has(run.rollout);
+export function isExclusive({ run, rollout }: RunFacts): boolean {
+  return run.spec.exclusive === true && !isStopped(run) && !rollout.isDeleted;
 }
 
-function successorFirst(a: Run, b: Run): number {
-  return Number(comesAfter(b, a.id)) - Number(comesAfter(a, b.id));
+function byPrecedence(a: RunFacts, b: RunFacts): number {
+  return (
+    Number(isExclusive(b)) - Number(isExclusive(a)) ||
+    b.rollout.begunAt - a.rollout.begunAt ||
+    Number(comesAfter(b.run, a.run.id)) - Number(comesAfter(a.run, b.run.id))
+  );
 }
 
 function historyKeyOf({ id, begunAt, stage, revert, alsoReverted, abort, superseded, inherits }: Run): string {
@@ -145,6 +148,11 @@ export function factsOfBundle(bundle: string, hub: HubFacts, now: number): Bundl
 export function lastRunOf({ current }: BundleFacts, rollout: string): Run | undefined {
   return (current.find(({ run }) => run.rollout === rollout) ?? current.find(({ run }) => inheritsFrom(run, rollout)))
     ?.run;
+}
+
+/** Returns the newest run of this rollout that has a version of the file. It is never archived. */
+export function newestOfFile({ newest }: RolloutRecord, { runs }: BundleFacts): Run {
+  return (runs.get(newest) as RunFacts).run;
 }
 
 /** Is like `lastRunOf`, but looks past the runs that keep each site's version. */
@@ -193,4 +201,9 @@ export function targetOf(
   const given =
     values === "" ? {} : [...history.lastRuns.values()].find((run) => run.target.values === values)?.target.given;
   return content && given && { ...content, given, values };
+}
+
+/** Lists the rollouts whose file was deleted, in the order of their oldest runs. */
+export function deletedRollouts({ runs }: BundleFacts): RolloutRecord[] {
+  return [...new Set([...runs.values()].map(({ rollout }) => rollout))].filter(({ isDeleted }) => isDeleted);
 }

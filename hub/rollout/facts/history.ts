@@ -1,16 +1,10 @@
-import {
-  compareVersionOrder,
-  type LabelSelector,
-  shortenDigest,
-  type VersionOrder,
-} from "../../../shared/documents/schema-types.ts";
-import { compareVersions } from "../../../shared/version-order.ts";
-import type { Target } from "../../common/waves/plan.ts";
-import { isSameVersion, versionKey } from "../../fleet/commits.ts";
+import { type LabelSelector, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../model/archived-run.ts";
-import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
-import { isStopped, isWhollyReverted } from "../model/run.ts";
+import { keepsVersions } from "../model/purpose.ts";
 import { comesAfter, inheritsFrom, lineagesOf, positionOf } from "./lineage.ts";
+import { type RolloutRecord, rolloutRecord } from "./rollout-record.ts";
+import { type Stop, stopsBy } from "./stops.ts";
 
 /**
  * Summarizes what all runs of one bundle say about its versions. Each version is identified by its
@@ -26,25 +20,11 @@ export interface History {
   completions: ReadonlyMap<string, readonly Completion[]>;
   /** Maps each version to the newest run that had it. */
   lastRuns: ReadonlyMap<string, AnyRun>;
-  rollouts: ReadonlyMap<string, RolloutHistory>;
+  rollouts: ReadonlyMap<string, RolloutRecord>;
   /** Holds the short digests of the versions that remove the bundle. */
   removals: ReadonlySet<string>;
   /** If this is false, no site has to be checked for a rollback. */
   hasReverts: boolean;
-}
-
-/** Records that a version was reverted or aborted, so that no further site gets it. */
-export interface Stop {
-  id: string;
-  run: AnyRun;
-  /** This is the run's target, or an earlier version that the file passed when it stepped back. */
-  target: Target;
-  /** A local stop reaches only its own rollout, and the candidates that wait for it by `after`. */
-  isLocal: boolean;
-  /** Names the run's rollout, and those that have inherited the run. */
-  rollouts: readonly string[];
-  /** In these rollouts, a person has asked for the version again. */
-  liftedIn: ReadonlySet<string>;
 }
 
 export interface Completion {
@@ -53,38 +33,6 @@ export interface Completion {
   at: number;
   /** This is undefined for runs that a hub before 0.5.0 has archived. */
   selector: LabelSelector | undefined;
-}
-
-/** The history of a rollout includes the runs that it has inherited from deleted files. */
-export interface RolloutHistory {
-  /**
-   * This is the rollout's highest version. The rollout may downgrade sites from versions up to it.
-   */
-  highest: Target;
-  /** Among the rollout's versions, this one was published last. Sites check this order. */
-  lastPublished: VersionOrder;
-  /**
-   * Holds the run that has completed the newest version that the rollout has not reverted since.
-   * After a merge of files, it holds such a run for each of them, the newest first.
-   */
-  stables: readonly AnyRun[];
-  /** This is the id of the newest run that had a version of the file. */
-  newest: string;
-  /** The values that site records had at this time have passed all waves. */
-  completedAt: number;
-  /** Holds the versions that have ever completed. */
-  completed: ReadonlySet<string>;
-  /**
-   * Holds the versions that the rollout has reverted, and has not run again. Its sites leave such a
-   * version even if the stop has ended in another rollout.
-   */
-  reverted: ReadonlyMap<string, Pick<Stop, "run" | "target">>;
-  /** Says when a run of the rollout last began, or is 0 if none has begun. */
-  begunAt: number;
-  /** This is the last run before the file began to name its present version. */
-  replaced: AnyRun | undefined;
-  /** Maps each version to its last run, in the order in which the file first named the versions. */
-  versions: ReadonlyMap<string, AnyRun>;
 }
 
 /** `deleted` names the rollouts whose file was deleted. */
@@ -126,112 +74,18 @@ export function historyOf(runsOfBundle: Iterable<AnyRun>, deleted: ReadonlySet<s
   }
   const rollouts = new Map(
     [...lineages].map(([rollout, own]) => {
-      const ofSuccessors = deleted.has(rollout) ? runs.filter((run) => inheritsFrom(run, rollout)) : [];
-      return [rollout, historyOfRollout(own, ofSuccessors)];
+      const isDeleted = deleted.has(rollout);
+      const ofSuccessors = isDeleted ? runs.filter((run) => inheritsFrom(run, rollout)) : [];
+      return [rollout, rolloutRecord({ name: rollout, isDeleted }, own, ofSuccessors)];
     }),
   );
   const removals = new Set(runs.flatMap(({ target }) => (target.removes ? shortenDigest(target.digest) : [])));
   return { stops, completions, lastRuns, rollouts, removals, hasReverts: all.some(({ revert }) => revert) };
 }
 
-/**
- * `runs` are sorted oldest first, and the first of them has a version of the file. What a run in
- * `ofSuccessors` has reverted is not stable in a rollout without a file either.
- */
-function historyOfRollout(runs: readonly AnyRun[], ofSuccessors: readonly AnyRun[]): RolloutHistory {
-  const [versions, completed] = [new Map<string, AnyRun>(), new Set<string>()];
-  const reverted = new Map<string, Pick<Stop, "run" | "target">>();
-  let newest = runs[0] as AnyRun;
-  let highest = newest.target;
-  let lastPublished = newest.target.pair;
-  let replaced: AnyRun | undefined;
-  let begunAt = 0;
-  let good: AnyRun[] = [];
-  for (const run of runs) {
-    const { target, stage, revert } = run;
-    if (stage.kind === "completed" && revert === undefined) good.push(run);
-    if (keepsVersions(run)) continue;
-    const version = versionKey(target);
-    if (stage.kind === "completed") completed.add(version);
-    if (compareVersions(target, highest) > 0) highest = target;
-    if (compareVersionOrder(target.pair, lastPublished) > 0) lastPublished = target.pair;
-    if (versionKey(newest.target) !== version) replaced = newest;
-    // A new name must not take sites from the other rollouts that select them.
-    if (run.renamed === undefined) begunAt = Math.max(begunAt, run.begunAt ?? 0);
-    newest = run;
-    versions.set(version, run);
-    reverted.delete(version);
-    for (const bad of revertedBy(run)) reverted.set(versionKey(bad), { run, target: bad });
-    good = withoutReverted(good, run);
-  }
-  good = ofSuccessors.reduce(withoutReverted, good);
-  return {
-    highest,
-    lastPublished,
-    stables: stablesAmong(good, newest),
-    newest: newest.id,
-    completedAt: completionTime(good.at(-1)),
-    completed,
-    reverted,
-    begunAt,
-    replaced,
-    versions,
-  };
-}
-
-function revertedBy(run: AnyRun): Target[] {
-  return isWhollyReverted(run) ? stopsBy(run).map(({ target }) => target) : [];
-}
-
-function withoutReverted(good: AnyRun[], run: AnyRun): AnyRun[] {
-  const bad = revertedBy(run);
-  const isReverted = (earlier: AnyRun): boolean =>
-    !keepsVersions(earlier) && comesAfter(run, earlier.id) && bad.some((each) => isSameVersion(earlier.target, each));
-  return bad.length === 0 ? good : good.filter((each) => !isReverted(each));
-}
-
-/**
- * A completed run replaces the stable versions before it in its history. An inherited version does
- * not count if it is a removal, or higher than the version that the file names now.
- */
-function stablesAmong(good: readonly AnyRun[], newest: AnyRun): AnyRun[] {
-  const stables: AnyRun[] = [];
-  const later: AnyRun[] = [];
-  for (const run of good.toReversed()) {
-    const { id, rollout, target } = run;
-    const isInherited = rollout !== newest.rollout;
-    if (keepsVersions(run) || later.some((each) => comesAfter(each, id))) continue;
-    if (isInherited && compareVersions(target, newest.target) > 0) continue;
-    later.push(run);
-    if (!isInherited || !target.removes) stables.push(run);
-  }
-  return stables.toSorted((a, b) => completionTime(b) - completionTime(a));
-}
-
-function completionTime(run: AnyRun | undefined): number {
-  return run?.stage.kind === "completed" ? run.stage.at : 0;
-}
-
 /** Returns undefined for a run that a hub before 0.5.0 has archived. */
 export function selectorOf(run: AnyRun): LabelSelector | undefined {
   return "spec" in run ? run.spec.sites : run.selector;
-}
-
-function stopsBy(run: AnyRun): Omit<Stop, "rollouts" | "liftedIn">[] {
-  if (!stopsVersion(run)) return [];
-  const passed = run.alsoReverted.map(({ target, isLocal = false }) => {
-    return { id: `${stopId(run)} ${versionKey(target)}`, run, target, isLocal };
-  });
-  return [{ id: stopId(run), run, target: run.target, isLocal: run.revert?.isLocal === true }, ...passed];
-}
-
-/** A revert after an abort is a new stop. */
-export function stopId({ id, renamed, revert }: Pick<AnyRun, "id" | "renamed" | "revert">): string {
-  return `${renamed?.stoppedAs ?? id} ${revert === undefined ? "abort" : "revert"}`;
-}
-
-function stopsVersion(run: AnyRun): boolean {
-  return isAboutRecords(run) ? run.revert?.covers === "rollout" : isStopped(run);
 }
 
 /** Returns the stops of this version that reach one of these rollouts, even if they were lifted. */

@@ -95,6 +95,11 @@ export function isProvenWave({ purpose }: HasPurpose, wave: number): boolean {
   return purpose.kind === "return" && purpose.provenFrom !== null && wave >= purpose.provenFrom;
 }
 
+/** Returns the same object if the run has no proven wave. */
+export function withoutProof(purpose: Purpose): Purpose {
+  return purpose.kind === "return" && purpose.provenFrom !== null ? { ...purpose, provenFrom: null } : purpose;
+}
+
 export function jobsOfReturn({ purpose }: HasPurpose): readonly FinishedJob[] {
   return purpose.kind === "return" ? purpose.jobs : [];
 }

@@ -75,3 +75,5 @@ export interface SiteVerdict {
   /** Is set if the site is updating, but waits for one of its nodes. */
   awaitsNode?: true;
 }
+
+export const PENDING: SiteVerdict = { outcome: "pending", code: null };

@@ -14,6 +14,7 @@ import {
   refusalCode,
   type SiteState,
 } from "../facts/evidence.ts";
+import { offlineWithoutAnswerAt } from "../facts/offline.ts";
 import { isUnderWay, openWave, type Run } from "../model/run.ts";
 import { CONFLICT, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
@@ -50,7 +51,7 @@ export function followAssignment(
   }
   // A refusal stays in effect until the site has seen the assignment again.
   if (before.outcome === "failed") return { ...before, isAssigned: true };
-  if (now - Math.max(member.site.heardAt, before.assignedAt ?? now) >= timeouts.offlineAfter)
+  if (now >= offlineWithoutAnswerAt(member.site, before.assignedAt ?? now, timeouts.offlineAfter))
     return assignedAs("offline");
   return assignedAs("notified", isDownloading(member.site, assigned.digest) ? DOWNLOADING : null);
 }

@@ -1,6 +1,7 @@
 import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/report.ts";
-import type { Assigned, Site } from "../../fleet/site.ts";
+import type { Assigned } from "../../fleet/site.ts";
 import { assignmentOfRun, type SiteState } from "../facts/evidence.ts";
+import { offlineAfterDisconnectAt } from "../facts/offline.ts";
 import { FAILURES, NEVER_COUNTED, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import { withVerdict } from "./deadline.ts";
 import { assignedAs } from "./follow-assignment.ts";
@@ -45,18 +46,10 @@ function hasBroken(
 ): boolean {
   const { item, member } = site;
   if (item === undefined || isHealthy(item) || NEVER_COUNTED.has(outcome) || outcome === "held") return false;
-  if (now >= countsAsOfflineAt(member.site, timeouts.offlineAfter)) return false;
+  if (now >= offlineAfterDisconnectAt(member.site, timeouts.offlineAfter)) return false;
   return isBroken === true || ((outcome === "verifying" || outcome === "timedOut") && hasCommitted(site, sent));
 }
 
 function hasCommitted({ item }: SiteState, sent: Assigned | undefined): boolean {
   return item !== undefined && sent !== undefined && isSettled(item) && isReportOf(item, sent);
-}
-
-/**
- * Returns infinity for a connected site. A site that only reconnects must not let a wave open in
- * the meantime.
- */
-export function countsAsOfflineAt({ presence, heardAt, offlineAt = heardAt }: Site, offlineAfterMs: number): number {
-  return presence === "offline" ? offlineAt + offlineAfterMs : Number.POSITIVE_INFINITY;
 }

@@ -3,7 +3,7 @@ import type { Fleet } from "../../fleet/site.ts";
 import { type Desired, desiredVersion } from "../desired/desired-version.ts";
 import { freeSlots, recordAssignments, type TakeSlot } from "../desired/pace.ts";
 import { isStop } from "../facts/blockers.ts";
-import type { BundleFacts, RunFacts } from "../facts/bundle-facts.ts";
+import { type BundleFacts, deletedRollouts, type RunFacts } from "../facts/bundle-facts.ts";
 import { siteState } from "../facts/evidence.ts";
 import type { ReconnectStatus } from "../gates/reconnect-status.ts";
 import { soakOf } from "../gates/wave-gate.ts";
@@ -81,7 +81,7 @@ export class SiteEvaluator {
       this.counts.clear();
       this.unsettled = runs.every(({ run }) => run.stage.kind === "completed" || run.revert) ? new Set() : null;
       this.behind = new Map(facts.current.map(({ run }) => [run.rollout, new Map()]));
-      this.served = new Map([...facts.deleted].map((rollout) => [rollout, new Set()]));
+      this.served = new Map(deletedRollouts(facts).map(({ name }) => [name, new Set()]));
       for (const { run } of runs) this.counts.set(run.id, new SiteCounts(run, (wave) => soakOf(run, wave)));
     }
     const sites = isCounted ? new Set(changed) : new Set(this.#fleet.keys());

@@ -2,9 +2,9 @@ import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Desired } from "../desired/desired-version.ts";
 import { freshUntil } from "../facts/evidence.ts";
+import { offlineAfterDisconnectAt, offlineWithoutAnswerAt } from "../facts/offline.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import { needsFreshReport } from "./follow-assignment.ts";
-import { countsAsOfflineAt } from "./health-marks.ts";
 import type { SiteContext } from "./site-context.ts";
 
 /**
@@ -29,13 +29,13 @@ export function nextSiteCheck(
   // A site that timed out before it acknowledged becomes offline when it has been silent for long
   // enough.
   if (outcome === "notified" || outcome === "timedOut") {
-    moments.push(Math.max(heardAt, assignedAt ?? now) + timeouts.offlineAfter);
+    moments.push(offlineWithoutAnswerAt(member.site, assignedAt ?? now, timeouts.offlineAfter));
   }
   if (outcome === "preparing") {
     if (heardAt < since) moments.push(since + timeouts.offlineAfter);
     moments.push((code === DOWNLOADING ? heardAt : since) + timeouts.deadline);
   }
-  if (progress.isBroken) moments.push(countsAsOfflineAt(member.site, timeouts.offlineAfter));
+  if (progress.isBroken) moments.push(offlineAfterDisconnectAt(member.site, timeouts.offlineAfter));
   if (needsFreshReport(progress, run)) moments.push(freshUntil(member.site, timeouts.reportEvery) + 1);
   return moments.reduce((next, moment) => (moment > now && moment < next ? moment : next), Number.POSITIVE_INFINITY);
 }

@@ -2,7 +2,7 @@
 import type { RunStatus } from "../../common/contract/run-status.ts";
 import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import { claims, runsRemoval } from "../desired/membership.ts";
-import { type BundleFacts, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
+import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import type { SiteState } from "../facts/evidence.ts";
 import { hasEnded, isStopped, type Run } from "../model/run.ts";
 import { supersededBy } from "./apply-verb.ts";
@@ -10,16 +10,16 @@ import { supersededBy } from "./apply-verb.ts";
 /** Returns true if the site belongs to a rollout without a file, and keeps it from ending. */
 export function needsDeletedFile(site: SiteState, owner: RunFacts, facts: BundleFacts): boolean {
   const { member, bundle, item } = site;
-  const { rollout } = owner.run;
-  if (!facts.deleted.has(rollout) || !isAllowedByRecord(member, bundle)) return false;
-  const claiming = facts.current.map(({ run }) => run).filter((run) => claims(run, site, facts));
+  const { rollout } = owner;
+  if (!rollout.isDeleted || !isAllowedByRecord(member, bundle)) return false;
+  const claiming = facts.current.filter((last) => claims(last, site, facts)).map(({ run }) => run);
   const later = claiming.slice(
     0,
-    claiming.findIndex((run) => run.rollout === rollout),
+    claiming.findIndex((run) => run.rollout === rollout.name),
   );
   if (later.some(({ begunAt, sites }) => begunAt !== undefined && sites.has(member.id))) return false;
   // A finished removal is needed only to keep another rollout from installing the bundle again.
-  const isRemoved = runOfFile(facts, rollout)?.target.removes && (item === undefined || runsRemoval(site, facts));
+  const isRemoved = newestOfFile(rollout, facts).target.removes && (item === undefined || runsRemoval(site, facts));
   return !isRemoved || claiming.length > 1;
 }
 

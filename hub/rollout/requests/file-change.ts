@@ -6,15 +6,9 @@ import type { Fleet } from "../../fleet/site.ts";
 import { selects } from "../desired/membership.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { siteState } from "../facts/evidence.ts";
-import {
-  completedAt,
-  completionsOf,
-  type History,
-  type RolloutHistory,
-  stopsOf,
-  stopsReaching,
-} from "../facts/history.ts";
+import { completedAt, completionsOf, type History, stopsOf, stopsReaching } from "../facts/history.ts";
 import { comesAfter } from "../facts/lineage.ts";
+import type { RolloutRecord } from "../facts/rollout-record.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isAutomatic, isStopped, type Run } from "../model/run.ts";
 import { pendingProgress } from "../model/site-progress.ts";
@@ -29,7 +23,7 @@ import { withRevert } from "./record-revert.ts";
 /** A file steps back if it names a lower version number, or earlier values that had completed. */
 export function stepsBack(last: Run, target: Target, history: History): boolean {
   if (!isEarlier(last, target, history)) return false;
-  const { completed, versions } = history.rollouts.get(last.rollout) as RolloutHistory;
+  const { completed, versions } = history.rollouts.get(last.rollout) as RolloutRecord;
   if (last.target.digest === target.digest) return completed.has(versionKey(target));
   if ([last.target, target].every(({ version }) => parseBundleVersion(version) !== null)) return true;
   // Names such as Git hashes cannot show that a completed version was a hotfix. Its sites therefore
@@ -96,7 +90,7 @@ function withPassed(run: Run, passed: Run["alsoReverted"], fleet: Fleet, now: nu
 
 /** Lists the versions between the target and the last run that are not reverted yet. */
 function passedVersions(last: Run, target: Target, history: History): Run["alsoReverted"] {
-  const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutHistory;
+  const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutRecord;
   const own = completed.has(versionKey(target)) ? versions.get(versionKey(target)) : undefined;
   return [...versions].flatMap(([version, run]) => {
     const { id, target: other } = run;

@@ -22,7 +22,7 @@ export function planOwnSites(
 ): Plan {
   const { spec, target, seed } = order;
   const whole = createPlan(spec, target, fleet, seed);
-  if (continued.length === 0 && !facts.current.some(({ run }) => isExclusive(run, facts.deleted))) return whole;
+  if (continued.length === 0 && !facts.current.some(isExclusive)) return whole;
   const own = fleet.map((member) => ({
     ...member,
     barred: member.barred ?? whyLeftOut(member, order, continued, facts),
@@ -43,14 +43,14 @@ function whyLeftOut(
   continued: readonly Run[],
   facts: BundleFacts,
 ): string | undefined {
-  const owner = ownerOf(siteState(member, facts.bundle), facts)?.run;
-  if (owner === undefined || owner.rollout === rollout) return undefined;
-  const before = continued.find((run) => run.rollout === owner.rollout);
+  const owner = ownerOf(siteState(member, facts.bundle), facts);
+  if (owner === undefined || owner.run.rollout === rollout) return undefined;
+  const before = continued.find((run) => run.rollout === owner.run.rollout);
   if (before !== undefined) {
     const isIgnored = spec.late === "ignore" && !before.sites.has(member.id);
     return isIgnored ? "it joined late, and the rollout file has `late: ignore`" : undefined;
   }
-  const staysThere = continued.length > 0 || (isExclusive(owner, facts.deleted) && spec.exclusive !== true);
+  const staysThere = continued.length > 0 || (isExclusive(owner) && spec.exclusive !== true);
   if (!staysThere) return undefined;
-  return owner.target.removes ? "another rollout removes the bundle there" : "it belongs to another rollout";
+  return owner.run.target.removes ? "another rollout removes the bundle there" : "it belongs to another rollout";
 }

@@ -8,7 +8,7 @@ import { selectorsOverlap } from "../../../shared/render/selector-overlap.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import { type BundleFacts, runOfFile } from "../facts/bundle-facts.ts";
+import { type BundleFacts, deletedRollouts, newestOfFile } from "../facts/bundle-facts.ts";
 import { completionsOf } from "../facts/history.ts";
 import { comesAfter, withInherited } from "../facts/lineage.ts";
 import type { ProgressMap } from "../model/progress-map.ts";
@@ -34,8 +34,8 @@ export function successionOf(successor: Successor, facts: BundleFacts, fleet: re
   const { rollout, spec, target } = successor;
   const { history, runs } = facts;
   const own = runs.get(history.rollouts.get(rollout)?.newest ?? "")?.run;
-  const deleted = [...facts.deleted]
-    .flatMap((name) => runs.get(history.rollouts.get(name)?.newest ?? "")?.run ?? [])
+  const deleted = deletedRollouts(facts)
+    .flatMap(({ newest }) => runs.get(newest)?.run ?? [])
     .filter((run) => !target.removes && !run.target.removes && run.rollout !== rollout)
     .filter(({ id }) => own === undefined || !comesAfter(own, id));
   const isNew = own === undefined || deleted.some((run) => comesAfter(run, own.id));
@@ -133,10 +133,10 @@ export function withKeptSkips(sites: ProgressMap, last: Run, { target }: Pick<Ru
  * rollouts that have already started in place of the deleted files, with what they inherit.
  */
 export function earlierSuccessors(facts: BundleFacts, fleet: readonly FleetMember[]): Run[] {
-  return facts.current.flatMap(({ run: last }) => {
-    const run = runOfFile(facts, last.rollout) as Run;
-    if (facts.deleted.has(run.rollout)) return [];
-    const hasBegun = facts.history.rollouts.get(run.rollout)?.begunAt !== 0;
+  return facts.current.flatMap(({ run: last, rollout }) => {
+    if (rollout.isDeleted) return [];
+    const run = newestOfFile(rollout, facts);
+    const hasBegun = rollout.begunAt !== 0;
     const found = successionOf(run, hasBegun ? facts : withoutRollout(facts, run.rollout), fleet);
     const predecessors = found.predecessors.filter(({ startedAt }) => startedAt < run.startedAt);
     if (predecessors.length === 0) return [];

@@ -6,7 +6,7 @@ import { activePin } from "../desired/pin.ts";
 import { waitsAfterRestore } from "../desired/revert-destination.ts";
 import type { Wait } from "../desired/wait.ts";
 import { type Blocker, isOfFleet, isOfMirror, isStop } from "../facts/blockers.ts";
-import { type BundleFacts, type RunFacts, runOfFile } from "../facts/bundle-facts.ts";
+import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import { holdOfBundle, isUpdating, type SiteState } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
@@ -21,9 +21,9 @@ export function standingsOf(
   served: ReadonlyMap<string, ReadonlySet<string>>,
 ): Standing[] {
   const { bundle, history, runs } = facts;
-  return facts.current.map(({ run: { rollout }, blockers }): Standing => {
-    const newest = runOfFile(facts, rollout) as Run;
-    const stables = history.rollouts.get(rollout)?.stables ?? [];
+  return facts.current.map(({ rollout: record, blockers }): Standing => {
+    const { name: rollout, stables } = record;
+    const newest = newestOfFile(record, facts);
     const pauseOf = (id = "") => runs.get(id)?.run.lateSites.pause ?? null;
     const stable = stables.find(({ id }) => pauseOf(id) !== null) ?? stables[0];
     const pause = pauseOf(stable?.id);
@@ -65,8 +65,8 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
   // Such a site is named even if it runs the stable version, because it needs a person.
   if (desired.waits?.reason === "upgrade" || catchUp?.waits?.reason === "upgrade") return { reason: "upgrade" };
   const { rollout } = owner.run;
-  const newest = runOfFile(facts, rollout) as Run;
-  const stable = (stableRunFor(rollout, site, facts) ?? facts.history.rollouts.get(rollout)?.stables[0])?.target;
+  const newest = newestOfFile(owner.rollout, facts);
+  const stable = (stableRunFor(rollout, site, facts) ?? owner.rollout.stables[0])?.target;
   if (item === undefined) {
     const versions = [newest.target, stable ?? newest.target];
     if (newest.target.removes || versions.every((target) => isOutOfScope(member, target))) return null;

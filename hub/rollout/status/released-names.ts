@@ -1,9 +1,12 @@
 /**
- * Released versions of `skerry` refuse reasons that they do not know, so the API shows newer causes
- * as one of the old reasons. The hub itself decides only by the true cause.
+ * Released versions of `skerry` refuse reasons and outcomes that they do not know, so the API shows
+ * newer ones under an old name. This file has these translations.
  */
+
 import type { PauseReason } from "../../common/contract/run-status.ts";
+import type { Wait } from "../desired/wait.ts";
 import type { PauseCause } from "../model/run.ts";
+import { PENDING, type SiteVerdict } from "../model/site-progress.ts";
 
 export function releasedReason(cause: PauseCause): PauseReason {
   switch (cause.kind) {
@@ -32,3 +35,21 @@ export function isForCrashes(why: PauseReason | null | undefined): boolean {
 
 /** The API names this as the successor of a run whose rollout has ended. */
 export const NO_SUCCESSOR = "";
+
+/** Returns the outcome that a site shows while it waits for this reason. */
+export function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
+  switch (reason) {
+    case "pinned":
+      return { outcome: "ineligible", code: "rollback" };
+    case "upgrade":
+      return { outcome: "deferred", code: "assignment", why: "it has waited since the upgrade of the hub" };
+    case "ineligible":
+    case "ahead":
+    case "held":
+    case "deferred":
+    case "offline":
+      return { outcome: reason, code: code ?? null, why };
+    default:
+      return PENDING;
+  }
+}

@@ -55,12 +55,12 @@ function agentProblem({ member, connection }: SiteFacts): readonly Finding[] {
 }
 
 function noRollback({ member, context }: SiteFacts): readonly Finding[] {
-  for (const { target, passed = [], sites } of context.rollbacks) {
+  for (const { target, alsoReverted, sites } of context.rollbacks) {
     const { rollbackTo, why } = sites.get(member.id) ?? {};
     if (rollbackTo !== null) continue;
     // A file that steps back also reverts the versions that it passes, and the site may run one.
     const running = itemOf(member.site, target.bundle)?.digest;
-    const { version } = passed.find((each) => shortenDigest(each.target.digest) === running)?.target ?? target;
+    const { version } = alsoReverted.find((each) => shortenDigest(each.target.digest) === running)?.target ?? target;
     return [{ cause: "no-rollback", bundle: target.bundle, words: why, facts: { version } }];
   }
   return NOTHING;
