@@ -36,6 +36,7 @@ const CHANGES: Record<Release, { underWay: string[]; waiting: string[] }> = {
     waiting: ["s-2 loyalty 1.0.0", "s-2 menu 1.1.0", "s-4 loyalty 1.0.0", "s-4 pos 1.2.0", "s-4 signage 1.2.0"],
   },
   "0.6.0": { underWay: [], waiting: [] },
+  "0.7.0": { underWay: [], waiting: [] },
 };
 
 const undo = new Undo();

@@ -18,6 +18,7 @@ export const OPENED_AT = {
   "0.4.0": "2026-12-26T12:45:30Z",
   "0.5.0": "2026-12-28T04:47:14Z",
   "0.6.0": "2026-12-29T21:54:50Z",
+  "0.7.0": "2026-12-30T22:59:50Z",
 } as const;
 export type Release = keyof typeof OPENED_AT;
 

@@ -156,6 +156,25 @@ const USES: Record<Release, { site: string; uses: readonly string[] }> = {
       ...json("skerry fleet resume --reason x", "skerry rollout revert pos --reason x"),
     ],
   },
+  "0.7.0": {
+    site: "s-1",
+    uses: [
+      ...SINCE_0_2_0.map((use) => use.replace("pos-3", "pos-2").replace("pos@1.2.0", "pos@1.1.0")),
+      ...gets("fleet/export?with=scope", "sites/s-2", "sites/s-4", "bundles/printer", "rollouts/screens"),
+      ...gets("rollouts/printer/runs/printer-2", "rollouts/screens/runs/screens-1/return"),
+      ...json(
+        ...["kiosk", "printer", "screens"].map((name) => `skerry rollout status ${name}`),
+        ...["crashing", "offline", "healthy"].map((state) => `skerry site ls --state ${state}`),
+        "skerry rollout history signage",
+        "skerry bundle show printer@1.1.0",
+        "skerry site show s-4",
+        "skerry network status",
+      ),
+      // `pos` is paused already.
+      ...CHANGES_SINCE_0_2_0.map((command) => command.replace("pause pos", "pause printer")),
+      ...json("skerry fleet resume --reason x", "skerry rollout resume pos --reason x"),
+    ],
+  },
 };
 
 /** Uses a stored fleet as scripts do, and notes what they get. Its clock must stand still. */
@@ -176,7 +195,7 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
       everyMs: 1_000,
     });
 
-  for (const id of ["s-1", site]) await fleet.addCluster(id);
+  for (const id of new Set(["s-1", site])) await fleet.addCluster(id);
   for (const command of [...json("status", "plan", "diff"), "run --print-config"]) await use(atSite(command));
   await fleet.startHub();
   // A hub of 0.1.0 does not tell whether it has read a commit.
@@ -185,8 +204,9 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
   const waitEndsAt = performance.now() + RECONNECT_WAIT_MS;
   for (const what of uses) {
     // The records of these reverts have notified sites. No status there shows the hub's wait.
-    if (["0.4.0", "0.6.0"].includes(release) && what.includes("rollout revert"))
-      await sleep(Math.max(0, waitEndsAt - performance.now()));
+    const isLateRevert = ["0.4.0", "0.6.0"].includes(release) && what.includes("rollout revert");
+    // The run of `printer` in 0.7.0 asks for its approval only after that wait.
+    if (isLateRevert || release === "0.7.0") await sleep(Math.max(0, waitEndsAt - performance.now()));
     await use(what);
   }
   fleet.startAgent(site);
