@@ -1,14 +1,12 @@
 import { createServer } from "node:http";
 import { exhaustMemory } from "./leak.ts";
 import type { Site, Stage } from "./stage.ts";
-import { createToken } from "./token.ts";
 
 /** A guide to the running demo, and an HTTP server to cut the links of a site or let tills crash. */
 export async function startControls(
   stage: Stage,
   { canCrash }: { canCrash: boolean },
 ): Promise<{ help: string; stop(): Promise<void> }> {
-  await stage.fleet.release({ version: "1.1.1", greeting: "nice to see you" });
   const server = createServer((request, response) => {
     if (canCrash && request.method === "POST" && request.url === "/crash") {
       void Promise.all(stage.sites.map(exhaustMemory)).then(
@@ -29,13 +27,8 @@ export async function startControls(
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as { port: number };
-  const help = guideFor(stage, {
-    cuts: `http://127.0.0.1:${port}`,
-    token: createToken(stage.hub, "ada", "admin"),
-    canCrash,
-  });
   return {
-    help,
+    help: guideFor(stage, { cuts: `http://127.0.0.1:${port}`, canCrash }),
     stop: () =>
       new Promise((resolve) => {
         server.closeAllConnections();
@@ -44,10 +37,7 @@ export async function startControls(
   };
 }
 
-function guideFor(
-  { hub, fleet, sites }: Stage,
-  { cuts, token, canCrash }: { cuts: string; token: string; canCrash: boolean },
-): string {
+function guideFor({ hub, sites }: Stage, { cuts, canCrash }: { cuts: string; canCrash: boolean }): string {
   const [first, second = first] = sites as [Site, ...Site[]];
   const { adminToken, caFile, server } = first.cluster;
   const crash = `
@@ -55,14 +45,12 @@ function guideFor(
       curl -X POST ${cuts}/crash
 `;
   return `
-Open the page of the fleet: ${hub.url}/
-Sign in with this token:    ${token}
+Try this, and watch the page at ${hub.url}/
 
-Try this, and watch the page:
-
- 1. Deploy a version with a commit, then open "pos 1.1.1" and see it move through the waves.
-    Pause it, resume it, and revert it when it has completed.
-      cd ${fleet.dir} && sed -i 's/^version: .*/version: 1.1.1/' rollouts/pos.yaml && git commit -qam 'Deploy pos 1.1.1' && git push -q origin HEAD:main
+ 1. Release a change, and see it move through the waves. Then take it back.
+      sed -i 's/hello/nice to see you/' bundles/pos/manifests/till.yaml
+      skerry release pos --watch
+      skerry rollout revert pos --reason "only a test"
 
  2. Cut the network of a site. It goes on without the hub. Then connect it again.
       curl -X POST ${cuts}/cut/${second.id}
@@ -73,7 +61,5 @@ Try this, and watch the page:
       curl -s -X PATCH -H 'authorization: Bearer ${adminToken}' -H 'content-type: application/merge-patch+json' -d '{"data":{"greeting":"edited by hand"}}' ${caFile === null ? "" : `--cacert ${caFile} `}${server}/api/v1/namespaces/shop/configmaps/till
 
  4. See who runs which version, and who signed it: ${hub.url}/bundles/pos
-${canCrash ? crash : ""}
-Ctrl-C stops the demo and removes all its files.
-`;
+${canCrash ? crash : ""}`;
 }

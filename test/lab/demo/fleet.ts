@@ -69,8 +69,10 @@ export async function makeFleet(options: {
   rollout: string;
   /** Default: only the one for `pos`. */
   delegations?: readonly Delegation[];
+  /** Gets each command of `skerry`, and each deployment. */
+  onCommand?(command: string): void;
 }): Promise<Fleet> {
-  const { dir, bare, url, hubUrl, hubCa = "", skerry } = options;
+  const { dir, bare, url, hubUrl, hubCa = "", skerry, onCommand } = options;
   const keys = join(dir, "..", "keys");
   mkdirSync(keys, { recursive: true });
   for (const key of ["root", "site", "assign", "pos", "stranger"]) {
@@ -78,7 +80,10 @@ export async function makeFleet(options: {
   }
   await execute("git", ["clone", "--quiet", url, dir]);
   const git = async (...args: string[]) => (await execute("git", ["-C", dir, ...args])).stdout.trim();
-  const run = (...args: string[]) => execute(process.execPath, [skerry, ...args], { cwd: dir });
+  const run = (...args: string[]) => {
+    onCommand?.(["skerry", ...args].join(" ").replaceAll(keys, "../keys"));
+    return execute(process.execPath, [skerry, ...args], { cwd: dir });
+  };
   const put = (path: string, text: string) => {
     mkdirSync(join(dir, path, ".."), { recursive: true });
     writeFileSync(join(dir, path), text);
@@ -142,6 +147,7 @@ export async function makeFleet(options: {
     },
     deploy: async (version) => {
       put("rollouts/pos.yaml", options.rollout.replace("VERSION", version));
+      onCommand?.(`git commit -m "Deploy pos ${version}" rollouts/pos.yaml && git push`);
       await commit(`Deploy pos ${version}`);
     },
   };

@@ -1,17 +1,24 @@
 /**
  * `npm run demo`: a fleet on this machine. Plays the first two parts of the story, and keeps
  * running. With `--exit` it plays all parts, and the exit code is 0 if all succeed. Options:
- * `--sites N` (3 to 12), `--k8s real`, `--kubernetes oldest|newest`.
+ * `--sites N` (3 to 12 real agents, or 100 to 2,000 simulated sites that get into trouble),
+ * `--k8s real`, `--kubernetes oldest|newest`.
  */
+import { cpSync } from "node:fs";
+import { join } from "node:path";
 import { formatError } from "../../../shared/errors.ts";
 import { parseOptions } from "../../support/parse-options.ts";
 import { closeWith } from "../../support/run-vitest.ts";
 import { labClusters, realClusters } from "./clusters.ts";
 import { startControls } from "./controls.ts";
 import { leak } from "./leak.ts";
-import { type Stage, setStage } from "./stage.ts";
-import { type Part, ROLLOUT, STORY } from "./story.ts";
+import { shopAt } from "./shops.ts";
+import { simulatedFleet } from "./simulated-fleet.ts";
+import { setStage } from "./stage.ts";
+import { check, type Part, ROLLOUT, STORY } from "./story.ts";
+import { badVersion, playPast, TROUBLE_GUIDE } from "./trouble.ts";
 import { Undo } from "./undo.ts";
+import { admitVisitor, type Visitor } from "./visitor.ts";
 
 const { values } = parseOptions({
   options: {
@@ -24,65 +31,103 @@ const { values } = parseOptions({
 
 const real = values.k8s === "real";
 const siteCount = Number(values.sites ?? (real ? 3 : 6));
-if (!Number.isInteger(siteCount) || siteCount < 3 || siteCount > 12) fail("--sites must be 3 to 12");
+const isSimulated = siteCount >= 100 && siteCount <= 2_000;
+if (!Number.isInteger(siteCount) || !(isSimulated || (siteCount >= 3 && siteCount <= 12)))
+  fail("--sites must be 3 to 12 for real agents, or 100 to 2000 for simulated sites");
 if (values.k8s !== "lab" && !real) fail("--k8s must be lab or real");
+if (real && isSimulated) fail("--k8s real works with at most 12 sites");
 if (!/^(?:prebuilt|oldest|newest)$/.test(values.kubernetes)) fail("--kubernetes must be prebuilt, oldest or newest");
 process.env["SKERRY_KUBERNETES"] = values.kubernetes;
 
-/** With these labels, the hub shows the sites on its map. Even ones are in the region `north`. */
-const TOWNS = [
-  { lat: "54.32", lon: "10.13" },
-  { lat: "48.14", lon: "11.58" },
-  { lat: "53.55", lon: "9.99" },
-  { lat: "48.78", lon: "9.18" },
-  { lat: "52.52", lon: "13.40" },
-  { lat: "50.11", lon: "8.68" },
-];
-
-const say = (text: string) => process.stdout.write(`   ${text}\n`);
+const write = (text: string) => void process.stdout.write(text);
+const say = (text: string) => write(`   ${text}\n`);
 const undo = new Undo();
 let leaving = false;
 process.once("SIGINT", () => void leave(0));
 process.once("SIGTERM", () => void leave(0));
 
 try {
-  process.stdout.write(
-    `Skerry demo: ${siteCount} sites with ${real ? "real" : "simulated"} Kubernetes API servers, all on 127.0.0.1\n\n`,
-  );
-  const clusters = await (real ? realClusters : labClusters)(siteCount, undo);
-  const stage = await setStage({ clusters, rollout: ROLLOUT, say, undo });
-  for (const [index, site] of stage.sites.entries()) Object.assign(site.labels, TOWNS[index % TOWNS.length]);
-  const parts = values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2);
-  let passed = 0;
-  for (const [index, part] of parts.entries()) {
-    if (!(await playOne(index + 1, part, stage))) break;
-    passed += 1;
-  }
-  if (values.exit || passed < parts.length) {
-    closeWith({ passed, failed: passed < parts.length ? 1 : 0, skipped: Math.max(0, parts.length - passed - 1) });
-    if (passed < parts.length) say(`the logs are in ${stage.dir} until this program ends`);
-    await leave(process.exitCode === 0 ? 0 : 1);
-  }
-  const controls = await startControls(stage, { canCrash: !real });
-  undo.add(controls.stop);
-  process.stdout.write(controls.help);
+  await (isSimulated ? showSimulatedSites() : showRealAgents());
 } catch (error) {
   // The clean-up makes all pending checks fail.
   if (!leaving) process.stderr.write(`${formatError(error)}\n`);
   await leave(1);
 }
 
-async function playOne(number: number, part: Part, stage: Stage): Promise<boolean> {
+async function showRealAgents(): Promise<void> {
+  write(
+    `Skerry demo: ${siteCount} sites with ${real ? "real" : "simulated"} Kubernetes API servers, all on 127.0.0.1\n\n`,
+  );
+  const stage = await setStage({
+    clusters: await (real ? realClusters : labClusters)(siteCount, undo),
+    // A visitor needs some time to see each wave.
+    rollout: values.exit ? ROLLOUT : ROLLOUT.replaceAll(/soak: \d+s/g, "soak: 8s"),
+    labelsOf: (index) => shopAt(index).labels,
+    say,
+    onCommand: (command) => say(`$ ${command}`),
+    undo,
+  });
+  const sites = (await stage.hub.view()).sites;
+  check(
+    sites.every(({ labels }) => "lat" in labels),
+    "each site has a place on the map",
+  );
+  cpSync(stage.fleet.keys, join(stage.dir, "config/skerry/fleets/demo/keys"), { recursive: true });
+  const visitor = admitVisitor(stage.dir, stage.hub);
+  await play(values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2), stage, visitor);
+  const controls = await startControls(stage, { canCrash: !real });
+  undo.add(controls.stop);
+  handOver(controls.help, `${visitor.shellLine}; cd ${stage.fleet.dir}`);
+}
+
+async function showSimulatedSites(): Promise<void> {
+  write(`Skerry demo: a real hub and ${siteCount} simulated sites, all on 127.0.0.1\n\n`);
+  const fleet = await simulatedFleet(siteCount, undo);
+  await playPast(fleet, say);
+  const visitor = admitVisitor(fleet.dir, fleet.hub);
+  await play([badVersion], fleet, visitor);
+  handOver(TROUBLE_GUIDE, visitor.shellLine);
+}
+
+/** Ends the program after a failure, and with `--exit`. */
+async function play<On extends { dir: string }>(
+  parts: readonly Part<On>[],
+  stage: On,
+  visitor: Visitor,
+): Promise<void> {
+  write(visitor.invitation);
+  let passed = 0;
+  for (const [index, part] of parts.entries()) {
+    if (!(await playOne(index + 1, part, stage))) break;
+    passed += 1;
+  }
+  if (passed === parts.length) write(await visitor.show("fleet", "status"));
+  if (passed === parts.length && !values.exit) return;
+  closeWith({ passed, failed: passed < parts.length ? 1 : 0, skipped: Math.max(0, parts.length - passed - 1) });
+  if (passed < parts.length) say(`the logs are in ${stage.dir} until this program ends`);
+  await leave(process.exitCode === 0 ? 0 : 1);
+}
+
+async function playOne<On>(number: number, part: Part<On>, stage: On): Promise<boolean> {
   const start = performance.now();
-  process.stdout.write(`\n${number}. ${part.title}\n`);
+  write(`\n${number}. ${part.title}\n`);
   try {
     await part.play(stage, say);
-    process.stdout.write(`   ok, ${((performance.now() - start) / 1000).toFixed(1)} s\n`);
+    say(`ok, ${((performance.now() - start) / 1000).toFixed(1)} s`);
     return true;
   } catch (error) {
-    process.stdout.write(`   FAILED: ${error instanceof Error ? error.message : String(error)}\n`);
+    say(`FAILED: ${error instanceof Error ? error.message : String(error)}`);
     return false;
   }
+}
+
+function handOver(guide: string, shellLine: string): void {
+  write(`${guide}
+Ctrl-C stops the demo and removes all its files.
+To use skerry on this fleet, paste this line into another terminal:
+
+  ${shellLine}
+`);
 }
 
 async function leave(code: number): Promise<never> {

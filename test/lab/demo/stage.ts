@@ -69,7 +69,11 @@ export interface StageOptions {
   rollout: string;
   /** Default: only the one for `pos`. */
   delegations?: readonly Delegation[];
+  /** Returns further labels for the record of a site. */
+  labelsOf?(index: number): Record<string, string>;
   say(words: string): void;
+  /** Gets each command that the operator types. */
+  onCommand?(command: string): void;
   undo: Undo;
 }
 
@@ -100,6 +104,7 @@ export async function setStage(options: StageOptions): Promise<Stage> {
     skerry: join(programs, "skerry.js"),
     rollout,
     ...(options.delegations && { delegations: options.delegations }),
+    ...(options.onCommand && { onCommand: options.onCommand }),
   });
   say(`fleet repository with a signed root: ${gitUrl}`);
   const hub = makeHub({
@@ -120,6 +125,7 @@ export async function setStage(options: StageOptions): Promise<Stage> {
   const newSite = async (cluster: Cluster) => {
     const place = { dir, index: sites.length, cluster, gitPort, mqttPort, fleet, syncedFile };
     const site = await makeSite({ programs: agentPrograms, ...place });
+    Object.assign(site.labels, options.labelsOf?.(sites.length));
     undo.add(() => site.stop());
     sites.push(site);
     return site;

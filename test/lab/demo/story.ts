@@ -5,9 +5,9 @@ import { ask } from "./cluster.ts";
 import { lastRun, type Site, type Stage, siteOf, until } from "./stage.ts";
 
 /** One part of the demo. It throws if a check fails. */
-export interface Part {
+export interface Part<On = Stage> {
   title: string;
-  play(stage: Stage, say: (text: string) => void): Promise<void>;
+  play(stage: On, say: (text: string) => void): Promise<void>;
 }
 
 /** The rollout file. A deployment replaces `VERSION`. */

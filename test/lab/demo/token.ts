@@ -3,7 +3,11 @@ import { join } from "node:path";
 import type { Hub } from "./stage.ts";
 
 /** Creates a person with these roles, and returns the token. */
-export function createToken({ programs, configFile }: Hub, name: string, roles: string): string {
+export function createToken(
+  { programs, configFile }: Pick<Hub, "programs" | "configFile">,
+  name: string,
+  roles: string,
+): string {
   const args = ["token", "create", "--config", configFile, "--name", name, "--role", roles];
   const program = join(programs, "skerry-hub.js");
   return execFileSync(process.execPath, [program, ...args], { encoding: "utf8", stdio: "pipe" }).trim();

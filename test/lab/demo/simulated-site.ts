@@ -1,0 +1,151 @@
+import type { Link } from "../../../agent/hub-link/link.ts";
+import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { NewEvent } from "../../../shared/messages/event.ts";
+import type { SiteFacts } from "../../../shared/messages/facts.ts";
+import { parseTopic, type TopicKind } from "../../../shared/messages/protocol.ts";
+import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import type { Clock } from "../../../shared/ports.ts";
+import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import { VERSION } from "../../../shared/version.ts";
+import { keyOf } from "../../faults/hub-site.ts";
+import { FakeSite, FLEET } from "../../hub/engine/fake-site.ts";
+
+const REPORT_EVERY_MS = 30_000;
+const VERIFY_MS = 3_000;
+const FAILURE = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/till";
+
+interface Options {
+  id: string;
+  root: TrustedRoot;
+  clock: Clock;
+  /** How long the site needs to apply a version. */
+  applyMs: number;
+}
+
+/**
+ * A site without a cluster, on a real connection to the hub. The agent's own code decides what it
+ * starts, commits and rolls back, and the demo decides what is healthy.
+ */
+export class SimulatedSite extends FakeSite {
+  /** For each bundle that is not healthy, what the site says about it. */
+  readonly unhealthy = new Map<string, string>();
+  /** In percent. */
+  diskFree = 50;
+  readonly #options: Options;
+  readonly #connection: { link: Link | null };
+  #timer: NodeJS.Timeout | undefined;
+  #reported: readonly ReportItem[] = [];
+  #events = 0;
+
+  constructor(options: Options) {
+    const connection: { link: Link | null } = { link: null };
+    super({
+      ...options,
+      key: keyOf(options.id),
+      // The next connection begins with a full report, so a lost message does no harm.
+      send: async ({ topic, frame }) => connection.link?.publish(parseTopic(topic).kind, frame).catch(() => {}),
+    });
+    this.#options = options;
+    this.#connection = connection;
+  }
+
+  connect(url: string): void {
+    const { boot, id } = this;
+    this.#connection.link = mqttLink(
+      {
+        url,
+        fleet: FLEET,
+        site: id,
+        clock: this.#options.clock,
+        random: Math.random,
+        will: this.frame("presence", { online: false, boot }),
+        keepaliveSeconds: 60,
+        backoff: { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 },
+      },
+      {
+        onConnect: () => void this.#greet(),
+        onDisconnect: () => {},
+        onMessage: (_kind, frame, topic) => this.#receive(topic, frame),
+      },
+    );
+  }
+
+  async disconnect(): Promise<void> {
+    clearTimeout(this.#timer);
+    await this.#connection.link?.close();
+    this.#connection.link = null;
+  }
+
+  override hello(): Promise<void> {
+    const { report = 0, event = 0 } = this.acks.at(-1) ?? {};
+    return super.hello({ agent: VERSION, report, event });
+  }
+
+  override async say(kind: TopicKind, body: object): Promise<void> {
+    if (kind !== "up/report") return super.say(kind, body);
+    const { items } = body as Report;
+    const at = formatTimestamp(this.#options.clock.now());
+    const events = items
+      .flatMap((item) =>
+        eventsOf(
+          this.#reported.find(({ bundle }) => bundle === item.bundle),
+          item,
+        ),
+      )
+      .map((event) => ({ ...event, at, number: (this.#events += 1) }));
+    this.#reported = items;
+    if (events.length > 0) await this.event(...events);
+    await super.say(kind, { ...body, items: items.map((item) => this.#withHealth(item)), facts: this.#facts() });
+  }
+
+  async #greet(): Promise<void> {
+    await this.say("presence", { online: true, boot: this.boot });
+    await this.hello();
+    this.#step();
+  }
+
+  #receive(topic: string, frame: Uint8Array): void {
+    const isAssignment = topic.endsWith("/down/assign");
+    if (isAssignment) [this.applies, this.verifies] = [true, true];
+    this.hear(topic, frame);
+    if (isAssignment) this.#step();
+  }
+
+  /** Reports, and then takes the next step of an update: to verifying, or to its end. */
+  #step(): void {
+    clearTimeout(this.#timer);
+    if (this.#connection.link === null) return;
+    void this.report();
+    const delay = this.applies ? this.#options.applyMs : this.verifies ? VERIFY_MS : REPORT_EVERY_MS;
+    this.#timer = setTimeout(() => {
+      if (this.applies) this.applies = false;
+      else this.verifies = false;
+      this.#step();
+    }, delay);
+  }
+
+  #withHealth(item: ReportItem): ReportItem {
+    const waitingOn = this.unhealthy.get(item.bundle);
+    if (waitingOn === undefined) return item;
+    return { ...item, waitingOn, healthyFor: 0, objects: { total: 1, healthy: 0, drifted: 0 } };
+  }
+
+  #facts(): SiteFacts {
+    const { id, diskFree } = this;
+    const system = { os: "Debian GNU/Linux 12 (bookworm)", kernel: "6.1.0-40-amd64", architecture: "amd64" };
+    return { nodes: [{ name: `${id}-node`, kubernetes: "v1.34.3+k3s1", ...system, diskFree }] };
+  }
+}
+
+/** Returns the events that an agent writes between two reports of a bundle. */
+function eventsOf(before: ReportItem | undefined, item: ReportItem): Omit<NewEvent, "at">[] {
+  const { bundle, digest, state, failed } = item;
+  const events: Omit<NewEvent, "at">[] = [];
+  if (failed !== undefined && failed.digest !== before?.failed?.digest)
+    events.push({ kind: "reverting", bundle, digest: failed.digest, code: failed.code, words: FAILURE });
+  const hasChanged = state !== before?.state || digest !== before.digest;
+  if (hasChanged && (state === "applying" || state === "committed" || state === "reverted"))
+    events.push({ kind: state, bundle, digest });
+  return events;
+}
