@@ -27,7 +27,7 @@ export function endsSeenByClient({ findings, batches, shown }: Seen, now: number
     ...endingCertificate("proxy", shown, now).filter((finding) => !isOfHub(finding)),
     ...open
       .filter(({ until }) => Date.parse(until) - now < SOON_MS)
-      .map(({ name, until }): Finding => ({ cause: "join-files-end", facts: { batch: name, until } })),
+      .map(({ name, until }): Finding => ({ cause: "join-files-end", part: name, facts: { until } })),
   ];
 }
 
@@ -51,8 +51,8 @@ export function endingOf(view: FindingView, now: string): EndingSoon | null {
     case "old-backup":
       return { what: "newest backup of the hub", until: finding.since ?? now, fix: BACK_UP };
     case "join-files-end": {
-      const { batch, until } = finding.facts;
-      return { what: `join files of ${batch}`, until, fix: "create new ones if machines still have to join" };
+      const fix = "create new ones if machines still have to join";
+      return { what: `join files of ${finding.part}`, until: finding.facts.until, fix };
     }
     default:
       return null;

@@ -39,12 +39,12 @@ async function sitesIn(command: string): Promise<string[]> {
 
 test("which sites run what?", async () => {
   expect(await answer("site ls")).toEqual([
-    "SITE  CONDITION           BUNDLES             WHY NOT",
-    "s-1   healthy             pos 1.1.0           -",
-    `s-2   failed,rolled-back  pos 1.0.0 -> 1.1.0  failed with 1.1.0: ${FAILURE}`,
-    "s-3   healthy             pos 1.1.0           -",
-    `s-4   offline             pos 1.0.0           ${WAITS}`,
-    `s-5   healthy             pos 1.0.0           ${WAITS}`,
+    "SITE  STATE        BUNDLES             DETAILS",
+    "s-1   healthy      pos 1.1.0           -",
+    `s-2   rolled back  pos 1.0.0 -> 1.1.0  failed with 1.1.0: ${FAILURE}`,
+    "s-3   healthy      pos 1.1.0           -",
+    `s-4   offline      pos 1.0.0           has been offline since 09:00; ${WAITS}`,
+    `s-5   healthy      pos 1.0.0           ${WAITS}`,
   ]);
   expect(await sitesIn("site ls --selector region=south,ring!=lab")).toEqual(["s-4", "s-5"]);
   expect(await sitesIn("site ls --version 1.1.0")).toEqual(["s-1", "s-3"]);
@@ -52,7 +52,7 @@ test("which sites run what?", async () => {
   expect((await answer("site ls -o wide"))[1]).toMatch(/^s-1 +healthy +online .* region=north,ring=lab +pos 1\.1\.0/);
   expect(await fleet.skerry("site", "ls", "--state", "sick")).toMatchObject({
     code: 2,
-    err: [expect.stringMatching(/^usage: --state sick is not a condition; use retired, failed/)],
+    err: [expect.stringMatching(/^usage: --state sick is not a state; use retired, offline/)],
   });
 });
 
@@ -60,15 +60,16 @@ test("why does s-2 not update?", async () => {
   expect(await answer("site show s-2")).toEqual([
     "site            s-2",
     "labels          region=north,ring=shop",
-    "condition       failed,rolled-back",
-    "connection      online, last heard 2026-11-02T09:01:00Z",
+    "state           rolled back",
+    "to do           Release a fix, or repair the site and run `skerry site retry s-2 --reason TEXT`.",
+    "connection      online, last heard 09:01",
     "agent           0.2.0",
     "site record     1, for the bundles pos*",
     "",
-    "bundle          pos 1.0.0 -> 1.1.0, reverted since 2026-11-02T09:00:33Z",
-    `  why not       failed with 1.1.0: ${FAILURE}`,
+    "bundle          pos 1.0.0, rolled back since 09:00; should run 1.1.0",
+    `  status        failed with 1.1.0: ${FAILURE}`,
     "  objects       1 of 1 healthy, 0 changed by others",
-    `  last failure  2026-11-02T09:01:00Z with 1.1.0: unhealthy: ${FAILURE}`,
+    `  last failure  09:01 with 1.1.0: unhealthy: ${FAILURE}`,
     "",
     "objects:",
     "  Deployment shop/till   healthy: spec.replicas is 1, by kubectl; it is put back",
@@ -106,7 +107,13 @@ test("a list for my boss", async () => {
   const csv = (await answer("site ls -o csv")).join("\r\n");
   const rows: Record<string, string>[] = parse(csv, { columns: true });
   expect(rows).toHaveLength(5);
-  expect(rows[3]).toMatchObject({ site: "s-4", condition: "offline", region: "south", pos: "1.0.0", "why not": WAITS });
+  expect(rows[3]).toMatchObject({
+    site: "s-4",
+    condition: "offline",
+    region: "south",
+    pos: "1.0.0",
+    "why not": `has been offline since 2026-11-02 09:00 UTC; ${WAITS}`,
+  });
   const json = JSON.parse((await answer("site ls -o json")).join("\n"));
   expect(parseYaml((await answer("site ls -o yaml")).join("\n"))).toEqual(json);
 });
@@ -141,6 +148,11 @@ test("what would 1.0.0 change?", async () => {
 test("which shops fail?", async () => {
   expect(await sitesIn("site ls --state failed,unhealthy")).toEqual(["s-2"]);
   expect(await sitesIn("site ls --state crashing,offline")).toEqual(["s-4"]);
+  expect(await sitesIn("site ls --state rolled-back")).toEqual(["s-2"]);
+  expect((await fleet.skerry("site", "ls", "--state", "rolled back")).out).toHaveLength(2);
+  expect(await sitesIn("site ls --cause rolled-back,offline")).toEqual(["s-2", "s-4"]);
+  expect(await sitesIn("site ls --offline-for 1s")).toEqual(["s-4"]);
+  expect(await sitesIn("site ls --offline-for 7d")).toEqual([]);
 });
 
 test("where is 1.0.0 still?", async () => {
@@ -185,7 +197,7 @@ test("stop everything", async () => {
     "paused: pos-2",
     "new rollouts start paused, until `skerry fleet resume`",
   ]);
-  expect(await answer("fleet status")).toContain("paused  all rollouts, by bob (by the hub's token): tills");
+  expect(await answer("fleet status")).toContain("    All rollouts were paused by bob (by the hub's token): tills");
   expect(await answer("fleet resume --reason done --who ada")).toEqual(["resumed: pos-2"]);
   expect(await fleet.skerry("fleet", "resume", "--reason", "again", "--who", "ada")).toMatchObject({
     code: 1,
@@ -212,7 +224,9 @@ test("plan a freeze, and cancel it", async () => {
   const plan = "fleet pause --from 2026-12-20 --until 2027-01-04T06:00+01:00 --reason holidays --who bob";
   const freeze = "from 2026-12-20T00:00:00Z until 2027-01-04T05:00:00Z, by bob (by the hub's token): holidays";
   expect(await answer(plan)).toEqual([`freeze ${freeze}`]);
-  expect(await answer("fleet status")).toContain(`freeze  ${freeze}`);
+  expect(await answer("fleet status")).toContain(
+    "    From 20 Dec 00:00 until 4 Jan 05:00, by bob (by the hub's token): holidays",
+  );
   expect(await answer("fleet resume --freeze 2026-12-24 --reason moved --who bob")).toEqual([
     `cancelled the freeze ${freeze}`,
   ]);
@@ -221,7 +235,7 @@ test("plan a freeze, and cancel it", async () => {
 
 test("a freeze from now on needs no person, and outlasts the pause of an incident", async () => {
   expect((await answer("fleet pause --until 2h --reason sale --who bob"))[0]).toBe("paused: pos-2");
-  expect((await answer("fleet status")).join()).not.toContain("is paused");
+  expect((await answer("fleet status")).join()).not.toContain("1.1.0 is paused");
   await answer("fleet pause --reason tills --who ada");
   expect((await answer("fleet resume --reason done --who ada"))[0]).toMatch(/^the fleet stays paused by bob .*: sale$/);
   expect(await answer("fleet resume --reason early --who ada")).toEqual([
@@ -247,7 +261,9 @@ test("in a terminal, resume asks before it ends a freeze, and only then", async 
       ],
     });
   }
-  expect(await answer("fleet status")).toContainEqual(expect.stringMatching(/^paused .*: inventory$/));
+  expect(await answer("fleet status")).toContainEqual(
+    expect.stringMatching(/^ +All rollouts were paused .*: inventory$/),
+  );
   expect((await resume("counted", "y")).out).toEqual([
     "resumed: pos-2",
     expect.stringMatching(/^cancelled .*: inventory$/),
@@ -287,42 +303,29 @@ test("hold a site, and see which ones are held", async () => {
     "s-5: begins no update until it is released; an update that has begun goes on",
   ]);
   const sites = await answer("site ls");
-  expect(sites.at(-1)).toBe(
-    `s-5   healthy,held        pos 1.0.0           is held, and gets 1.1.0 after that: ${held}`,
-  );
+  expect(sites.at(-1)).toBe(`s-5   healthy      pos 1.0.0           is held, and gets 1.1.0 after that: ${held}`);
   const status = await answer("fleet status");
-  expect(status.join("\n")).toMatch(/held from the hub\n +s-5: updates are held: stocktaking /);
+  expect(status.join("\n")).toMatch(/held from the hub .*: s-5\n +stocktaking /);
   expect(await answer("site release s-5 --reason done --who bob")).toEqual(["s-5: may begin updates again"]);
   expect((await answer("fleet status")).join()).not.toContain("held");
 });
 
 test("what needs me, and is anything about to run out?", async () => {
   const lines = await answer("fleet status");
-  expect(lines.slice(0, -3)).toEqual([
-    "No site is unhealthy, and 1 of 5 sites is offline.",
+  expect(lines).toEqual([
+    "shops: 1 thing needs you.",
+    "5 sites: 3 healthy, 1 offline, 1 rolled back",
     "",
-    "needs you:",
-    "  1 site rolled back after a failed update",
-    `    s-2: pos failed with 1.1.0: ${FAILURE}`,
-    "    To see each site, run `skerry site ls --state failed`.",
+    "! 1 site has rolled back from pos 1.1.0 to 1.0.0 (since 09:00): s-2",
+    `    ${FAILURE}`,
+    "    Release a fix, or repair the site and run `skerry site retry s-2 --reason TEXT`.",
+    "· The join files of autumn end on 12 Nov at 00:00",
+    "    Create new ones if machines still have to join.",
     "",
-    "fleet  shops, root 1, 2026-11-02T09:01:00Z",
-    "hub    database ok: the hub's last write has succeeded",
-    "       repository ok: the hub read commit 7d2e5b400 of main at 2026-11-02T09:00:20Z",
-    "       broker ok: the hub has received messages of sites",
-    "       mirror ok: sites can download the versions of all rollouts",
-    "       root ok: root 1 follows from the pinned one",
-    '       key ok: root 1 names the assign key as "assign"',
-    "sites  5: 1 rolled back, 1 offline, 3 healthy",
-    "pos    1.0.0 on 3, 1.1.0 on 2",
+    "ROLLOUT  VERSION  UPDATED  STATE",
+    expect.stringMatching(/^pos {6}1\.1\.0 {4}2 of 5 {3}wave north \(2 of 3\); next wave at 09:1\d at the earliest$/),
     "",
-    "ROLLOUT  VERSION  PHASE    SITES   STABLE  CANDIDATE  STATUS",
-    `pos      1.1.0    rolling  2 of 5  1.0.0   1.1.0      ${SOAKING}.`,
-  ]);
-  expect(lines.slice(-3)).toEqual([
-    "",
-    "ends soon:",
-    "  join files of autumn  2026-11-12T00:00:00Z: create new ones if machines still have to join",
+    "The hub works, and read main 40 s ago.",
   ]);
   const status = JSON.parse((await answer("fleet status -o json")).join("\n"));
   expect(status).toMatchObject({

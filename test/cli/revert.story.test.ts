@@ -47,7 +47,7 @@ test("a site that may not go back needs a person, until a fix has reached it", a
   await lab.pass(8);
   await revert();
   await lab.pass(8);
-  const needsYou = /1 site with a reverted version, and no way back\s+s-6/;
+  const needsYou = /✗ 1 site cannot roll back from pos 1.2.0, which was reverted: s-6/;
   expect(await text("fleet", "status")).toMatch(needsYou);
   expect(await row("s-6")).toMatch(
     /failed .* cannot roll back from pos [\d.]+, because it did not run pos before; release a fix$/,

@@ -16,7 +16,7 @@ test("a conflict with another bundle ends a watch with 1 and needs a person, unt
 
   expect(await skerry("rollout", "watch", "pos")).toMatchObject({ code: 1 });
   expect((await skerry("fleet", "status")).out.join("\n")).toMatch(
-    /needs you:\n +pos 1\.0\.0 conflicts with another bundle\n.*s-1.*\n.*s-1: pos: refused 1\.0\.0.*\n.*The run then goes on by itself/,
+    /✗ pos 1\.0\.0 conflicts with another bundle.*\n.*s-1.*\n.*: s-1\n.*belongs to another bundle\n.*The run then goes on by itself/,
   );
 
   site.conflict = null;

@@ -366,13 +366,13 @@ test("the commands name the stable version, the candidate, and a site that is be
   hub.show(lab.hub.read());
   const printed = async (command: string): Promise<string> => (await skerryOf(...command.split(" "))).out.join("\n");
   const message = "runs pos 1.0.0 instead of 1.1.0, because it waits for the candidate 1.2.0, which is stopped";
-  expect(await printed("fleet status")).toContain(`1 site behind in rollout pos\n    s-4: ${message}`);
+  expect(await printed("fleet status")).toContain(`1 site is behind in rollout pos\n    s-4: ${message}`);
   expect(JSON.parse(await printed("fleet status -o json"))).toMatchObject({
     behind: [{ reason: "aborted", sites: ["s-4"] }],
     rollouts: [{ stable: { version: "1.1.0" }, candidate: { version: "1.2.0" }, behind: 1 }],
   });
   expect(await printed("site ls")).toContain(message);
-  expect(await printed("site show s-4")).toMatch(new RegExp(`behind +${message}\n +Release a fix`));
+  expect(await printed("site show s-4")).toMatch(new RegExp(`to do +Release a fix[^]*status +${message}`));
   expect(await printed("rollout ls")).toMatch(/STABLE +CANDIDATE.*\n.* aborted +1\.1\.0 +1\.2\.0 /);
   expect(await printed("rollout status pos")).toContain("stable 1.1.0, candidate 1.2.0 (stopped), 1 site behind");
 });

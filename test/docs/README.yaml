@@ -8,6 +8,7 @@ pages:
   rollout: Which sites get a version, and in which order.
   rollout-rules: What the hub gives each site, and what it guarantees.
   hub-rules: How a hub behaves, what it keeps, and its limits.
+  findings: The states of a site, everything that the hub can notice, and the alerts for it.
   agent: The configuration of an agent.
   hub: The configuration of a hub.
   commands: Every command of `skerry`, with examples.

@@ -2,6 +2,7 @@ import * as z from "zod/mini";
 import { apiPage, apiTextsOf } from "./api.ts";
 import { COMMANDS_TITLE, commandsPage } from "./commands.ts";
 import { errorsPage, errorTextsOf } from "./errors.ts";
+import { findingsPage, findingTextsOf } from "./findings.ts";
 import { PAGES, TYPES } from "./pages.ts";
 import { code, markdown, pageOf, readTexts, table, textsOf } from "./reference.ts";
 
@@ -23,6 +24,7 @@ export function referencePages(): Map<string, string> {
   return new Map([
     ["README.md", indexPage()],
     ...PAGES.map((page): [string, string] => [`${page.name}.md`, pageOf(page)]),
+    ["findings.md", findingsPage()],
     ["errors.md", errorsPage()],
     ["commands.md", commandsPage()],
     ["api.md", apiPage()],
@@ -36,6 +38,7 @@ function indexPage(): string {
     ...titles,
     { name: "rollout-rules", of: "The rules of rollouts" },
     { name: "hub-rules", of: "The rules of the hub" },
+    { name: "findings", of: findingTextsOf().title },
     { name: "errors", of: errorTextsOf().title },
     { name: "commands", of: COMMANDS_TITLE },
     { name: "api", of: apiTextsOf().title },

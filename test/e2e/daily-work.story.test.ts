@@ -47,6 +47,9 @@ async function fleet(hubPrograms?: string) {
   return { skerry, scan };
 }
 
+/** These hubs have never made a backup, and that is all that needs a person. */
+const WELL = /\n2 sites: 2 healthy\n\n(! The hub has no backup\n.*\n\n)?ROLLOUT/;
+
 test("a fleet with this hub", async () => {
   const { skerry, scan } = await fleet();
   expect((await skerry("site ls")).out).toMatch(
@@ -57,7 +60,7 @@ test("a fleet with this hub", async () => {
   const shown = (await skerry("site show s-1")).out;
   expect(shown).toMatch(/\nobjects:\n {2}\w+ \S+ +healthy/);
   expect(shown).toMatch(/\n {2}Deployment shop\/till +healthy\n {4}Pod till-\S+ +Running, 1 of 1 ready\n/);
-  expect((await skerry("fleet status")).out).toContain("nothing needs you");
+  expect((await skerry("fleet status")).out).toMatch(WELL);
   expect((await skerry("fleet events --site s-1")).out).toContain("committed");
   expect((await skerry("rollout history pos")).out).toContain("committed it in");
   expect((await skerry("fleet pause --reason x")).err).toMatch(/^sender: the request carries no token/);
@@ -69,16 +72,16 @@ test("a fleet with this hub", async () => {
 
 test("a hub of 0.6.0 is named as too old for what it does not know @long", async () => {
   const { skerry } = await fleet(releasedPrograms("0.6.0", undo));
-  expect((await skerry("site ls --state crashing")).err).toMatch(/^unsupported: .* too old for --state crashing/);
+  expect((await skerry("site ls --state healthy,rolled-back")).out).toMatch(/\ns-1 .*\ns-2 .*\n$/);
   expect((await skerry("bundle remove pos --selector ring=lab")).err).toMatch(/^unsupported: .* a hub of version 0\.7/);
-  expect((await skerry("fleet status")).out).toMatch(/nothing needs you.*Completed: 2 of 2 sites/s);
+  expect((await skerry("fleet status")).out).toMatch(/\n2 sites: 2 healthy\n.*2 of 2 +completed/s);
 });
 
 test("a fleet with a hub of 0.1.0 @long", async () => {
   const { skerry } = await fleet(releasedPrograms("0.1.0", undo));
   expect((await skerry("site ls --version pos@1.0.0")).out).toMatch(/\ns-1 +healthy +pos 1\.0\.0 +-\ns-2 /);
-  expect((await skerry("site show s-1")).out).toMatch(/\nbundle +pos 1\.0\.0, committed since/);
-  expect((await skerry("fleet status")).out).toContain("nothing needs you");
+  expect((await skerry("site show s-1")).out).toMatch(/\nbundle +pos 1\.0\.0, running since/);
+  expect((await skerry("fleet status")).out).toMatch(WELL);
   expect((await skerry("fleet events --site s-1")).out).toContain("committed");
   for (const command of ["rollout history pos", "fleet pause --reason x", "site logs s-1 till"]) {
     expect((await skerry(command)).err).toMatch(

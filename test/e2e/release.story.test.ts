@@ -73,6 +73,7 @@ test("an application in a new namespace is added, relabelled and removed", { tim
   }
   const status = (await skerry("fleet", "status")).split("\n");
   expect(status.filter((line) => line.includes("signage"))).toEqual([
-    expect.stringContaining("signage at 2 sites: v1 Namespace signage is kept"),
+    expect.stringContaining("2 sites keep objects that signage no longer has"),
+    expect.stringContaining("v1 Namespace signage is kept"),
   ]);
 });

@@ -53,10 +53,10 @@ async function expectAllThatWasStored(): Promise<void> {
     ],
   );
   const status = await story.run("skerry fleet status");
-  expect(status).toMatch(/until 2026-12-29T00:00:00Z.*holidays/);
-  expect(status).toMatch(/^ +pos 1\.2\.0 is paused\n.*the receipts are too long/m);
-  expect(status).toMatch(/^ +kiosk 1\.1\.0 is paused\n.*failed/m);
-  expect(status).toMatch(/s-3: stock is suspended until 2026-12-26T16:43:53Z.*another printer/);
+  expect(status).toMatch(/holidays.*\n.*ends by itself on 29 Dec at 00:00/);
+  expect(status).toMatch(/^! pos 1\.2\.0 is paused.*\n.*the receipts are too long/m);
+  expect(status).toMatch(/^✗ kiosk 1\.1\.0 is paused.*\n?.*failed/m);
+  expect(status).toMatch(/s-3: stock is suspended until .*16:43.*another printer/);
   expect(await story.run("skerry site show s-2")).toContain("skerry site retry s-2");
   expect(await story.run("skerry rollout history signage")).toMatch(
     /^signage-3 .*ada: the prices are wrong.*^signage-2 +1\.1\.0, completed.*^signage-1 +1\.0\.0, completed/ms,
@@ -170,7 +170,7 @@ test("from the backup: the revert goes on after a resume, and the freeze still h
   // The hub refuses until it has read the fleet repository.
   await eventually(() => story.run("skerry fleet resume --reason restored"));
   await expectRevertToEnd();
-  expect(await story.run("skerry fleet status")).toMatch(/until 2026-12-29T00:00:00Z.*holidays/);
+  expect(await story.run("skerry fleet status")).toMatch(/holidays.*\n.*ends by itself on 29 Dec at 00:00/);
   expect(await passwords()).toEqual([NEW, OLD, OLD, OLD]);
 
   await story.run("skerry fleet resume --freeze 2026-12-27 --reason early");

@@ -66,7 +66,7 @@ test("a restart stays, and an emergency edit stays until its suspension ends", {
   await expect(skerry("site restart s-1 till")).rejects.toThrow("try again in");
   expect((await stage.hub.events()).filter(({ kind }) => kind === "drift")).toEqual([]);
 
-  expect(await skerry("site suspend s-1 --for 2h")).toMatch(/^s-1: pos is suspended until \S+ by the hub: it hangs/);
+  expect(await skerry("site suspend s-1 --for 2h")).toMatch(/^s-1: pos is suspended until [^;]+? by the hub: it hangs/);
   await edit();
   await site.kill();
   await deploy("1.1.0", "hello");

@@ -1,4 +1,5 @@
 /** Breaks each step between a push and a site, and expects the true cause in the status. */
+
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -8,6 +9,7 @@ import { connect as connectTls, createServer as createTlsServer } from "node:tls
 import { afterEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { alertsConfig } from "../../hub/alerts/config.ts";
+import { dependencyList } from "../../hub/common/contract/dependencies.ts";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
@@ -63,6 +65,11 @@ async function openFleet() {
     clock,
     skerry,
     status: () => skerry("fleet", "status"),
+    /** Has a line with the state of each dependency of the hub, and with the proof of that state. */
+    proofs: async () => {
+      const { dependencies } = dependencyList.parse(JSON.parse(await skerry("fleet", "status", "-o", "json")));
+      return dependencies.map(({ name, state, message }) => `${name} ${state}: ${message}`).join("\n");
+    },
     git: (...args: string[]) => execFileSync("git", ["-C", bare, ...args], { encoding: "utf8" }).trim(),
     push: (branch: string, files: Files) => commitFiles(bare, branch, files, "1.2.0"),
     otherKey: () => ({ assignKey: file("other-key", formatEd25519(keys.stranger)) }),
@@ -197,7 +204,7 @@ const CASES: readonly Case[] = [
       push("main", rolloutOf("1.2.0"));
     },
     after: ({ startSite }) => startSite(),
-    cause: /pos 1.2.0 is paused\n.*s-1 reports: .*kube-system/,
+    cause: /pos 1.2.0 is paused.*s-1.*kube-system/s,
   },
   {
     fault: "the standby has another assign key",
@@ -213,7 +220,11 @@ const CASES: readonly Case[] = [
     fault: "the receiver refuses every alert",
     before: async ({ alertsTo }) => alertsTo((await openServer(500)).url),
     after: ({ clock, status }) =>
-      waitUntil(async () => (clock.jump(ALERT_ROUND_MS), (await status()).includes("receivers failed")), "", SLOWLY),
+      waitUntil(
+        async () => (clock.jump(ALERT_ROUND_MS), (await status()).includes("cannot deliver alerts")),
+        "",
+        SLOWLY,
+      ),
     cause: /cannot deliver alerts.*\n.*webhook does not accept alerts: the server answers 500/,
   },
 ];
@@ -224,7 +235,7 @@ test.each(CASES)("the status names the cause: $fault", async ({ before, after, c
   await after?.(fleet);
   const status = await waitFor(async () => {
     const text = await fleet.status();
-    expect(text.slice(0, text.indexOf("\nfleet "))).toMatch(cause);
+    expect(text).toMatch(cause);
     return text;
   }, SLOWLY);
   expect(status).not.toMatch(/did not become healthy|rolled back/);
@@ -237,18 +248,18 @@ test("each ok says what the hub has seen, and what it has not tried is no fault"
   await fleet.startStandby();
   const commit = fleet.git("rev-parse", "main").slice(0, 9);
   await waitFor(async () => {
-    const status = await fleet.status();
+    const status = await fleet.proofs();
     expect(status).toMatch(new RegExp(`repository ok: the hub read commit ${commit} of main at 20`));
     expect(status).toMatch(/certificate ok: .*the root pins it/);
     expect(status).toContain('key ok: root 1 names the assign key as "assign"');
     expect(status).toMatch(/standby ok: .*root 1 accepts its assign key and its certificate/);
-    expect(status).toContain("broker not tried yet");
+    expect(await fleet.status()).toMatch(/The hub works.* Not tried yet: broker/);
   }, SLOWLY);
   await fleet.startSite();
-  await waitFor(async () => expect(await fleet.status()).toMatch(/nothing needs you.*broker ok/s), SLOWLY);
+  await waitFor(async () => expect(await fleet.proofs()).toContain("broker ok"), SLOWLY);
   await waitFor(async () => {
     fleet.clock.jump(ALERT_ROUND_MS);
-    expect(await fleet.status()).toContain("receivers ok: webhook last accepted an alert at 20");
+    expect(await fleet.proofs()).toContain("receivers ok: webhook last accepted an alert at 20");
   }, SLOWLY);
   expect(receiver.requests).not.toEqual([]);
 });
@@ -256,7 +267,7 @@ test("each ok says what the hub has seen, and what it has not tried is no fault"
 test("a watch says why the hub cannot read the push, and a force push back ends the fault", async () => {
   const fleet = await openFleet();
   await fleet.startLeader();
-  await waitFor(async () => expect(await fleet.status()).toContain("repository ok"), SLOWLY);
+  await waitFor(async () => expect(await fleet.proofs()).toContain("repository ok"), SLOWLY);
   const good = fleet.git("rev-parse", "main");
   fleet.publish(2);
   fleet.push("main", { ...rolloutOf("1.2.0"), ...LARGE_FILE });
@@ -264,7 +275,7 @@ test("a watch says why the hub cannot read the push, and a force push back ends 
   await waitFor(async () => expect(await watch("--version", "1.2.0")).toMatch(/waiting for the hub.*64 MiB/));
   expect(await watch("--commit", fleet.git("rev-parse", "main"))).toMatch(/has not read commit.*64 MiB/);
   fleet.git("update-ref", "refs/heads/main", good);
-  await waitFor(async () => expect(await fleet.status()).toContain("repository ok"), SLOWLY);
+  await waitFor(async () => expect(await fleet.proofs()).toContain("repository ok"), SLOWLY);
 });
 
 test("the certificate is no fault if a load balancer has the one that the root pins", async () => {
@@ -282,7 +293,7 @@ test("the certificate is no fault if a load balancer has the one that the root p
     for (const socket of sockets) socket.destroy();
   });
   await fleet.startLeader(fleet.otherCertificate(port));
-  await waitFor(async () => expect(await fleet.status()).toMatch(/certificate ok: .*of a proxy/), SLOWLY);
+  await waitFor(async () => expect(await fleet.proofs()).toMatch(/certificate ok: .*of a proxy/), SLOWLY);
 });
 
 test("a site that refuses the hub's messages raises an alert, and the version is not blamed", async () => {

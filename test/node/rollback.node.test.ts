@@ -229,7 +229,7 @@ test.concurrent.each([
   await fleet.release(name, "3.0.0", (await version("1.0.0", "process.exit(3)")) + yaml(webhook), { bundle });
   await shop.untilBundle(name, { state: "stuck" });
   await eventually(async () =>
-    expect(await fleet.skerry("fleet", "status")).toMatch(new RegExp(`${name} .*; stuck at 1 site`)),
+    expect(await fleet.skerry("fleet", "status")).toContain(`The rollback of ${name} is stuck at 1 site`),
   );
   await shop.deploy(name, "4.0.0", await version("4.0.0", WEBHOOK_SERVER), { rollout: { prepare: { ready: "100%" } } });
   expect(await web(".spec.containers[0].image")).toContain(":4.0.0@");

@@ -1,4 +1,5 @@
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { FLEET_ROWS, OWN_ALERTS, SITE_ROWS } from "../../common/findings/causes.ts";
 import type { Notification } from "../notification.ts";
 
 /**
@@ -31,11 +32,18 @@ export function alertmanagerAlerts(
   const name = `${kind[0]?.toUpperCase()}${kind.slice(1)}`;
   return [
     {
-      labels: { alertname: `Skerry${name}`, fleet, alert: id, severity: WARNINGS.has(kind) ? "warning" : "critical" },
+      labels: { alertname: `Skerry${name}`, fleet, alert: id, severity: isWarning(kind) ? "warning" : "critical" },
       annotations: { summary: title, description: lines.join("\n") },
       startsAt: since,
       endsAt: endedAt ?? formatTimestamp(now + VALID_MS),
       ...(page !== null && { generatorURL: page }),
     },
   ];
+}
+
+/** An alert with a kind of its own has the severity of its cause. */
+function isWarning(kind: string): boolean {
+  return OWN_ALERTS.has(kind)
+    ? (SITE_ROWS.get(kind) ?? FLEET_ROWS.get(kind))?.severity === "warning"
+    : WARNINGS.has(kind);
 }

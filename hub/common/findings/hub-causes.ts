@@ -71,12 +71,12 @@ export const HUB_CAUSES = {
       next: "Renew it. A pinned certificate needs a new root first.",
     }),
   }),
-  "join-files-end": fleetRow<{ batch: string; until: string }>({
+  /** The part is the name of the batch. */
+  "join-files-end": fleetRow<{ until: string }>({
     severity: "notice",
     label: "join files end",
-    text: ({ facts }, _, now) => ({
-      title: "Join files end soon",
-      lines: [`Those of ${facts.batch} end ${atTime(facts.until, now)}.`],
+    text: ({ part, facts }, _, now) => ({
+      title: `The join files of ${part} end ${atTime(facts.until, now)}`,
       next: "Create new ones if machines still have to join.",
     }),
   }),

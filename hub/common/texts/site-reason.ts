@@ -183,7 +183,7 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   preparing: (facts) => downloads(facts) ?? `checks whether it can run ${facts.version}`,
   notified: (facts) =>
     facts.site.connection === "offline"
-      ? isAway(facts.version, facts.site)
+      ? isAway(facts.version)
       : (downloads(facts) ?? `has not confirmed yet that it should run ${facts.version}`),
   applying: ({ version, bundle: { blocked, waitingOn } }) =>
     `${blocked === undefined ? "installs" : "has not started"} ${version}${detail(waitingOn)}`,
@@ -196,7 +196,7 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   reverted: failed,
   timedOut: ({ version, cause, hasStarted }) =>
     `${hasStarted ? "was not healthy with" : "did not start"} ${version} in time${detail(cause)}`,
-  offline: ({ version, site }) => isAway(version, site),
+  offline: ({ version }) => isAway(version),
   held: isHeld,
   deferred: ({ version, run, cause, isSigned, opensAt, bundle: { blocked } }) =>
     blocked === undefined && !isSigned
@@ -244,7 +244,7 @@ export function reasonByAssignment(bundle: BundleView, site: SiteView): string |
   const name = nameOf(wanted);
   const refusal = hasWantedFailed(bundle) ? last : refused.find((entry) => entry.digest === wanted.digest);
   if (refusal != null) return failedWith(name, causeOf(refusal));
-  if (site.connection === "offline") return isAway(name, site);
+  if (site.connection === "offline") return isAway(name);
   if (hasHold(site, bundle)) return isHeld({ version: name, site, bundle });
   return `has not started ${name}${detail(site.barred ?? waitingOn)}`;
 }
@@ -259,9 +259,8 @@ function notHealthy({ objects }: BundleView): string {
     : `${objects.total - objects.healthy} of ${objects.total} objects are not healthy`;
 }
 
-function isAway(version: string, { lastHeard, offlineSince }: SiteView): string {
-  const absence = lastHeard === null ? SILENCE.never : `has been offline since ${offlineSince ?? lastHeard}`;
-  return `${absence}; gets ${version} when it connects`;
+function isAway(version: string): string {
+  return `gets ${version} when it connects`;
 }
 
 function failedWith(version: string, cause: string | null): string {

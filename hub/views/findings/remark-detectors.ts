@@ -144,9 +144,12 @@ function keptObjects({ member }: SiteFacts): readonly Finding[] {
   );
 }
 
+const FAILURES = ["failed", "failing", "stuck", "rolled-back", "refused"] as const;
 /** A site that is behind for one of these reasons has the cause itself as a finding. */
 const CAUSE_ITSELF: Readonly<Partial<Record<Finding["cause"], readonly Finding["cause"][]>>> = {
-  "behind-failed": ["failed", "failing", "stuck", "rolled-back", "refused"],
+  "behind-failed": FAILURES,
+  "behind-updating": FAILURES,
+  "behind-deferred": FAILURES,
   "behind-no-rollback": ["no-rollback"],
   "behind-held": ["held", "held-empty", "suspended", "cloned"],
   "behind-ahead": ["ahead"],

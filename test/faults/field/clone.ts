@@ -31,7 +31,7 @@ export const clone: FieldStory = {
     });
     const status = await shown("fleet", "status");
     assert.match(status, CURE);
-    assert.match(status, /^sites +1: 1 unhealthy$/m);
+    assert.match(status, /^1 site: 1 unhealthy$/m);
     yield "a copy of the disk runs on a second machine";
 
     await shop.stop();

@@ -22,7 +22,7 @@ export const full: FieldStory = {
       shop.until(`${command} shows ${text}`, async () => text.test(await shop.skerry(...command.split(" "))));
     const recover = async (): Promise<void> => {
       await shop.untilWorking();
-      await shows("fleet status", /nothing needs you.*1 healthy/s);
+      await shows("fleet status", /^[^✗]*1 site: 1 healthy[^✗]*$/);
     };
     await mount(siteDisk);
     await shop.stage.restartHub(async () => {
@@ -32,13 +32,13 @@ export const full: FieldStory = {
     });
     await shop.install();
 
-    const siteIsFull = /needs you:.*shop-1: cannot write to its disk/s;
+    const siteIsFull = /✗ 1 site cannot write to its disk: shop-1/;
     fill(siteDisk);
     await shop.deploy();
     await shows("fleet status", siteIsFull);
     await shop.untilHealed("1.1.0");
-    await shows("site ls -o wide", /shop-1 +failed,unhealthy .*cannot write to its disk/);
-    await shows("site show shop-1", /cause +cannot write to its disk/);
+    await shows("site ls -o wide", /shop-1 +unhealthy .*cannot write to its disk/);
+    await shows("site show shop-1", /problem +cannot write to its disk/);
     yield "a site with a full disk heals drift, and the hub names the disk";
 
     await shop.stop();
@@ -54,7 +54,7 @@ export const full: FieldStory = {
 
     fill(hubDisk);
     await shop.deploy();
-    await shows("fleet status", /needs you:.*The hub cannot write to its database/s);
+    await shows("fleet status", /✗ The hub cannot write to its database/s);
     rmSync(join(hubDisk, "fill"));
     await recover();
     yield "a hub with a full disk says so, and goes on with room";
@@ -65,7 +65,7 @@ export const full: FieldStory = {
     fill(mirror);
     await shop.deploy();
     const mirrorIsFull = "the disk of the mirror is full; sites cannot download pos 1.4.0";
-    await shows("fleet status", new RegExp(`needs you:.*${mirrorIsFull}.*mirror failed.*Paused by hub`, "s"));
+    await shows("fleet status", new RegExp(`✗ The hub's mirror.*${mirrorIsFull}.*1\\.4\\.0 .* paused`, "s"));
     assert.match((await shop.stage.skerry("doctor")).out, new RegExp(`wrong +hub +mirror: ${mirrorIsFull}`));
     const doctor = execute(process.execPath, [HUB, "doctor"], { cwd: shop.stage.dir });
     await assert.rejects(doctor, { code: 1, stdout: new RegExp(`wrong +mirror +${mirrorIsFull}`) });
@@ -77,13 +77,13 @@ export const full: FieldStory = {
     const repository = join(shop.stage.dir, "served/fleet.git");
     renameSync(repository, `${repository}.away`);
     await shop.stage.restartHub();
-    await shows("fleet status", /needs you:.*The hub cannot read the fleet repository/s);
+    await shows("fleet status", /✗ The hub cannot read the fleet repository/s);
     renameSync(`${repository}.away`, repository);
     await recover();
     yield "a hub that Git refuses says so";
 
     await shop.stage.restartHub(() => shop.kill());
-    assert.match(await shop.skerry("site", "ls"), /shop-1 +offline .*is offline/);
+    assert.match(await shop.skerry("site", "ls"), /shop-1 +offline .*has been offline/);
     yield "a site that died while the hub was down is offline";
   },
 };

@@ -28,7 +28,7 @@ export function survives(fault: (scene: Scene) => Promise<void>): Plot {
     await operator.run(`skerry site hold s-3 --reason "before release ${next}"`);
     await fault(scene);
     await passCanary(scene);
-    await operator.sees("skerry fleet status", /1 site held/);
+    await operator.sees("skerry fleet status", /1 site is held/);
     await sites.stayAt(next, next, last);
     await operator.run(`skerry site release s-3 --reason "after release ${next}"`);
     await finishRollout(scene);
@@ -93,6 +93,6 @@ export async function finishRollout({ operator, sites, hubs, violations }: Platf
   const { lastRelease: release } = operator;
   await sites.reach(release, release, release);
   await rolesOf(hubs);
-  await operator.sees("skerry fleet status", /nothing needs you.*3 healthy/);
+  await operator.sees("skerry fleet status", /^[^✗]*3 sites: 3 healthy[^✗]*$/);
   assert.deepEqual(violations, []);
 }

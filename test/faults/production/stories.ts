@@ -164,7 +164,7 @@ async function fillLeader(scene: Scene): Promise<void> {
   sites.stalled = null;
   await sites.reach(next, next, next);
   await operator.release();
-  await operator.sees("skerry fleet status", /needs you:.*the disk of the mirror is full/);
+  await operator.sees("skerry fleet status", /✗ .*the disk of the mirror is full/);
   await sites.stayAt(next, next, next);
   free();
   await finishRollout(scene);

@@ -31,10 +31,10 @@ test("both statuses and the alert say it once, and name the way back", async () 
   const { lab, sentence } = await pausedForCrashes();
   expect(lab.attention()).toMatchObject([
     {
-      title: "pos 1.1.0 crashes more than before, so its rollout is paused",
-      reason: sentence,
+      title: "pos 1.1.0 crashes more than before",
+      reason: expect.stringContaining(`${sentence}\ns-1, s-2, s-3: pos has crashed`),
       next: expect.stringContaining(WAY_BACK),
-      href: "/rollouts/pos",
+      steps: [{ verb: "revert" }, { verb: "resume" }],
     },
   ]);
   expect(readFileSync(join(import.meta.dirname, "../../../docs/operate/crashes.md"), "utf8")).toContain(sentence);
@@ -52,11 +52,13 @@ test("both statuses and the alert say it once, and name the way back", async () 
   });
 });
 
-test("the headline does not stop at saying that no site is unhealthy", async () => {
-  const headline = async (lab: CrashLab) => (await show(lab.hub)).fleet.split("\n")[0];
-  const well = "No site is unhealthy, and none is offline.";
-  expect(await headline(await CrashLab.counting())).toBe(well);
-  expect(await headline((await pausedForCrashes()).lab)).toBe(`${well} But pos crashes more than before.`);
+test("sites that crash with a version whose crashes have risen are not shown as healthy", async () => {
+  const head = async (lab: CrashLab) => (await show(lab.hub)).fleet.split("\n").slice(0, 2);
+  expect(await head(await CrashLab.counting())).toEqual(["shops: Nothing needs you.", "6 sites: 6 healthy"]);
+  expect(await head((await pausedForCrashes()).lab)).toEqual([
+    "shops: pos 1.1.0 crashes more than before, and 3 sites are crashing.",
+    "6 sites: 3 crashing, 3 healthy",
+  ]);
 });
 
 test("the JSON, the events and the metrics have the same facts", async () => {
@@ -88,7 +90,7 @@ test("the JSON, the events and the metrics have the same facts", async () => {
 
 test("the state `crashing` lists the sites with a crash in the last day", async () => {
   const lab = await CrashLab.counting();
-  const query = { selector: {}, conditions: ["crashing"], waiting: false, limit: 100 } as const;
+  const query = { selector: {}, states: ["crashing"], waiting: false, limit: 100 } as const;
   const crashing = () => siteList(lab.hub.read(), new Map(), query).sites.map(({ id }) => id);
   await lab.crash(["s-2", "s-5"], 1);
   expect(crashing()).toEqual(["s-2", "s-5"]);
@@ -105,7 +107,7 @@ test("the entry says what the crashing sites have in common", async () => {
   await lab.release("1.1.0");
   await lab.crash([...CANARIES, ...more.slice(0, 3)]);
   expect(lab.attention()[0]?.reason).toMatch(
-    /In common: all 6 crashing sites have the label ring=canary; none of the 6 others has\.$/,
+    /In common: all 6 crashing sites have the label ring=canary; none of the 6 others has\.$/m,
   );
 });
 

@@ -32,12 +32,7 @@ it.each<[string, FleetMember, readonly Run[], string | null]>([
     "runs 1.2.0, but 1 of 3 objects are not healthy: CrashLoopBackOff",
   ],
   ["the API server refuses", failed, during("reverted"), "failed with 1.2.0: Deployment shop/till: denied by quota"],
-  [
-    "it is away",
-    refused,
-    during("offline"),
-    "has been offline since 2026-11-02T07:59:59Z; gets 1.2.0 when it connects",
-  ],
+  ["it is away", refused, during("offline"), "gets 1.2.0 when it connects"],
   ["it was left out", siteOf("s-1"), during("skipped"), "was taken out of pos-2, which brings 1.2.0"],
   [
     "its record forbids it",

@@ -135,8 +135,8 @@ test("a bundle with a volume, a Job and a health check gets another name", async
 
   await skerry("bundle", "remove", "app-weigher");
   await eventually(async () =>
-    expect(await fleet.skerry("fleet", "status")).toContain(
-      "app-weigher at 1 site: v1 PersistentVolumeClaim shop/scale is kept",
+    expect(await fleet.skerry("fleet", "status")).toMatch(
+      /1 site keeps objects that app-weigher no longer has.*v1 PersistentVolumeClaim shop\/scale is kept/s,
     ),
   );
   expect(before).toContain(await node.kubectl("-n", "shop", "get", "pvc/scale", "-o=jsonpath={.metadata.uid}"));

@@ -38,7 +38,7 @@ async function endFreeze(reason: string): Promise<void> {
 }
 
 async function expectFreeze(reason: string): Promise<void> {
-  expect(await fleet.skerry("fleet", "status")).toMatch(new RegExp(`freeze.* until .*${reason}`));
+  expect(await fleet.skerry("fleet", "status")).toMatch(new RegExp(`freeze.* until .*${reason}`, "s"));
 }
 
 async function untilRun(app: App, version: string, phase: string): Promise<void> {

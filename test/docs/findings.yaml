@@ -1,0 +1,83 @@
+title: States and findings
+intro: |
+  A **finding** is one thing that the hub has noticed about a site, a run, a version or itself.
+  `skerry fleet status`, `skerry site ls`, the web UI, alerts and metrics all show the same findings.
+  Findings only describe the fleet. No gate and no assignment depends on them.
+
+  Findings with the same cause and bundle are one entry of the status. An entry that another one
+  explains is listed under it, such as the sites that have rolled back under their paused run. Entries
+  are ordered by severity, and then by their number of sites.
+
+  | severity | mark | meaning |
+  |---|---|---|
+  | `critical`, `error` | `✗` | Something is broken. `critical` is a fault of the hub, which concerns all sites |
+  | `warning` | `!` | A person should act, but applications work |
+  | `notice` | `·` | This ends by itself, or does no harm |
+  | `normal` | | This is shown only with its site, as an update or a short absence is |
+
+  ## States
+
+  A site shows one state, which is the first that applies in this table. A finding without a state,
+  such as a nearly full disk, does not change it.
+
+  | state | meaning |
+  |---|---|
+  | `retired` | Its site record retires it |
+  | `offline` | It has no connection, so nothing proves how it is now. After the hub starts, every site is offline until it reconnects |
+  | `unknown` | It has never connected, has not reported since its agent started, or its report is too old |
+  | `unhealthy` | Its objects or a node are unhealthy, it lacks a bundle that the fleet has, a rollback is under way or stuck, or its agent cannot work |
+  | `cannot-roll-back` | It has a reverted version, and [may not go back](rollout-rules.md#sites-that-may-not-go-back) |
+  | `crashing` | It has crashed in the last day with a version whose [crashes have risen](../operate/crashes.md) |
+  | `rolled-back` | An update has failed, and the previous version works again |
+  | `refused` | It refuses a version that it should run or prepare |
+  | `updating` | It installs a version that is not healthy yet |
+  | `waiting` | It has an assignment that it has not started, or waits for its first version. A held site that only waits is `healthy` |
+  | `healthy` | It is connected, has reported recently, and none of the above applies |
+  | `empty` | It runs nothing, and should run nothing |
+
+  `skerry site ls` filters with `--state` and `--cause`. Two states select a few more sites than show
+  them, because scripts rely on that: `crashing` selects every site with a crash in the last day, and
+  `healthy` includes the sites that are shown as `crashing`. `--state` also takes the conditions
+  `failed` and `moving`.
+rules: |
+  ## Sites that are behind
+
+  A site is *behind* if it runs neither the [stable version nor the candidate](../operate/rollout.md)
+  of its rollout. It can be healthy all the same. Its finding has the cause `behind-REASON`, and
+  `skerry site ls --cause behind` lists all such sites. The finding is a warning if the site needs a
+  person, and otherwise a notice. It is left out if the reason is itself a finding of the site, such
+  as a failed update. The field `behind` in JSON always has it.
+
+  | reason | the site | needs a person |
+  |---|---|---|
+  | `updating`, `rolling-back`, `offline` | has not finished an update or a rollback, or is offline | no |
+  | `window`, `pace`, `deferred`, `not-ready` | waits for its window, its turn, a signed delay, a required bundle or its dry run. `opensAt` says when the window opens | no |
+  | `candidate`, `paused`, `mirror` | waits for the candidate, for the end of the fleet's pause, or for the [hub's mirror](../operate/monitoring.md#if-the-mirror-lacks-a-version) | no |
+  | `aborted`, `no-stable`, `stopped` | waits for a candidate or a stable version that is stopped | yes |
+  | `failed`, `failures` | has failed, or waits because other late sites have failed | yes |
+  | `held`, `pinned`, `skipped`, `late` | is left out by a hold, `site revert`, `rollout skip` or `late: ignore` | yes |
+  | `restore`, `upgrade` | waits because the hub was restored or upgraded | yes |
+  | `ahead`, `ineligible`, `no-rollback` | runs a later version, cannot run the version, or cannot leave a reverted version | yes |
+
+  ## Warnings of a rollout
+
+  | code | meaning |
+  |---|---|
+  | `catch-up-paused` | The stable version has failed at too many late sites. `skerry rollout resume` lets the other sites catch up |
+  | `stable-stopped` | The stable version is stopped. Only sites that run nothing still get it |
+  | `after-stopped` | The candidate waits for a rollout in `after` that has stopped the version |
+  | `outrun` | Releases come faster than the soak: at least two versions in a row were superseded before their last wave. Only a role for all sites sees this warning |
+  | `file-deleted` | The rollout has [no file any more](rollout-rules.md#deleted-and-renamed-files), and no other rollout has taken over all its sites |
+
+  ## Findings in JSON
+
+  Each site has its `state` and its `findings`, and the fleet has the findings that are about no site.
+  A finding has its `cause`, its subject, `since`, the `words` of whoever gave a reason, `facts`, and
+  `explainedBy`. Later releases may add causes and states. In `skerry fleet status -o json`,
+  `findings` has the entries of the status with their texts.
+
+  The older fields are computed from the findings. `causes` lists the released cause of each finding,
+  and the first one (`cause`) sets the `condition`. `attention` has the entries that need a person,
+  except those in `ending`. `health` counts the sites that are `unhealthy` or install a version, and
+  its `silent` counts `offline` and `unknown` sites together. A hub before 0.8.0 sends no findings, so
+  `skerry` derives them from these fields, with shorter texts.
