@@ -63,8 +63,10 @@ export function checkMoves(
       if (canMoveBetween(source.name, receiver)) return [];
       return new AppError("unsupported", "objects cannot move to or from the bundle agent", { where });
     }),
-    warnings: annotated
-      .filter(({ isOfJob }) => isOfJob)
-      .map(({ where }) => `${where}: a Job does not move, so each bundle that contains this Job runs it`),
+    warnings: annotated.flatMap(({ receiver, where, isOfJob }) => {
+      if (isOfJob) return `${where}: a Job does not move, so each bundle that contains this Job runs it`;
+      if (source.movesTo === undefined || source.movesTo === receiver) return [];
+      return `${where}: this object is still annotated to move to ${receiver}, so it does not move to ${source.movesTo}. Finish the earlier move first, and remove its annotation`;
+    }),
   };
 }

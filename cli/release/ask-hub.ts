@@ -13,10 +13,10 @@ export function isHubOlderThan(context: CliContext, release: string): Promise<bo
 }
 
 /** Gives `ask` the hub and its version. Returns false if the hub cannot be asked. */
-export async function askHub(
+export async function askHub<T>(
   context: CliContext,
-  ask: (hub: HubClient, version: string) => Promise<boolean>,
-): Promise<boolean> {
+  ask: (hub: HubClient, version: string) => Promise<T>,
+): Promise<T | false> {
   const hub = new HubClient(context, {});
   const timer = setTimeout(() => void hub.close(), ANSWER_MS);
   try {

@@ -1,13 +1,20 @@
+import { listFirst } from "../../shared/list-first.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { CliContext } from "../context.ts";
 import { askHub } from "./ask-hub.ts";
 
 /** Older hubs and agents refuse a version that has the setting `repair`. */
 const REPAIR_SINCE = "0.4.0";
+const LISTED_SITES = 10;
 
 /** Returns the lines of a new bundle.yaml that say what the hub may ask of sites. */
 export async function repairLines(context: CliContext): Promise<string> {
-  const prefix = (await isRepairKnown(context)) ? "" : "# ";
+  const obstacle = await findObstacle(context);
+  const prefix = obstacle === null ? "" : "# ";
+  if (obstacle)
+    context.printNotes("left out", [
+      `\`logs\` and \`repair\` are comments in the new bundle.yaml, because ${obstacle}. To allow logs and repairs, remove their \`#\` once the hub and all agents are ${REPAIR_SINCE} or newer.`,
+    ]);
   return `# Allows \`skerry site restart\` and \`skerry site suspend\`. Hub and agents must be ${REPAIR_SINCE} or newer.
 ${prefix}repair: { sites: {}, restart: true, suspendAtMost: 4h }
 # Allows \`skerry site logs\` and "Logs" in the web UI. Leave it out if your logs contain secrets.
@@ -16,14 +23,16 @@ ${prefix}logs: { sites: {} }
 }
 
 /**
- * Returns false if the hub cannot be asked. A new bundle may go to any site, so every site's agent
- * must be new enough.
+ * Says who might refuse the settings, or returns null. Returns false if the hub cannot be asked. A
+ * new bundle may go to any site, so every known agent must be new enough. A site that has never
+ * connected will install a current one.
  */
-function isRepairKnown(context: CliContext): Promise<boolean> {
+function findObstacle(context: CliContext): Promise<string | null | false> {
   return askHub(context, async (hub, hubVersion) => {
-    const agents = (await hub.sites()).sites
-      .filter(({ condition }) => condition !== "retired")
-      .map(({ agent }) => agent);
-    return [hubVersion, ...agents].every((version) => isAtLeast(version ?? "", REPAIR_SINCE));
+    if (!isAtLeast(hubVersion, REPAIR_SINCE)) return `the hub has version ${hubVersion}`;
+    const old = (await hub.sites()).sites
+      .filter(({ condition, agent }) => condition !== "retired" && agent !== null && !isAtLeast(agent, REPAIR_SINCE))
+      .map(({ id }) => id);
+    return old.length === 0 ? null : `these sites have an older agent: ${listFirst(old, LISTED_SITES)}`;
   });
 }

@@ -5,7 +5,7 @@ import { openRolloutFile, withLocation } from "../../../hub/common/repository/op
 import { forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
 import { approvalsAfter, approvalWarnings } from "../../../hub/common/waves/approvals.ts";
 import { createPlan } from "../../../hub/common/waves/create-plan.ts";
-import { jobsOfDowngrades } from "../../../hub/common/waves/finished-jobs.ts";
+import { jobsOfDowngrades, sitesWithHigherVersion } from "../../../hub/common/waves/finished-jobs.ts";
 import { checkHubValues } from "../../../hub/common/waves/hub-values.ts";
 import type { Plan, Target } from "../../../hub/common/waves/plan.ts";
 import { planForecast, plannedTarget } from "../../../hub/common/waves/plan-forecast.ts";
@@ -54,6 +54,8 @@ export function rolloutPlanCommand(context: CliContext): Command {
         throw withLocation(error, where);
       }
       context.printNotes("warning", approvalWarnings(spec, plan));
+      const ahead = sitesWithHigherVersion(plan, members, target, fleet.versions).map(({ id }) => id);
+      if (ahead.length > 0) context.printNotes("warning", [downgradeWarning(ahead, spec)]);
       const now = Math.max(context.now, Date.parse(fleet.at));
       const forecast = planForecast(spec, target, plan, fleet, now);
       if (options.json === true || wantsData(options.output)) return context.printData({ ...plan, forecast });
@@ -69,6 +71,11 @@ export function rolloutPlanCommand(context: CliContext): Command {
         ...(hub === null ? [] : await dryRunLines(hub, target)),
       );
     });
+}
+
+/** The export does not say from which rollout a site got its version. */
+function downgradeWarning(sites: readonly string[], { version }: Rollout): string {
+  return `these sites run a higher version than ${version}: ${listFirst(sites, MAX_SITES_SHOWN)}. They go down to ${version} if they got their version from this rollout, or from a deleted file that it replaces. To keep their version, name it in this file.`;
 }
 
 /**

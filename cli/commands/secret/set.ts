@@ -18,7 +18,7 @@ import { type OpenEntry, randomValue } from "../../secrets/entry-content.ts";
 import { parseValue, parseValueList, requireUsable } from "../../secrets/read-input.ts";
 import { readValuesFile, siteRule } from "../../secrets/read-values-file.ts";
 import { ownName, readOrCreateKey, requireReaderKeys } from "../../secrets/reader-key.ts";
-import { changedRecords } from "../../secrets/seal-records.ts";
+import { changedRecords, sealerOf } from "../../secrets/seal-records.ts";
 import { Sealer } from "../../secrets/sealer.ts";
 import { setEntry } from "../../secrets/set-entry.ts";
 import {
@@ -49,6 +49,7 @@ interface SetOptions extends CommitOptions {
   from?: string;
   fromSops?: string;
   also?: string[];
+  sameAs?: string;
   /** `--no-return` sets this to false. */
   return: boolean;
 }
@@ -86,6 +87,12 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
       "give this variable the same value at each site, as for a database and its client (repeatable)",
       (variable: string, before: readonly string[] = []) => [...before, variable],
     )
+    .addOption(
+      new Option(
+        "--same-as <bundle[/NAME]>",
+        "give each site, also a later one, the value that it has for this other variable",
+      ).conflicts(["selector", "site", "random", "fromFile", "from", "fromSops", "also"]),
+    )
     .option("--no-return", "after a leak: a site that has started with the new value refuses the older ones");
   withCommitOptions(set).action(async (bundle: string = "", name: string = "", options: SetOptions) => {
     const { fromSops } = options;
@@ -98,10 +105,11 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
       const signing = await openSigningContext(context, options);
       return setValues(signing, (before, sites) => entriesFromSops(signing, fromSops, before, sites, options));
     }
-    const others = (options.also ?? []).map((text) => ({
+    const parseVariable = (text: string): Variable => ({
       bundle: text.replace(/\/.*/s, ""),
       name: /\/(.*)/s.exec(text)?.[1] ?? name,
-    }));
+    });
+    const others = (options.also ?? []).map(parseVariable);
     const isValid = (each: Variable) =>
       variableName.safeParse(each.name).success && dnsLabel.safeParse(each.bundle).success;
     if (set.args.length > 2 || ![{ bundle, name }, ...others].every(isValid)) {
@@ -116,6 +124,8 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
     const signing = await openSigningContext(context, options);
     for (const each of [{ bundle, name }, ...others]) await requireDeclared(signing, each.bundle, [each.name]);
     await setValues(signing, async (before, sites) => {
+      if (options.sameAs !== undefined)
+        return copiedEntries(context, before, parseVariable(options.sameAs), { bundle, name }, options);
       const { entry: first, content } = await readEntry(context, { bundle, name }, options);
       const entries = [first, ...others.map((each) => ({ ...first, ...each, id: newId() }))];
       for (const entry of entries) requireSites(context, entry, sites, options);
@@ -180,7 +190,7 @@ async function setValues(
     file = next;
   }
   if (file === start) file = before;
-  else warnOfPartners(context, opened, changed);
+  else warnOfPartners(context, opened, changed, added);
   const changes = await changedRecords(new Sealer(file, () => Promise.resolve(keys)), sites);
   // An interrupted call may have left records to publish, even if the file is unchanged.
   if (file === before && changes.length === 0) return;
@@ -196,6 +206,33 @@ async function setValues(
     changes,
     `Set ${listFirst(named.map(variableOf), NAMED_VARIABLES)}`,
   );
+}
+
+/** A copy has the seed and the selector of its original, so later sites get the same value too. */
+async function copiedEntries(
+  context: CliContext,
+  file: ValuesFile,
+  source: Variable,
+  target: Variable,
+  options: SetOptions,
+): Promise<OpenEntry[]> {
+  if (isOf(source, target))
+    throw new AppError("usage", "--same-as names the variable that is being set", { fix: "name another bundle" });
+  const originals = file.entries.filter((each) => isOf(each, source));
+  if (originals.length === 0)
+    throw new AppError("not-found", `${variableOf(source)} has no value`, { fix: "see `skerry secret ls`" });
+  const sealer = sealerOf(context, file);
+  const copies: OpenEntry[] = [];
+  for (const original of originals) {
+    const { noReturn: _, ...entry } = original;
+    const fresh = {
+      id: newId(),
+      setAt: formatTimestamp(context.now),
+      ...(!options.return && { noReturn: true as const }),
+    };
+    copies.push({ entry: { ...entry, ...target, ...fresh }, content: await sealer.open(original) });
+  }
+  return copies;
 }
 
 /** Throws the errors of all variables at once. */
@@ -269,9 +306,15 @@ function printSet(context: CliContext, entry: Entry, before: ValuesFile, after: 
 }
 
 /** Variables that were set in one command have the same seed. */
-function warnOfPartners(context: CliContext, opened: readonly OpenEntry[], variables: readonly Variable[]): void {
+function warnOfPartners(
+  context: CliContext,
+  opened: readonly OpenEntry[],
+  variables: readonly Variable[],
+  added: readonly OpenEntry[],
+): void {
   const isSet = ({ entry }: OpenEntry): boolean => variables.some((each) => isOf(each, entry));
   const seeds = new Set(opened.filter(isSet).map(({ content }) => content.seed));
+  for (const { content } of added) seeds.delete(content.seed);
   const partners = opened.filter((each) => !isSet(each) && seeds.has(each.content.seed));
   context.printNotes(
     "warning",

@@ -3,19 +3,22 @@ import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import { confirm } from "../../output/confirm.ts";
 import { readSiteRecords } from "../../sign/write-site-records.ts";
 import { warnOfOldAgents, warnOfSites } from "../old-agents.ts";
 import type { ReleasePlan } from "../plan-release.ts";
-import { rolloutsOf } from "../rollout-files.ts";
+import { rolloutsOf, withoutPartialRemovals } from "../rollout-files.ts";
 import type { SigningContext } from "../signing-context.ts";
+import { differentValueWarnings } from "./different-values.ts";
 import { copyIn, findMoves, type Move, objectChanges } from "./find-moves.ts";
-import { groupMoves, type MoveGroup, moveWarnings } from "./move-warnings.ts";
+import { groupMoves, type MoveGroup, moveWarnings, nameObjects } from "./move-warnings.ts";
 import { findNeededCopies, neededCopyWarnings } from "./needed-copies.ts";
 import { findOtherBundles, type OtherBundle } from "./other-bundles.ts";
 
 /** This is the first agent that hands objects over by their annotation. */
 const MOVING_AGENT = "0.7.0";
+const LISTED_SITES = 10;
 
 export interface MoveReview {
   moves: readonly Move[];
@@ -52,8 +55,14 @@ export async function reviewMoves(signing: SigningContext, plan: ReleasePlan): P
     if (stage === "gives" || stage === "receives") {
       const [giver, receiver] = stage === "gives" ? [plan.name, other] : [other, plan.name];
       const effect = `they do not know moves, and refuse ${receiver} as \`claimed\` while ${giver} has the objects`;
-      const isConcerned = ({ id }: { id: string }) => sharedSites.get(other)?.has(id) === true;
+      const shared = sharedSites.get(other);
+      const isConcerned = ({ id }: { id: string }) => shared?.has(id) === true;
       await warnOfOldAgents(context, { needed: MOVING_AGENT, isConcerned, effect });
+      const records = [...(shared?.values() ?? [])];
+      const text = JSON.stringify(group.objects);
+      const names = (built.manifest.secretVariables ?? []).filter((name) => text.includes(`\${${name}}`));
+      context.printNotes("warning", await differentValueWarnings(signing, { giver, receiver, names, records }));
+      if (stage === "receives") context.printNotes("warning", await removedSiteWarnings(signing, plan, group));
     }
     const isNeeded = stage === "handed-over" && (await warnOfNeededCopies(signing, plan, group));
     mayLoseObjects ||= isNeeded || stage === "leaves" || stage === "arrives" || stage === "lost";
@@ -97,20 +106,45 @@ async function findSharedSites(
   { checkout }: SigningContext,
   plan: ReleasePlan,
   others: readonly OtherBundle[],
-): Promise<Map<string, Set<string>>> {
+): Promise<Map<string, Map<string, SiteRecord>>> {
   const records = others.length === 0 ? [] : await readSiteRecords(checkout.repository.folder);
-  const gets = (record: SiteRecord, name: string, ...selections: readonly (readonly { sites: LabelSelector }[])[]) =>
-    record.retired !== true &&
-    matchesAnyPattern(record.bundles, name) &&
-    selections.every((each) => isSelected(each, record.labels));
   const own = records.filter((record) => gets(record, plan.name, plan.built.manifest.scope, plan.rollouts));
-  const shared = new Map<string, Set<string>>();
+  const shared = new Map<string, Map<string, SiteRecord>>();
   for (const { name, next } of others) {
     // A broken rollout file of another bundle must not stop this release.
     const rollouts = await rolloutsOf(checkout, name).catch(() => []);
-    shared.set(name, new Set(own.filter((record) => gets(record, name, next.scope, rollouts)).map(({ id }) => id)));
+    const both = own.filter((record) => gets(record, name, next.scope, rollouts));
+    shared.set(name, new Map(both.map((record) => [record.id, record])));
   }
   return shared;
+}
+
+/** The receiver of a move knows nothing of a removal of the giver from some sites. */
+async function removedSiteWarnings(
+  { checkout }: SigningContext,
+  plan: ReleasePlan,
+  { other, objects }: MoveGroup,
+): Promise<string[]> {
+  const rollouts = await rolloutsOf(checkout, other).catch(() => []);
+  const serving = await withoutPartialRemovals(checkout, rollouts);
+  const removals = rollouts.filter((each) => !serving.includes(each));
+  const records = removals.length === 0 ? [] : await readSiteRecords(checkout.repository.folder);
+  return removals.flatMap(({ file, sites }) => {
+    const ids = records
+      .filter((record) => gets(record, plan.name, [{ sites }], plan.built.manifest.scope, plan.rollouts))
+      .map(({ id }) => id);
+    if (ids.length === 0) return [];
+    return `${file} has removed ${other} from ${listFirst(ids, LISTED_SITES)}, but ${plan.name} would install these objects there again: ${nameObjects(objects)}. To prevent that, leave these sites out in the rollout files of ${plan.name}.`;
+  });
+}
+
+function gets(
+  record: SiteRecord,
+  name: string,
+  ...selections: readonly (readonly { sites: LabelSelector }[])[]
+): boolean {
+  const isAllowed = record.retired !== true && matchesAnyPattern(record.bundles, name);
+  return isAllowed && selections.every((each) => isSelected(each, record.labels));
 }
 
 /** An empty list selects all sites, as the first rollout file of a bundle does. */

@@ -15,23 +15,25 @@ export function finishedJobsAt(members: Iterable<PlanSite>, bundle: string): Fin
 }
 
 /**
- * Counts the Jobs at the planned sites that run a higher version than the target. If `published`
- * does not have the version of a site, the order of publication decides.
+ * Returns the planned sites that run a higher version than the target. If `published` does not have
+ * the version of a site, the order of publication decides.
  */
-export function jobsOfDowngrades(
+export function sitesWithHigherVersion(
   { waves }: Plan,
   fleet: readonly PlanSite[],
   target: Target,
   published: readonly Pick<Target, "digest" | "version" | "pair">[],
-): FinishedJob[] {
+): PlanSite[] {
   const planned = new Set(waves.flatMap(({ sites }) => sites));
   const byDigest = new Map(published.map((version) => [shortenDigest(version.digest), version]));
   const goesDown = (member: PlanSite): boolean => {
     const running = byDigest.get(runningAt(member, target.bundle)?.digest ?? "");
     return running === undefined ? isDowngrade(member, target) : compareVersions(running, target) > 0;
   };
-  return finishedJobsAt(
-    fleet.filter((member) => planned.has(member.id) && goesDown(member)),
-    target.bundle,
-  );
+  return fleet.filter((member) => planned.has(member.id) && goesDown(member));
+}
+
+/** Counts the Jobs at the planned sites that run a higher version than the target. */
+export function jobsOfDowngrades(...args: Parameters<typeof sitesWithHigherVersion>): FinishedJob[] {
+  return finishedJobsAt(sitesWithHigherVersion(...args), args[2].bundle);
 }

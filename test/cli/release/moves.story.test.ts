@@ -142,3 +142,24 @@ test("`movesTo` moves a whole bundle to a new one, and the diff of a removal mar
   expect([both.code, both.warnings]).toEqual([0, ""]);
   expect((await marks()).filter((line) => line.endsWith("(stays with the bundle labels)"))).toHaveLength(3);
 });
+
+test("a rename warns of an unfinished move, and of sites from which the old bundle was removed", async () => {
+  const fleet = await twoBundles();
+  await fleet.write("bundles/pos/manifests/spooler.yaml", map("spooler", MOVES));
+  const source = fleet.read("bundles/pos/bundle.yaml");
+  await fleet.write("bundles/pos/bundle.yaml", `${source}movesTo: pay\n`);
+  expect((await release(fleet, ["release", "pos", "--dry-run"])).warnings).toContain(
+    "still annotated to move to printer, so it does not move to pay",
+  );
+
+  await fleet.write("bundles/pos/manifests/spooler.yaml", map("spooler"));
+  await fleet.write("bundles/pos/bundle.yaml", source);
+  await fleet.ok("bundle", "remove", "pos", "--selector", "ring=lab", ...ADA);
+  await fleet.write("bundles/pos/bundle.yaml", `${source}movesTo: pay\n`);
+  await fleet.write("bundles/pay/bundle.yaml", `${source.replace("name: pos", "name: pay")}movesTo: pay\n`);
+  await fleet.write("bundles/pay/manifests/spooler.yaml", map("spooler"));
+  await fleet.ok("bundle", "add", "pay", ...ADA);
+  expect((await release(fleet, ["release", "pay", "--dry-run"])).warnings).toContain(
+    `rollouts/pos-remove-ring-lab.yaml has removed pos from a, b, c, but pay would install these objects there again: ${SPOOLER}.`,
+  );
+});

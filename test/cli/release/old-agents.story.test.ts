@@ -83,7 +83,7 @@ test.each([
   ["release", "0.3.0", true, "# repair"],
   ["release", "0.4.0", false, "# repair"],
   ["init", "0.4.0", true, "repair"],
-  ["init", null, true, "# repair"],
+  ["init", null, true, "repair"],
 ])(
   "%s with an agent %s (hub in use: %s) writes `%s`, and does the same for logs",
   async (command, agent, hasHub, key) => {
@@ -99,6 +99,7 @@ test.each([
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
     const args = command === "release" ? ["release", "pos", ...ADA] : ["bundle", "init", "pos"];
     expect(await runSkerry(args, environment), err.join("\n")).toBe(0);
+    expect(err.join("\n").includes("because these sites have an older agent: s-1.")).toBe(agent === "0.3.0");
     expect(readFileSync(join(fleet.folder, "bundles/pos/bundle.yaml"), "utf8").split("\n")).toEqual(
       expect.arrayContaining([
         `${key}: { sites: {}, restart: true, suspendAtMost: 4h }`,

@@ -85,9 +85,9 @@ export async function secretFleet(rootYaml = ONE_SIGNER, keys = [ADA]) {
   const recordOf = (site: string) =>
     JSON.parse(fleet.pushed(recordBranch(sha256Hex(site)), `sites/${site}.json`)) as SiteRecord;
   /** What a box key finds in the published record of a site. */
-  const valueAt = (site: string, box = boxOf(site)): string | null => {
-    const sealed = sealedValuesOf(recordOf(site), "pos")["DB_PASSWORD"]?.sealed;
-    return sealed === undefined ? null : openValue(sealed, { site, bundle: "pos", name: "DB_PASSWORD" }, box);
+  const valueAt = (site: string, box = boxOf(site), bundle = "pos"): string | null => {
+    const sealed = sealedValuesOf(recordOf(site), bundle)["DB_PASSWORD"]?.sealed;
+    return sealed === undefined ? null : openValue(sealed, { site, bundle, name: "DB_PASSWORD" }, box);
   };
   const values = () => Object.keys(REGIONS).map((site) => valueAt(site));
   return { fleet, ada: operator(fleet, "ada"), recordOf, valueAt, values };
