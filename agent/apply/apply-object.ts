@@ -1,16 +1,11 @@
-import {
-  FIELD_MANAGER,
-  formatRef,
-  type KubeObject,
-  type ObjectRef,
-  objectAt,
-} from "../../shared/kubernetes/kube-object.ts";
+import { FIELD_MANAGER, formatRef, type KubeObject, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import {
   type FieldPath,
   isOurApply,
   managedFieldsEntries,
   type ObjectPath,
 } from "../../shared/kubernetes/managed-fields.ts";
+import { setsReplicas } from "../../shared/kubernetes/replicas.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
@@ -122,8 +117,7 @@ async function markedObject(step: ApplyStep, live: KubeObject | null, kube: Kube
  */
 function mayAdoptForeignFields(step: ApplyStep): boolean {
   if (step.because !== "absent") return false;
-  const setsReplicas = objectAt(step.object, "spec")["replicas"] !== undefined;
-  return setsReplicas || ignoredFields(step).length > 0 || step.ref.kind === "PersistentVolumeClaim";
+  return setsReplicas(step.object) || ignoredFields(step).length > 0 || step.ref.kind === "PersistentVolumeClaim";
 }
 
 /**
@@ -194,7 +188,9 @@ class ObjectWriter {
   private async send(live: KubeObject | null): Promise<KubeObject> {
     const { kube, journal } = this.deps;
     const { desired, ignored, keepsIgnoredFields } = this;
-    let object = live === null ? desired : omitForeignFields(desired, live, ignored, keepsIgnoredFields);
+    const { replacesReplicas } = this.step;
+    let object =
+      live === null ? desired : omitForeignFields(desired, live, ignored, keepsIgnoredFields, replacesReplicas);
     if (object !== desired) {
       // Which fields are left out depends on the live object, so the server must refuse the apply
       // if that object has changed since it was read.

@@ -10,7 +10,7 @@ import {
   type ObjectPath,
   projectFields,
 } from "../../shared/kubernetes/managed-fields.ts";
-import { isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
+import { isScaledToZero, REPLICAS, replicasIn } from "../../shared/kubernetes/replicas.ts";
 import { valueAt } from "./differences.ts";
 import { largerPvcSize, PVC_SIZE } from "./pvc-size.ts";
 import { storedVersions } from "./stored-versions.ts";
@@ -30,22 +30,25 @@ interface Change {
  * manager owns. Returns the same object if there are no such fields.
  *
  * Ignored fields that the agent still owns follow the bundle. If the server has refused the object
- * with them (`wasRefused`), they keep their live value.
+ * with them (`wasRefused`), they keep their live value. A number of replicas that equals
+ * `replacesReplicas` belongs to nobody else.
  */
 export function omitForeignFields(
   desired: KubeObject,
   live: KubeObject,
   ignored: readonly ObjectPath[],
   wasRefused = false,
+  replacesReplicas?: number,
 ): KubeObject {
   const entries = managedFieldsEntries(live);
   const ours = entries.find(isOurApply)?.fields ?? {};
+  const keepsScale = replicasIn(live) !== replacesReplicas;
   const changes: Change[] = entries
-    .filter(({ subresource }) => subresource === "scale")
+    .filter(({ subresource }) => keepsScale && subresource === "scale")
     .flatMap(({ fields }) => leafPaths(fields))
     .filter((path) => path[0] === "f:spec")
     .map((path) => ({ path, value: undefined }));
-  if (isScaledToZero(live)) changes.push({ path: REPLICAS, value: undefined });
+  if (keepsScale && isScaledToZero(live)) changes.push({ path: REPLICAS, value: undefined });
   for (const objectPath of ignored) {
     const owned = fieldPathOf(ours, objectPath);
     if (owned === null) changes.push({ path: changePath(objectPath), value: undefined });

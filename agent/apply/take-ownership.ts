@@ -12,7 +12,7 @@ import {
   withoutPath,
 } from "../../shared/kubernetes/managed-fields.ts";
 import { manuallyOwnedFields } from "../../shared/kubernetes/manual-edits.ts";
-import { REPLICAS } from "../../shared/kubernetes/replicas.ts";
+import { isScaled, isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
 import type { Ownership } from "../kube/kube.ts";
 
 /**
@@ -59,14 +59,16 @@ export function takeOwnership(live: KubeObject, desired: KubeObject, ignored: re
 
 /**
  * Moves the number of replicas from the clients of `/scale` into the agent's entry, so that the
- * next apply sets the bundle's number. Returns null if these clients own nothing.
+ * next apply sets the bundle's number. Returns null if no such client has set it.
  */
 export function takeScaledReplicas(live: KubeObject): Ownership | null {
   const entries = managedFieldsEntries(live);
   const scalers = entries.filter(({ subresource }) => subresource === "scale");
   const ours = entries.find(isOurApply);
-  if (scalers.length === 0 || ours === undefined) return null;
-  const owned = scalers.reduce((all, { fields }) => union(all, fields), ours.fields);
+  if (!isScaled(live) || ours === undefined) return null;
+  // A zero has no manager, so there is no entry from which to take it.
+  const scaled = isScaledToZero(live) ? [nestFields(REPLICAS, {})] : scalers.map(({ fields }) => fields);
+  const owned = scaled.reduce((all, fields) => union(all, fields), ours.fields);
   const others = entries.filter((entry) => entry !== ours && !scalers.includes(entry)).map(({ raw }) => raw);
   return { managedFields: withOurEntry(others, owned, live.apiVersion), dropAnnotations: [] };
 }

@@ -23,8 +23,13 @@ const BATCH_MS = 60_000;
 /** Without crashes, only the watched time changes. A power cut loses at most this much of it. */
 const IDLE_SAVE_MS = 3_600_000;
 
+/** `own` are the crashes of the containers of a bundle's own workloads, and `further` all others. */
+const SERIES = ["own", "further"] as const;
+type Series = (typeof SERIES)[number];
+
 export interface FoundCrash extends Omit<Crash, "at"> {
   bundle: string;
+  series: Series;
   /** The number of crashes that this one stands for. */
   times: number;
   log: CrashLog | null;
@@ -32,8 +37,8 @@ export interface FoundCrash extends Omit<Crash, "at"> {
 
 export interface CountedBundle {
   state: BundleState;
-  /** This is false if the agent would not see a crash of the bundle. */
-  canCount: boolean;
+  /** A series is false if the agent would not see such a crash of the bundle. */
+  canCount: Readonly<Record<Series, boolean>>;
 }
 
 interface CrashCounterDeps {
@@ -50,8 +55,8 @@ interface CrashCounterDeps {
 /** Keeps the crash history of each bundle, in memory and on disk. */
 export class CrashCounter {
   private readonly deps: CrashCounterDeps;
-  private readonly histories = new Map<string, CrashHistory>();
-  private counted: ReadonlySet<string> = new Set();
+  private readonly histories: Record<Series, Map<string, CrashHistory>> = { own: new Map(), further: new Map() };
+  private counted: ReadonlyMap<string, CountedBundle["canCount"]> = new Map();
   /**
    * The monotonic time in ms at which the site's own time scale began, or null before the first
    * use.
@@ -72,15 +77,16 @@ export class CrashCounter {
   update(bundles: readonly CountedBundle[]): void {
     const now = this.advance();
     const { isAgentNew } = this;
-    const changed = bundles.filter(({ state }) => {
-      const history = this.historyOf(state.bundle);
-      return withRunningVersion(history, state, { now, isAgentNew }) !== history;
-    });
+    const next = (series: Series, state: BundleState): CrashHistory =>
+      withRunningVersion(this.historyOf(series, state.bundle), state, { now, isAgentNew });
+    const changed = bundles.filter(({ state }) =>
+      SERIES.some((series) => next(series, state) !== this.historyOf(series, state.bundle)),
+    );
     // The last crashes of a version belong to the past of the next one.
     if (changed.length > 0) this.countWaiting();
     for (const { state } of changed)
-      this.histories.set(state.bundle, withRunningVersion(this.historyOf(state.bundle), state, { now, isAgentNew }));
-    this.counted = new Set(bundles.filter(({ canCount }) => canCount).map(({ state }) => state.bundle));
+      for (const series of SERIES) this.histories[series].set(state.bundle, next(series, state));
+    this.counted = new Map(bundles.map(({ state, canCount }) => [state.bundle, canCount]));
     this.isAgentNew = false;
     if (changed.length > 0) this.save();
   }
@@ -93,24 +99,29 @@ export class CrashCounter {
 
   /** Returns undefined if the agent cannot count the crashes of the bundle. */
   reported(bundle: string): ReportedCrashes | undefined {
-    if (!this.counted.has(bundle)) return undefined;
+    const canCount = this.counted.get(bundle);
+    if (canCount === undefined) return undefined;
     const now = this.advance();
-    return reportedCrashesOf(this.historyOf(bundle), now);
+    const [own, further] = SERIES.map((series) =>
+      canCount[series] ? reportedCrashesOf(this.historyOf(series, bundle), now) : undefined,
+    );
+    // Only the further series has failed Jobs and evictions.
+    return (own && further ? { ...own, further } : own) as ReportedCrashes | undefined;
   }
 
   lastLog(bundle: string): CrashLog | null {
-    return this.historyOf(bundle).log ?? null;
+    return this.historyOf("own", bundle).log ?? null;
   }
 
   stop(): void {
     this.cancelBatch?.();
     this.countWaiting();
-    if (this.histories.size > 0) this.save();
+    if (this.histories.own.size > 0) this.save();
     this.cancelIdleSave();
   }
 
-  private historyOf(bundle: string): CrashHistory {
-    return this.histories.get(bundle) ?? NO_CRASHES;
+  private historyOf(series: Series, bundle: string): CrashHistory {
+    return this.histories[series].get(bundle) ?? NO_CRASHES;
   }
 
   /** Adds the time that has passed to the counted bundles, and returns the site's own time. */
@@ -118,8 +129,9 @@ export class CrashCounter {
     this.origin ??= this.load();
     const now = Math.floor((this.deps.clock.monotonic() - this.origin) / 1000);
     if (now > this.watchedUntil)
-      for (const bundle of this.counted)
-        this.histories.set(bundle, withWatchedTime(this.historyOf(bundle), this.watchedUntil, now));
+      for (const [bundle, canCount] of this.counted)
+        for (const series of SERIES.filter((each) => canCount[each]))
+          this.histories[series].set(bundle, withWatchedTime(this.historyOf(series, bundle), this.watchedUntil, now));
     this.watchedUntil = now;
     return now;
   }
@@ -130,8 +142,9 @@ export class CrashCounter {
    */
   private load(): number {
     const { file, clock, isClockSynced } = this.deps;
-    const { now = 0, syncedTime = null, bundles = {} } = file.load() ?? {};
-    for (const [bundle, history] of Object.entries(bundles)) this.histories.set(bundle, history);
+    const { now = 0, syncedTime = null, bundles = {}, further = {} } = file.load() ?? {};
+    this.histories.own = new Map(Object.entries(bundles));
+    this.histories.further = new Map(Object.entries(further));
     const pauseMs = syncedTime !== null && isClockSynced() ? Math.max(0, clock.now() - syncedTime) : 0;
     this.scheduleIdleSave();
     return Math.floor(clock.monotonic()) - now * 1000 - pauseMs;
@@ -148,9 +161,11 @@ export class CrashCounter {
 
   private countWaiting(): void {
     const { crashes } = this.deps.counters;
-    for (const { bundle, times, log, ...crash } of this.waiting) {
-      const { history, isFirstOfHour } = withCrash(this.historyOf(bundle), crash, times);
-      this.histories.set(bundle, log === null ? history : withLog(history, log));
+    for (const { bundle, series, times, log, ...crash } of this.waiting) {
+      const { history, isFirstOfHour } = withCrash(this.historyOf(series, bundle), crash, times);
+      this.histories[series].set(bundle, history);
+      // A bundle keeps only one log, whatever the kind of the crash.
+      if (log !== null) this.histories.own.set(bundle, withLog(this.historyOf("own", bundle), log));
       crashes.set(crash.reason, (crashes.get(crash.reason) ?? 0) + times);
       if (isFirstOfHour) this.recordEvent(bundle, crash);
     }
@@ -172,7 +187,8 @@ export class CrashCounter {
   private save(): void {
     const { file, clock, isClockSynced } = this.deps;
     const now = this.advance();
-    file.save({ now, syncedTime: isClockSynced() ? clock.now() : null, bundles: Object.fromEntries(this.histories) });
+    const [bundles, further] = [Object.fromEntries(this.histories.own), Object.fromEntries(this.histories.further)];
+    file.save({ now, syncedTime: isClockSynced() ? clock.now() : null, bundles, further });
     this.scheduleIdleSave();
   }
 

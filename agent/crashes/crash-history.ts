@@ -5,7 +5,7 @@ import {
   shortenDigest,
   versionOrder,
 } from "../../shared/documents/schema-types.ts";
-import { CRASH_REASONS, type CrashPeriod, type ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { ALL_REASONS, type CrashPeriod, type CrashSeries } from "../../shared/messages/crashes.ts";
 import type { BundleState, Revision } from "../store/store.ts";
 
 /**
@@ -45,8 +45,9 @@ const crash = z.object({
   at: z.int(),
   workload: z.string(),
   container: z.string(),
-  reason: z.enum(CRASH_REASONS),
+  reason: z.enum(ALL_REASONS),
   exitCode: z.int(),
+  detail: z.optional(z.string()),
 });
 export type Crash = z.infer<typeof crash>;
 
@@ -147,25 +148,33 @@ export function withCrash(
   return { history: { ...history, versions, last: { ...crashed, at } }, isFirstOfHour };
 }
 
-/** A Pod can be gone before its log is read. An earlier log of the same version then stays. */
+/** A Pod can be gone before its log is read. An earlier log of the same workload then stays. */
 export function withLog(history: CrashHistory, log: CrashLog): CrashHistory {
   const kept = history.log;
-  const isWorse = log.cause.log.length === 0 && kept?.digest === log.digest && kept.cause.log.length > 0;
+  const isSame = kept?.digest === log.digest && kept.cause.workload === log.cause.workload;
+  const isWorse = isSame && log.cause.log.length === 0 && kept.cause.log.length > 0;
   return isWorse ? history : { ...history, log };
 }
 
 /** Returns undefined if no version has run yet. */
-export function reportedCrashesOf({ versions, last }: CrashHistory, now: number): ReportedCrashes | undefined {
+export function reportedCrashesOf({ versions, last }: CrashHistory, now: number): CrashSeries | undefined {
   const running = versions.at(-1);
   if (running === undefined) return undefined;
   const { startedAt, ranBefore, total, watched, before } = running;
   const counts = { age: now - startedAt, ...(ranBefore && { ranBefore }), total, watched, before };
   const reported = { ...counts, day: periodSince([running], now - DAY) };
   if (last === undefined) return reported;
-  const { workload, container, reason, exitCode, at } = last;
+  const { workload, container, reason, exitCode, detail, at } = last;
   const isOwn = isSameVersion(last, running) && total > 0;
   if (!isOwn && now - at > WEEK) return reported;
-  const details = { workload: workload.slice(0, 400), container, reason, exitCode, ago: now - at };
+  const details = {
+    workload: workload.slice(0, 400),
+    container,
+    reason,
+    exitCode,
+    ...(detail && { detail }),
+    ago: now - at,
+  };
   return { ...reported, last: isOwn ? details : { ...details, digest: shortenDigest(last.digest) } };
 }
 

@@ -1,5 +1,5 @@
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
-import type { CrashReason } from "../../shared/messages/crashes.ts";
+import { CRASH_DETAIL_MAX_LENGTH, type CrashReason } from "../../shared/messages/crashes.ts";
 import type { ContainerExit } from "../observe/container-exits.ts";
 
 /** A program ends with one of these codes after SIGTERM or SIGKILL, unless it chooses its own. */
@@ -47,4 +47,15 @@ export function crashReason(exit: ContainerExit, podUid: string, all: readonly K
   const keepsFailingProbe = kills.some(({ cause, isRepeated }) => cause === "probe" && isRepeated);
   if (keepsFailingProbe && STOPPED_CODES.has(exitCode)) return "ProbeFailed";
   return exitCode === 0 ? null : "Error";
+}
+
+/** The kubelet begins its message with these words if a Pod has exceeded a limit of its own. */
+const OWN_LIMIT = /^(?:Usage of EmptyDir volume|Pod ephemeral local storage usage|Container \S+ exceeded its local)/;
+
+/**
+ * Returns the limit that an evicted Pod has exceeded, in the kubelet's words. Returns null if the
+ * Pod was evicted for the sake of its node, which says nothing about a version.
+ */
+export function exceededLimit(message: string): string | null {
+  return OWN_LIMIT.test(message) ? message.replace(/\.\s*$/, "").slice(0, CRASH_DETAIL_MAX_LENGTH) : null;
 }

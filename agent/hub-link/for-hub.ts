@@ -1,8 +1,9 @@
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { ERROR_CODES, type ErrorCode } from "../../shared/errors.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import { type EventKind, MAX_EVENT_TEXT, type SiteEvent } from "../../shared/messages/event.ts";
 import { describeKept } from "../../shared/messages/kept-objects.ts";
-import { type PreparedRevision, type ReportedImages } from "../../shared/messages/report.ts";
+import { type PreparedRevision, type ReportedImages, type ReportItem } from "../../shared/messages/report.ts";
 import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { shortenMessage } from "../../shared/shorten-message.ts";
@@ -21,12 +22,28 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
-  if (!isAtLeast(hub ?? "", "0.8.0")) known = withoutDiskWaits(known);
+  if (!isAtLeast(hub ?? "", "0.8.0")) known = itemsBefore080(withoutDiskWaits(known));
   if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutNetworkCauses(withoutItemField(known, "crashes")));
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutItemField(known, "awaitedNode"));
   if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
   return known;
+}
+
+function itemsBefore080(report: UnnumberedReport): UnnumberedReport {
+  const items = report.items.map(({ crashes, failed, unhealthy: _unhealthy, scaled: _scaled, ...item }) => {
+    const known: ReportItem = item;
+    if (crashes !== undefined) {
+      const { further: _, ...own } = crashes;
+      known.crashes = own;
+    }
+    if (failed !== undefined) {
+      const { unhealthy: _, isLate: _isLate, ...failure } = failed;
+      known.failed = failure;
+    }
+    return known;
+  });
+  return equalJson(items, report.items) ? report : { ...report, items };
 }
 
 /** Hubs before 0.7.0 learn of the first kept object of each bundle from `waitingOn`. */

@@ -2,7 +2,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import { type BlockedVersion, type BlockReason, cutWaitingText } from "../../shared/messages/blocked.ts";
-import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { haveSameTotals, type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { FACT_MAX_LENGTH } from "../../shared/messages/facts.ts";
 import { KEPT_NAME_MAX_LENGTH, type KeptObject, MAX_KEPT_OBJECTS } from "../../shared/messages/kept-objects.ts";
 import {
@@ -12,12 +12,14 @@ import {
   IMAGE_MESSAGE_MAX_LENGTH,
   MAX_BLOCKED_ENTRIES,
   MAX_IMAGE_ENTRIES,
+  OBJECT_NAME_MAX_LENGTH,
   PROBLEM_MAX_LENGTH,
   type PreparedRevision,
   type Report,
   type ReportedImages,
   type ReportItem,
 } from "../../shared/messages/report.ts";
+import { MAX_SCALED_WORKLOADS, type ScaledWorkload } from "../../shared/messages/scaled-workloads.ts";
 import { MAX_SUSPENSIONS, type ReportedSuspension } from "../../shared/messages/suspension.ts";
 import type { ImageState } from "../images/image-state.ts";
 import type { HealthSummary } from "../observe/observe-object.ts";
@@ -76,6 +78,7 @@ export interface BundleReportInput {
   waitingOn: string | null;
   awaitedNode?: string | null;
   crashes?: ReportedCrashes | undefined;
+  scaled?: readonly ScaledWorkload[];
   /** The objects that the running version does not have, and that the site keeps. */
   kept?: readonly WaitingObject[];
 }
@@ -170,7 +173,7 @@ export function withProblem(
 export function withoutHealth(items: readonly ReportItem[], problem: AgentProblem): ReportItem[] {
   const waitingOn = cutWaitingText(`the agent ${describeProblem(problem)}`);
   return items.map((item) => {
-    const { objects: _, awaitedNode: _node, crashes: _crashes, ...rest } = item;
+    const { objects: _, awaitedNode: _node, crashes: _crashes, unhealthy: _unhealthy, ...rest } = item;
     return { ...rest, healthyFor: 0, waitingOn };
   });
 }
@@ -179,10 +182,9 @@ export function withoutHealth(items: readonly ReportItem[], problem: AgentProble
  * `failedBefore` is the failure of the desired revision. It is reported in preference to the latest
  * failure.
  */
-function itemOf(
-  { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode, crashes }: BundleReportInput,
-  failedBefore: FailedEntry | undefined,
-): ReportItem {
+function itemOf(input: BundleReportInput, failedBefore: FailedEntry | undefined): ReportItem {
+  const { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode, crashes } = input;
+  const scaled = input.scaled?.slice(0, MAX_SCALED_WORKLOADS) ?? [];
   const { running, previous } = bundleState;
   // While a revision is being retried, its earlier failure is not reported.
   const isMoving = bundleState.state === "applying" || bundleState.state === "verifying";
@@ -208,14 +210,22 @@ function itemOf(
     ...(jobs.length === 0 ? {} : { jobs }),
     ...(own.length === 0 ? {} : { flags: own }),
     ...(isCounted && { objects: { total: summary.total, healthy: summary.healthy, drifted } }),
+    ...unhealthyField(summary),
+    ...(scaled.length > 0 && { scaled }),
     ...(crashes !== undefined && { crashes }),
   };
 }
 
 type FailedEntry = BundleState["failed"][number];
 
-function failedOf({ digest, values, record, code }: FailedEntry): NonNullable<ReportItem["failed"]> {
-  return { digest: shortenDigest(digest), ...(values === "" ? {} : { values }), record, code };
+function failedOf(entry: FailedEntry): NonNullable<ReportItem["failed"]> {
+  const { digest, values, record, code, isLate } = entry;
+  const cause = { ...unhealthyField(entry), ...(isLate && { isLate }) };
+  return { digest: shortenDigest(digest), ...(values === "" ? {} : { values }), record, code, ...cause };
+}
+
+function unhealthyField({ unhealthy }: { unhealthy?: string }): Pick<ReportItem, "unhealthy"> {
+  return unhealthy === undefined ? {} : { unhealthy: unhealthy.slice(0, OBJECT_NAME_MAX_LENGTH) };
 }
 
 /**
@@ -236,7 +246,7 @@ function isSameReport(a: UnnumberedReport, b: UnnumberedReport): boolean {
   const areSame = (item: ReportItem, other: ReportItem | undefined) =>
     other !== undefined &&
     item.healthyFor > 0 === other.healthyFor > 0 &&
-    item.crashes?.total === other.crashes?.total &&
+    haveSameTotals(item.crashes, other.crashes) &&
     equalJson(item, other, ["healthyFor", "crashes"]);
   if (a.items.length !== b.items.length || !a.items.every((item, index) => areSame(item, b.items[index]))) return false;
   return equalJson(a, b, ["at", "items"]);

@@ -49,8 +49,9 @@ export function selectLogs(all: readonly LogSource[], query: LogQuery): BundleWo
   const matching = workloads.filter(({ ref }) => matchesWorkload(query, formatRef(ref)));
   const [found] = matching;
   // A rollback deletes the Jobs and new workloads of the failed version, so only their kept logs
-  // are left.
-  if (found === undefined) return kept ?? { missing: `no such workload; the site has ${namesOf(workloads) || "none"}` };
+  // are left. The same holds for a workload of an operator, which is in no bundle.
+  if (found === undefined)
+    return kept ?? crashed ?? { missing: `no such workload; the site has ${namesOf(workloads) || "none"}` };
   if (matching.length > 1) return { missing: `name one of these workloads: ${namesOf(matching)}` };
   return found.refusal === null ? found : { missing: found.refusal };
 }

@@ -78,7 +78,7 @@ export function newExits(
  */
 export function mayHaveWaited(
   exit: ContainerExit,
-  { workload, createdAt }: ObservedPod,
+  { workload, createdAt }: Pick<ObservedPod, "workload" | "createdAt">,
   site: { pods: readonly OtherPod[]; changed: readonly string[]; now: number },
 ): boolean {
   if (exit.isOomKilled) return false;

@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import type { DownNode, KubeObject, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
-import { type ContainerExit, type KnownExits, mayHaveWaited, NOTICE_MS, newExits } from "./container-exits.ts";
+import { type DownNode, type KubeObject, type ObservedPod, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { type KnownExits, mayHaveWaited, NOTICE_MS, newExits } from "./container-exits.ts";
 import { type ForeignPod, noteForeignPod } from "./foreign-pod.ts";
 import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
 import { isJob, type OtherPod, observePod, type PodStart, workloadOf } from "./observe-pod.ts";
+import { type PodFailure, possibleEviction, type SeenPod } from "./pod-failure.ts";
 
 /**
  * This selector leaves out holder Pods, which only keep images on a node and belong to no workload.
@@ -11,14 +12,15 @@ import { isJob, type OtherPod, observePod, type PodStart, workloadOf } from "./o
 const LABELS = "!skerry.dev/holder";
 
 export interface LivePodsDeps extends WatchDeps {
-  /** This is called once for each end of a container that may be a crash. */
-  onContainerExit?(pod: ObservedPod, exit: ContainerExit): void;
+  /** This is called once for each end of a container, a Pod or a Job that may be a crash. */
+  onFailure?(failure: PodFailure): void;
 }
 
 interface Workloads {
   /** Returns true if the workload is in the cluster, and has the label of a bundle. */
   isLive(workload: string): boolean;
   onChange(workload: string): void;
+  onPodOfJob(object: KubeObject, pod: SeenPod): void;
 }
 
 /**
@@ -32,6 +34,7 @@ export class LivePods {
   private readonly foreignPods = new Map<string, ForeignPod>();
   /** The workloads of the versions that have run, including those that are not applied yet. */
   private readonly wanted = new Set<string>();
+  private readonly examined = new Set<string>();
   private readonly exits = new Map<string, KnownExits>();
   /** The monotonic time in ms at which a Pod last went away or finished starting, by workload. */
   private readonly changedAt = new Map<string, number>();
@@ -54,6 +57,16 @@ export class LivePods {
   watch(workload: string, namespace: string): void {
     if (!this.wanted.has(workload)) this.claim(workload);
     this.wanted.add(workload);
+    this.watchNamespace(namespace);
+  }
+
+  /** Reports the failures of all Pods in the namespace, because a bundle may own them indirectly. */
+  examineAll(namespace: string): void {
+    this.examined.add(namespace);
+    this.watchNamespace(namespace);
+  }
+
+  private watchNamespace(namespace: string): void {
     if (this.watches.has(namespace)) return;
     const kind = { apiVersion: "v1", kind: "Pod" };
     const selection = { namespace, labels: LABELS };
@@ -119,6 +132,7 @@ export class LivePods {
     const pod = noteForeignPod(object, workload, previous, this.deps.clock.monotonic());
     this.foreignPods.set(uid, pod);
     this.noteChange(workload, pod, previous);
+    if (this.examined.has(pod.namespace)) this.reportFailures(object, { ref: refOf(object), uid, ...pod }, previous);
   }
 
   private summarise(object: KubeObject): void {
@@ -132,7 +146,7 @@ export class LivePods {
       this.foreignPods.delete(pod.uid);
     }
     this.noteChange(pod.workload, pod, previous ?? foreign);
-    this.reportExits(object, pod);
+    this.reportFailures(object, pod, previous ?? foreign);
     if (isDeepStrictEqual(pod, previous)) return;
     this.pods.set(pod.uid, pod);
     this.grouped = null;
@@ -151,16 +165,18 @@ export class LivePods {
     for (const [workload, at] of this.changedAt) if (now - at > NOTICE_MS) this.changedAt.delete(workload);
   }
 
-  private reportExits(object: KubeObject, pod: ObservedPod): void {
+  private reportFailures(object: KubeObject, pod: SeenPod & PodStart, previous: PodStart | undefined): void {
     const now = this.deps.clock.monotonic();
     this.forgetChanges(now);
     // A Job has its own limit of attempts, and fails as a whole.
-    if (isJob(pod.workload)) return;
+    if (isJob(pod.workload)) return this.workloads.onPodOfJob(object, pod);
+    const end = pod.hasEnded && previous?.hasEnded === false ? possibleEviction(object, pod) : null;
+    if (end !== null) this.deps.onFailure?.(end);
     const { known, exits } = newExits(object, this.exits.get(pod.uid));
     this.exits.set(pod.uid, known);
     for (const exit of exits) {
       const site = { pods: [...this.reachablePods()], changed: [...this.changedAt.keys()], now };
-      if (!mayHaveWaited(exit, pod, site)) this.deps.onContainerExit?.(pod, exit);
+      if (!mayHaveWaited(exit, pod, site)) this.deps.onFailure?.({ kind: "exit", pod, exit });
     }
   }
 
@@ -171,10 +187,10 @@ export class LivePods {
 
   private remove(uid: string): void {
     this.foreignPods.delete(uid);
+    this.exits.delete(uid);
     const pod = this.pods.get(uid);
     if (pod === undefined) return;
     this.pods.delete(uid);
-    this.exits.delete(uid);
     this.grouped = null;
     this.workloads.onChange(pod.workload);
   }

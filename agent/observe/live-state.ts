@@ -11,12 +11,14 @@ import {
 import { NO_RULES } from "../../shared/render/health-rules.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { KindRef, Selection } from "../kube/kube.ts";
+import { CronRuns } from "./cron-runs.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
 import { HELM_JOBS, isHelmChart } from "./helm-job.ts";
 import { KindWatch, type WatchHandlers } from "./kind-watch.ts";
 import { LivePods, type LivePodsDeps } from "./live-pods.ts";
 import { changedIgnoredFields, changedKinds, type ObservationRules, observeObject } from "./observe-object.ts";
-import { hasPods } from "./observe-pod.ts";
+import { hasPods, isCronJob } from "./observe-pod.ts";
+import { indirectPodNamespaces } from "./pod-owners.ts";
 import { isOlder } from "./watch-backoff.ts";
 
 /**
@@ -59,13 +61,16 @@ export class LiveState {
   /** Watches the Jobs that install charts, once a bundle has a HelmChart. */
   private helmJobs: LiveState | null = null;
   private readonly pods: LivePods;
+  private readonly cronRuns: CronRuns;
   private nodeDownAt = Number.NEGATIVE_INFINITY;
   private closed = false;
   private readonly deps: LiveStateDeps;
 
   constructor(deps: LiveStateDeps) {
     this.deps = deps;
+    this.cronRuns = new CronRuns(deps);
     this.pods = new LivePods(deps, {
+      onPodOfJob: (object, pod) => this.cronRuns.notePod(object, pod),
       isLive: (workload) => this.objects.has(workload),
       onChange: (workload) => {
         if (this.objects.has(workload)) deps.onChange();
@@ -73,10 +78,14 @@ export class LiveState {
     });
   }
 
-  /** Watches the Pods of the workloads among these objects. */
-  watchPods(objects: Iterable<{ ref: ObjectRef }>): void {
+  /** Watches the Pods and Jobs that may belong to these objects of one bundle. */
+  watchPods(objects: readonly { ref: ObjectRef }[]): void {
     if (this.closed) return;
-    for (const { ref } of objects) if (hasPods(ref)) this.pods.watch(formatRef(ref), ref.namespace);
+    for (const { ref } of objects) {
+      if (hasPods(ref)) this.pods.watch(formatRef(ref), ref.namespace);
+      if (isCronJob(ref)) this.cronRuns.watch(ref.namespace);
+    }
+    for (const namespace of indirectPodNamespaces(objects)) this.pods.examineAll(namespace);
   }
 
   watchKinds(wanted: Iterable<KindRef & { namespace?: string }>): void {
@@ -146,6 +155,7 @@ export class LiveState {
       unserved,
       pods: this.pods.byWorkload(),
       podsForbidden: this.pods.forbidden,
+      jobsForbidden: this.cronRuns.forbidden,
       downNodes: this.pods.downNodes,
       nodeDownAt: this.nodeDownAt,
       ...(this.helmJobs !== null && { helmJobs: this.helmJobs.view() }),
@@ -167,6 +177,7 @@ export class LiveState {
     this.closed = true;
     this.helmJobs?.close();
     this.pods.close();
+    this.cronRuns.close();
     for (const { watches } of this.kinds.values()) watches.forEach((watch) => watch.stop());
   }
 

@@ -13,7 +13,14 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { fieldsAt, isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
-import { isScaled, REPLICAS, scaleTargetOf } from "../../shared/kubernetes/replicas.ts";
+import {
+  isScaled,
+  isSetByAutoscaler,
+  mayScaleToZero,
+  REPLICAS,
+  replicasIn,
+  scaleTargetOf,
+} from "../../shared/kubernetes/replicas.ts";
 import { serviceReservationsOf } from "../../shared/kubernetes/service-reservations.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
@@ -74,11 +81,13 @@ export function observeObject(
     ...(mayBeInTheWay(object) && { mayBeInTheWay: true }),
     ...(serviceReservations.length > 0 && { serviceReservations }),
     ...(scaleTarget !== undefined && { scaleTarget }),
+    ...(scaleTarget !== undefined && mayScaleToZero(object) && { scalesToZero: true }),
     ...(caBundles !== undefined && { caBundles }),
     ...(typeof startedBy === "string" && { startedBy }),
     bundle,
     ...(keep !== undefined && { keep }),
     ...(replicas !== undefined && { replicas }),
+    ...(replicas === "scaled" && !isSetByAutoscaler(object) && { scaledTo: replicasIn(object) }),
     ...(podRevision !== undefined && { podRevision }),
     ...(waitsForOldPods(object) && { waitsForOldPods: true }),
     ...(rule === undefined && helmJobOf(object, now, previous)),
@@ -135,6 +144,8 @@ export interface HealthSummary {
   total: number;
   healthy: number;
   verdict: HealthVerdict;
+  /** Names the object or check that the verdict is about, unless all are healthy. */
+  unhealthy?: string;
 }
 
 /**
@@ -157,15 +168,11 @@ export function healthOfObjects(
 }
 
 export function summariseHealth(verdicts: readonly (readonly [string, HealthVerdict])[]): HealthSummary {
-  let healthy = 0;
-  let progressing: HealthVerdict | undefined;
-  let failed: HealthVerdict | undefined;
-  for (const [name, verdict] of verdicts) {
-    if (verdict.health === "healthy") healthy += 1;
-    else if (verdict.health === "failed") failed ??= { health: "failed", reason: `${name} ${verdict.reason}` };
-    else progressing ??= { health: "progressing", reason: `${name} ${verdict.reason}` };
-  }
-  return { total: verdicts.length, healthy, verdict: failed ?? progressing ?? HEALTHY };
+  const unhealthy = verdicts.filter(([, { health }]) => health !== "healthy");
+  const counts = { total: verdicts.length, healthy: verdicts.length - unhealthy.length };
+  const [name = "", verdict = HEALTHY] = unhealthy.find(([, { health }]) => health === "failed") ?? unhealthy[0] ?? [];
+  if (verdict.health === "healthy") return { ...counts, verdict };
+  return { ...counts, verdict: { health: verdict.health, reason: `${name} ${verdict.reason}` }, unhealthy: name };
 }
 
 function verdictOf(ref: ObjectRef, name: string, live: LiveView, now: number | null): HealthVerdict {

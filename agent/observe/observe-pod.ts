@@ -3,6 +3,7 @@ import {
   groupKindOf,
   type JsonObject,
   type KubeObject,
+  type ObjectRef,
   type ObservedObject,
   type ObservedPod,
   objectAt,
@@ -55,15 +56,32 @@ export function isJob(workload: string): boolean {
  * workload.
  */
 export function workloadOf(pod: KubeObject): string {
-  const ref = refOf(pod);
-  const owner = controllerOf(pod);
-  if (owner === undefined) return formatRef(ref);
-  const [apiVersion, kind, name] = [String(owner["apiVersion"]), String(owner["kind"]), String(owner["name"])];
+  return formatRef(workloadRefOf(pod));
+}
+
+function workloadRefOf(pod: KubeObject): ObjectRef {
+  const owner = ownerRefOf(pod);
+  if (owner === undefined) return refOf(pod);
   // A Deployment names its ReplicaSets with this suffix, so the agent needs no permission to read
   // them.
   const suffix = `-${String(objectAt(pod.metadata, "labels")["pod-template-hash"])}`;
-  if (kind !== "ReplicaSet" || !name.endsWith(suffix)) return formatRef({ ...ref, apiVersion, kind, name });
-  return formatRef({ ...ref, apiVersion, kind: "Deployment", name: name.slice(0, -suffix.length) });
+  if (owner.kind !== "ReplicaSet" || !owner.name.endsWith(suffix)) return owner;
+  return { ...owner, kind: "Deployment", name: owner.name.slice(0, -suffix.length) };
+}
+
+/**
+ * Returns the controller of an object. An owner reference has no namespace, so the result has that
+ * of the object, even if the controller is cluster-scoped.
+ */
+export function ownerRefOf(object: KubeObject): ObjectRef | undefined {
+  const owner = controllerOf(object);
+  if (owner === undefined) return undefined;
+  const [apiVersion, kind, name] = [String(owner["apiVersion"]), String(owner["kind"]), String(owner["name"])];
+  return { apiVersion, kind, namespace: refOf(object).namespace, name };
+}
+
+export function isCronJob(kind: KindRef): boolean {
+  return groupKindOf(kind) === "CronJob.batch";
 }
 
 /**

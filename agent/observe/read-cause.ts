@@ -21,7 +21,10 @@ export interface CauseDeps {
   clock: Clock;
 }
 
-type Subject = Pick<Suspect, "name" | "workload" | "pod"> & { problem: Omit<PodProblem, "message"> | null };
+interface Subject extends Pick<Suspect, "name" | "workload"> {
+  pod: Pick<ObservedPod, "ref" | "uid"> | null;
+  problem: Omit<PodProblem, "message"> | null;
+}
 
 /** Reads the warnings and the last log lines of a failing workload. Never rejects. */
 export async function readCause(suspect: Subject, { kube, clock }: CauseDeps): Promise<FailureCause> {
@@ -35,7 +38,7 @@ export async function readCause(suspect: Subject, { kube, clock }: CauseDeps): P
   const [events, output] = await Promise.all([
     attempt(
       "warnings",
-      readWarnings(kube, suspect.workload.ref.namespace, (event) => isAbout(event, suspect)),
+      readWarnings(kube, (pod ?? suspect.workload).ref.namespace, (event) => isAbout(event, suspect)),
     ),
     pod === null ? null : attempt("log", readOutput(kube, pod, suspect)),
   ]);
@@ -81,7 +84,11 @@ interface Output {
   messages: string[];
 }
 
-async function readOutput(kube: CauseDeps["kube"], pod: ObservedPod, { problem }: Subject): Promise<Output | null> {
+async function readOutput(
+  kube: CauseDeps["kube"],
+  pod: Pick<ObservedPod, "ref">,
+  { problem }: Subject,
+): Promise<Output | null> {
   const live = await kube.get(pod.ref);
   if (live === null) throw new AppError("not-found", "the Pod is deleted");
   const statuses = containerStatuses(live);

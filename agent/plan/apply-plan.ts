@@ -79,6 +79,8 @@ export type Step =
       /** Changes of these fields are not drift. */
       readonly overlooked?: IgnoredFields;
       readonly restart?: RestartRole;
+      /** If somebody has scaled the workload to this number, the version sets its own again. */
+      readonly replacesReplicas?: number;
       /**
        * The `caBundle` fields that other clients had filled in. They are sent if the object would
        * otherwise lack them.
@@ -187,6 +189,8 @@ export interface PlanInput {
   /** This is true if the desired version is committed, or a rollback to it is complete. */
   isSettled: boolean;
   committed: CommittedObjects;
+  /** Returns the version that ran before the update, or null if there is none on disk. */
+  earlier?: () => RenderedBundle | null;
   /** This is empty once the version is settled, because drift is healed in all phases at once. */
   phases: readonly Phase[];
   /**

@@ -1,4 +1,5 @@
-import { type ObservedObject, objectAt, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { replicasIn, setsReplicas } from "../../shared/kubernetes/replicas.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { ApplyPlan, ApplyReason, PlanInput, Step, ToleratedDrift, WaitingObject } from "./apply-plan.ts";
 import { immutableRemedy } from "./committed-objects.ts";
@@ -27,6 +28,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
   const readFirst = isDrifted || hasForeignFields(context, (overlooked?.ignored.length ?? 0) > 0);
   const ifImmutable = immutableRemedy(wanted, row, input.committed);
   const caBundles = input.caBundles?.[name];
+  const replacesReplicas = because === "drift" ? undefined : earlierReplicas(context, input);
   return {
     do: "apply",
     ...target,
@@ -35,7 +37,15 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     ...(ifImmutable !== null && { ifImmutable }),
     ...(wanted.restart !== undefined && { restart: wanted.restart }),
     ...(caBundles !== undefined && { caBundles }),
+    ...(replacesReplicas !== undefined && { replacesReplicas }),
   };
+}
+
+/** Whoever scales a workload to the number of its version gives the number back to the bundle. */
+function earlierReplicas({ name, observed }: ObjectContext, { isUpdating, earlier }: PlanInput): number | undefined {
+  if (!isUpdating || observed?.replicas !== "scaled") return undefined;
+  const before = earlier?.()?.objects.find(({ ref }) => formatRef(ref) === name);
+  return before && replicasIn(before.object);
 }
 
 export function deletionMessage({ finalizers }: ObservedObject): string {
@@ -63,11 +73,10 @@ function waitingReason({ wanted: { ref }, name, observed }: ObjectContext, input
 function hasForeignFields({ wanted, row, observed }: ObjectContext, hasIgnoredFields: boolean): boolean {
   const { ref, object } = wanted;
   if (observed?.replicas === "scaled") return true;
-  const setsReplicas = objectAt(object, "spec")["replicas"] !== undefined;
-  if (observed?.replicas === "ours" && !setsReplicas) return true;
+  if (observed?.replicas === "ours" && !setsReplicas(object)) return true;
   // The first apply was interrupted. The object may have existed before, and no watch would show
   // it.
-  if (row?.uid === null && observed === undefined && setsReplicas) return true;
+  if (row?.uid === null && observed === undefined && setsReplicas(object)) return true;
   const exists = row !== undefined || observed !== undefined;
   return (
     exists && (hasIgnoredFields || ref.kind === "PersistentVolumeClaim" || ref.kind === "CustomResourceDefinition")

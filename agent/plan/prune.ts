@@ -8,7 +8,7 @@ import {
   servedInstead,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
-import { scaleTargetOf } from "../../shared/kubernetes/replicas.ts";
+import { scaleTargetOf, setsReplicas } from "../../shared/kubernetes/replicas.ts";
 import { isProtected, mayDelete } from "../../shared/render/data-protection.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
@@ -186,11 +186,15 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
  * Returns the target of a pruned autoscaler, if the version has that workload without any
  * autoscaler.
  */
-function releasedWorkload(target: ObjectRef | undefined, { desired }: PlanInput): ObjectRef | undefined {
+function releasedWorkload(target: ObjectRef | undefined, { desired, live }: PlanInput): ObjectRef | undefined {
   if (target === undefined) return undefined;
   const isTarget = (ref: ObjectRef | undefined) => ref !== undefined && identityOf(ref) === identityOf(target);
   if (desired.objects.some(({ object }) => isTarget(scaleTargetOf(object)))) return undefined;
-  return desired.objects.find(({ ref }) => isTarget(ref))?.ref;
+  const workload = desired.objects.find(({ ref }) => isTarget(ref));
+  if (workload === undefined) return undefined;
+  // Without a number of its own, the version would keep a zero for ever, and nobody would be told.
+  const staysStopped = !setsReplicas(workload.object) && live.objects.get(formatRef(workload.ref))?.scaledTo === 0;
+  return staysStopped ? undefined : workload.ref;
 }
 
 /** Returns an object that must stay, but would be deleted with this namespace. */

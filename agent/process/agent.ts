@@ -112,11 +112,13 @@ export class Agent {
       ...site,
       fingerprint,
       onChange: this.wake,
-      onContainerExit: (pod, exit) => this.crashFinder.onExit(pod, exit),
+      onFailure: (failure) => this.crashFinder.onFailure(failure),
     });
     this.crashFinder = new CrashFinder({
       ...site,
-      ownerOf: (pod) => this.loop.ownerOf(pod),
+      live: this.live,
+      onChange: this.wake,
+      ownerOf: (object, created) => this.loop.ownerOf(object, created),
       onCrashes: (crashes) => this.crashCounter.add(crashes),
     });
     this.crashCounter = new CrashCounter({
@@ -348,6 +350,7 @@ export class Agent {
       holdTracker: hold.tracker,
       operationTracker: this.operationTracker,
       crashCounter: this.crashCounter,
+      crashFinder: this.crashFinder,
       imageLoop: this.images?.loop,
       boot,
       pauseReason: () => this.pauseReason(),

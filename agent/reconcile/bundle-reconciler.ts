@@ -96,7 +96,7 @@ export class BundleReconciler {
       const now = clock.monotonic();
       const isDownloading = this.images.isFirstDownload(state, trust);
       this.progress = afterEvaluation(this.progress, evaluation, { now, isDownloading });
-      this.view = withEvaluation(this.view, evaluation);
+      this.view = withEvaluation(this.view, evaluation, this.progress.beganAt);
       if (round === MAX_ROUNDS) return state && this.reportInput(state, evaluation, null, trust);
 
       const desired = this.resolver.resolve(context);
@@ -157,12 +157,13 @@ export class BundleReconciler {
    * Stores what the agent could not find out again after a restart. Returns false if nothing was
    * stored.
    */
-  private saveObservations(state: BundleState, { caBundles }: Evaluation, now: number): boolean {
+  private saveObservations(state: BundleState, { caBundles, stoppedPods }: Evaluation, now: number): boolean {
     const { store } = this.deps;
     const spent = Math.floor(spentMs(this.progress, now));
     const news = {
       ...(isMoving(state) && Math.abs(spent - (state.spentMs ?? 0)) >= STORE_SPENT_EVERY_MS && { spentMs: spent }),
       ...(!equalJson(caBundles, state.caBundles ?? {}) && { caBundles }),
+      ...(!equalJson(stoppedPods, state.stoppedPods ?? {}) && { stoppedPods }),
     };
     if (Object.keys(news).length === 0 || store.diskFailure() !== null) return false;
     store.saveBundleState({ ...state, ...news });
@@ -194,6 +195,11 @@ export class BundleReconciler {
       live: view,
       inventory: [...stored, ...returnedObjects(this.bundle, pruned, stored, view)],
       committed: committedObjects(state, contentOf),
+      earlier: () => {
+        const revision = state.state === "committed" ? state.previous : state.committed;
+        const before = revision && contentOf(revision);
+        return before === null || "renderError" in before ? null : before.rendered;
+      },
       backoff: retries.waiting,
       toleratedDrift: drift.toleratedDrift,
       ownership,
@@ -289,6 +295,7 @@ export class BundleReconciler {
       healthyForMs: healthyForMs(this.progress, this.deps.clock.monotonic()),
       waitingOn: evaluation === null ? this.missingContent(bundleState, trust) : waitingReason(evaluation, decision),
       awaitedNode: evaluation?.awaitedNode ?? null,
+      scaled: evaluation?.scaled ?? [],
       kept: evaluation?.plan.leftOver.filter(isKept) ?? [],
     };
   }

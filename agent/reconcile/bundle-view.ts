@@ -17,15 +17,17 @@ export interface BundleView {
   readonly observed: ObservedObjects | null;
   /** The objects that are not yet as the running version wants them. */
   readonly unapplied: ReadonlySet<string>;
+  /** The monotonic time in ms when this process began the last update, or else when it started. */
+  readonly updateBeganAt: number;
   /** This is null if no version is desired. */
   readonly lastDecision: (BundleDecision & { desired: DesiredState }) | null;
 }
 
 export function emptyView(bundle: string): BundleView {
-  return { bundle, running: null, observed: null, unapplied: new Set(), lastDecision: null };
+  return { bundle, running: null, observed: null, unapplied: new Set(), updateBeganAt: 0, lastDecision: null };
 }
 
-export function withEvaluation(view: BundleView, evaluation: Evaluation | null): BundleView {
+export function withEvaluation(view: BundleView, evaluation: Evaluation | null, updateBeganAt: number): BundleView {
   if (evaluation === null) return { ...view, observed: null };
   const { manifest, health, plan } = evaluation;
   const running = {
@@ -33,7 +35,8 @@ export function withEvaluation(view: BundleView, evaluation: Evaluation | null):
     maxHoldMs: maxHoldMs(manifest),
     logSites: manifest.logs?.sites ?? null,
   };
-  return { ...view, running, observed: { health, drifted: plan.drifted }, unapplied: unappliedObjects(evaluation) };
+  const observed = { health, drifted: plan.drifted };
+  return { ...view, running, observed, unapplied: unappliedObjects(evaluation), updateBeganAt };
 }
 
 export function withDecision(view: BundleView, desired: DesiredState | null, decision: Decision): BundleView {

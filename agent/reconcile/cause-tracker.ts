@@ -35,12 +35,14 @@ export class CauseTracker {
     if (decision.do !== "give-up" || evaluation === null) return decision;
     if (isRefused || decision.needsPerson || evaluation.refusal !== null) return decision;
     const evidence = this.evidenceOf(evaluation);
-    if (evidence === undefined) return decision;
+    const unhealthy = unhealthyObject(evaluation, evidence?.suspect);
+    const named = { ...decision, ...(unhealthy !== undefined && { unhealthy }) };
+    if (evidence === undefined) return named;
     const { suspect } = evidence;
     const cause = await evidence.cause;
     const isForbidden = this.deps.live.view().podsForbidden?.has(suspect.workload.ref.namespace) === true;
     const note = isForbidden ? "; the agent may not read Pods to find the cause: see `skerry-agent rbac`" : "";
-    return { ...decision, cause, message: describeCause(decision.message, suspect, cause.warnings) + note };
+    return { ...named, cause, message: describeCause(decision.message, suspect, cause.warnings) + note };
   }
 
   private rememberAttempt(suspect: Suspect): void {
@@ -73,4 +75,12 @@ export class CauseTracker {
     const attempt = suspect?.pod == null ? this.attempts.get(name) : undefined;
     return attempt ?? (suspect && { suspect, cause: this.read(suspect) });
   }
+}
+
+/** Names what has failed the version. The suspect of a failing check is only the workload behind it. */
+function unhealthyObject({ plan, summary, health }: Evaluation, suspect: Suspect | undefined): string | undefined {
+  const unapplied = plan.waiting.find(({ reason }) => reason !== "order" && reason !== "phase");
+  if (unapplied !== undefined) return unapplied.object;
+  const isCheck = summary.unhealthy !== undefined && !health.some(([name]) => name === summary.unhealthy);
+  return isCheck ? summary.unhealthy : (suspect?.name ?? summary.unhealthy);
 }

@@ -42,9 +42,9 @@ export function withCheckHealth(evaluation: Evaluation, context: CheckContext): 
     ...evaluation,
     health: [...health, ...checks.map(({ check, verdict }) => [objectNameOf(check), verdict] as const)],
     summary: {
+      ...(areObjectsHealthy ? own : summary),
       total: summary.total + own.total,
       healthy: summary.healthy + own.healthy,
-      verdict: areObjectsHealthy ? own.verdict : summary.verdict,
     },
     suspects: [
       ...suspects,

@@ -1,36 +1,50 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import type { LiveView, ObservedPod } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type LiveView, type ObservedObject } from "../../shared/kubernetes/kube-object.ts";
 import { isSettled } from "../../shared/messages/report.ts";
+import type { CountedBundle } from "../crashes/crash-counter.ts";
 import type { PodOwner } from "../crashes/crash-finder.ts";
-import { hasCurrentTemplate, hasPods } from "../observe/observe-pod.ts";
+import { hasCurrentTemplate, hasPods, isCronJob } from "../observe/observe-pod.ts";
+import type { CronRun, SeenPod } from "../observe/pod-failure.ts";
+import { indirectPodNamespaces } from "../observe/pod-owners.ts";
 import type { BundleState } from "../store/store.ts";
 import type { BundleView } from "./bundle-view.ts";
 
 /**
- * Returns null if the Pod belongs to no bundle. It also returns null for a Pod that an update or
- * rollback has not replaced yet, because the crashes of one version must not count for another.
+ * Returns the version for which a Pod or a Job of this object counts. Returns null for one that an
+ * update or rollback has not replaced yet, because the crashes of one version must not count for
+ * another.
  */
 export function podOwnerOf(
-  pod: ObservedPod,
-  live: LiveView,
-  bundleOf: (bundle: string) => { state: BundleState | null; view: BundleView | undefined },
+  object: ObservedObject,
+  created: SeenPod | CronRun,
+  { live, state, view }: { live: LiveView; state: BundleState | null; view: BundleView | undefined },
 ): PodOwner | null {
-  const workload = live.objects.get(pod.workload);
-  if (workload === undefined || isAgentDeployment(workload.ref)) return null;
-  const { state, view } = bundleOf(workload.bundle);
-  if (state === null || view?.running == null || view.observed === null) return null;
-  const isUpdated = hasCurrentTemplate(pod, workload) && !view.unapplied.has(pod.workload);
-  if (!isSettled(state) && !isUpdated) return null;
-  return { bundle: state.bundle, workload, revision: state.running, allowedSites: view.running.logSites };
+  if (isAgentDeployment(object.ref) || state === null || view?.running == null || view.observed === null) return null;
+  const name = formatRef(object.ref);
+  const pod = "uid" in created ? live.pods?.get(name)?.find(({ uid }) => uid === created.uid) : undefined;
+  // Only the age tells to which version a Job, or the Pod of an operator, belongs.
+  const isCurrent = pod === undefined ? created.createdAt >= view.updateBeganAt : hasCurrentTemplate(pod, object);
+  // Nothing replaces a Job, so an old one can outlast the update.
+  const isReplaced = isSettled(state) && !isCronJob(object.ref);
+  if (!isReplaced && (!isCurrent || (view.unapplied.has(name) && !isSettled(state)))) return null;
+  return { bundle: state.bundle, object, revision: state.running, allowedSites: view.running.logSites };
 }
 
 /**
- * Returns the bundles with a workload whose crashes the agent would miss. It may be forbidden to
- * watch the Pods, and it cannot watch its own end.
+ * Says which crashes of a bundle the agent would see. It may lack the right to watch Pods or Jobs,
+ * or to examine a failure in the `unreadable` namespaces, and it cannot watch its own end.
  */
-export function bundlesWithUnseenPods({ objects, podsForbidden }: LiveView): Set<string> {
-  const bundles = new Set<string>();
-  for (const { ref, bundle } of objects.values())
-    if (isAgentDeployment(ref) || (podsForbidden?.has(ref.namespace) === true && hasPods(ref))) bundles.add(bundle);
-  return bundles;
+export function countableCrashes(
+  objects: readonly ObservedObject[],
+  { podsForbidden = new Set(), jobsForbidden = new Set() }: LiveView,
+  unreadable: readonly string[],
+): CountedBundle["canCount"] {
+  const own = !objects.some(({ ref }) => isAgentDeployment(ref) || (podsForbidden.has(ref.namespace) && hasPods(ref)));
+  const mayHavePods = (namespace: string): boolean =>
+    indirectPodNamespaces(objects).has(namespace) ||
+    objects.some(({ ref }) => ref.namespace === namespace && hasPods(ref));
+  const isUnseen =
+    [...podsForbidden, ...unreadable].some(mayHavePods) ||
+    objects.some(({ ref }) => jobsForbidden.has(ref.namespace) && isCronJob(ref));
+  return { own, further: own && !isUnseen };
 }

@@ -13,13 +13,14 @@ import { withReruns } from "../plan/job-reruns.ts";
 import { type Moves, ownedPart } from "../plan/owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { plan } from "../plan/plan.ts";
+import { findScaling, type Scaling } from "../plan/scaled-workloads.ts";
 import { ALL_SERVED, unservedObjects } from "../plan/unserved-objects.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { BundleState, InventoryRow } from "../store/store.ts";
 import type { TrialState } from "./trial-state.ts";
 
 /** The running revision compared with the cluster. */
-export interface Evaluation extends Omit<PodHealth, "health" | "awaited"> {
+export interface Evaluation extends Omit<PodHealth, "health" | "awaited">, Scaling {
   manifest: BundleContent["manifest"];
   flags: BundleContent["flags"];
   /** The version without the objects that other bundles own during a move. */
@@ -54,6 +55,8 @@ export interface EvaluationContext {
   live: LiveView;
   inventory: readonly InventoryRow[];
   committed: PlanInput["committed"];
+  /** Returns the version that ran before the last update, or null if there is none on disk. */
+  earlier?: () => RenderedBundle | null;
   backoff: PlanInput["backoff"];
   toleratedDrift: PlanInput["toleratedDrift"];
   ownership: OwnershipByBundle;
@@ -70,6 +73,7 @@ export function evaluate(
   context: EvaluationContext,
 ): Evaluation {
   const updates = isUpdating(state);
+  const { earlier = () => null } = context;
   const removesBundle = manifest.remove === true;
   const isRollback = state.state === "reverting" || state.state === "stuck";
   const newAgent = newAgentOf(rendered, context.trial);
@@ -124,6 +128,7 @@ export function evaluate(
   const summary = summariseHealth(awaited.size === 0 ? health : health.toSorted(([a], [b]) => rank(a) - rank(b)));
   return {
     ...pods,
+    ...findScaling({ desired, live: context.live, stoppedPods: state.stoppedPods ?? {}, isUpdating: updates, earlier }),
     manifest,
     flags,
     desired,

@@ -2,14 +2,14 @@ import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
-import { formatRef, type ObjectRef, type ObservedPod } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type ObjectRef, type ObservedObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, PreparedRevision } from "../../shared/messages/report.ts";
 import type { CommittedVersion } from "../../shared/verify/requirements.ts";
 import { activeAdoption, reportIntervalMs } from "../adopt/active-adoption.ts";
 import type { CrashCounter } from "../crashes/crash-counter.ts";
-import type { PodOwner } from "../crashes/crash-finder.ts";
+import type { CrashFinder, PodOwner } from "../crashes/crash-finder.ts";
 import type { HoldTracker } from "../hold/hold-tracker.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import {
@@ -22,6 +22,7 @@ import {
 } from "../hub-link/report.ts";
 import type { BackupSync } from "../identity/backup-sync.ts";
 import type { LogSource } from "../logs/select-logs.ts";
+import type { CronRun, SeenPod } from "../observe/pod-failure.ts";
 import type { OperableBundle } from "../operations/operable-bundle.ts";
 import type { OperationTracker } from "../operations/operation-tracker.ts";
 import { type BundleOwnership, without } from "../plan/ownership.ts";
@@ -34,7 +35,7 @@ import { minimumTimeAfter, type TrustedTime } from "../target/trusted-time.ts";
 import { BundleReconciler, type BundleReconcilerDeps } from "./bundle-reconciler.ts";
 import type { DecisionContext } from "./bundle-resolver.ts";
 import type { BundleView } from "./bundle-view.ts";
-import { bundlesWithUnseenPods, podOwnerOf } from "./crash-owners.ts";
+import { countableCrashes, podOwnerOf } from "./crash-owners.ts";
 import { cycleInputsKey } from "./cycle-inputs.ts";
 import { logSourceOf } from "./log-source.ts";
 import { neededDigests, neededRecords } from "./needed-content.ts";
@@ -65,6 +66,7 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   holdTracker: Pick<HoldTracker, "update" | "message">;
   operationTracker?: Pick<OperationTracker, "update" | "message" | "suspensions">;
   crashCounter?: Pick<CrashCounter, "update" | "reported" | "lastLog">;
+  crashFinder?: Pick<CrashFinder, "unreadable">;
   boot: string;
   /** This is true if the site has no hub, and takes the newest version on its disk. */
   adopt: boolean;
@@ -164,12 +166,10 @@ export class ReconcileLoop {
     });
   }
 
-  ownerOf(pod: ObservedPod): PodOwner | null {
+  ownerOf(object: ObservedObject, created: SeenPod | CronRun): PodOwner | null {
     const { store, live } = this.deps;
-    return podOwnerOf(pod, live.view(), (bundle) => ({
-      state: store.bundleState(bundle),
-      view: this.bundles.get(bundle)?.view,
-    }));
+    const [state, view] = [store.bundleState(object.bundle), this.bundles.get(object.bundle)?.view];
+    return podOwnerOf(object, created, { live: live.view(), state, view });
   }
 
   operableBundles(): OperableBundle[] {
@@ -303,10 +303,14 @@ export class ReconcileLoop {
   }
 
   private withCrashes(results: readonly BundleReportInput[]): BundleReportInput[] {
-    const { crashCounter, live } = this.deps;
-    const unseen = bundlesWithUnseenPods(live.view());
+    const { crashCounter, crashFinder, live } = this.deps;
+    const view = live.view();
+    const objects = Map.groupBy(view.objects.values(), ({ bundle }) => bundle);
     // Without the content of a version, the agent does not know which Pods to watch.
-    const canCount = (bundle: string) => !unseen.has(bundle) && this.reconcilerOf(bundle).view.observed !== null;
+    const canCount = (bundle: string) =>
+      this.reconcilerOf(bundle).view.observed === null
+        ? { own: false, further: false }
+        : countableCrashes(objects.get(bundle) ?? [], view, crashFinder?.unreadable() ?? []);
     crashCounter?.update(results.map(({ bundleState: state }) => ({ state, canCount: canCount(state.bundle) })));
     return results.map((result) => ({ ...result, crashes: crashCounter?.reported(result.bundleState.bundle) }));
   }

@@ -9,7 +9,7 @@ import type {
 import { AGENT_NAMESPACE, type Delegation, PRIVILEGED_KIND } from "../../shared/documents/root.ts";
 import type { AsJson, Metadata } from "../../shared/kubernetes/api-types.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../shared/kubernetes/cluster-scoped-kinds.ts";
-import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, mayHaveOperator } from "../../shared/kubernetes/kube-object.ts";
 import { mayBeClusterWide, resourceGroups } from "./rbac-resources.ts";
 
 /** Server-side apply needs `create` and `patch` to create an object. */
@@ -54,6 +54,17 @@ const POD_RULES: readonly Rule[] = [
   rule("", ["events", "resourcequotas"], ["list"]),
 ];
 
+/**
+ * With these rules, the agent counts the crashes of the Pods that an operator creates for a custom
+ * resource, and keeps their logs.
+ */
+const OPERATOR_RULES: readonly Rule[] = [
+  rule("", ["pods"], READ_VERBS),
+  rule("", ["pods/log"], ["get"]),
+  rule("", ["events"], ["list"]),
+  rule("apps", ["daemonsets", "deployments", "replicasets", "statefulsets"], ["get"]),
+];
+
 export interface RbacManifests {
   objects: KubeObject[];
   /**
@@ -90,8 +101,11 @@ export function rbacFor(
       // Holder Pods use the agent's image, which the agent reads from its own Deployment.
       rulesByNamespace.get(AGENT_NAMESPACE)?.push(rule("apps", ["deployments"], ["get"]));
     }
-    // Only the Job of a k3s HelmChart shows whether the chart is installed.
-    if (namespacedKinds.some((kind) => kind.endsWith(".helm.cattle.io")))
+    const hasOperator = kinds.some((kind) => mayHaveOperator(kind.split(".").slice(1).join(".")));
+    if (extent === "all" && hasOperator) rules.push(...OPERATOR_RULES);
+    // Only their Jobs show whether a k3s HelmChart is installed, and whether a CronJob fails.
+    const runsCronJobs = extent === "all" && kinds.includes("CronJob.batch");
+    if (runsCronJobs || namespacedKinds.some((kind) => kind.endsWith(".helm.cattle.io")))
       rules.push(rule("batch", ["jobs"], READ_VERBS));
     clusterRules.push(...kinds.filter((kind) => isClusterWide(kind) && kind !== "Namespace").flatMap(manageRules));
     if (kinds.some((kind) => kind === "*" || kind === "Namespace")) clusterRules.push(...namespaceRules(namespaces));

@@ -96,6 +96,7 @@ function bundleStatus(
     ...(block !== undefined && refusal === undefined && { blocked: { reason: block.reason, message: block.message } }),
     ...(images !== undefined && { images: { state: images.state, message: images.message } }),
     ...(crashes !== undefined && { crashes }),
+    ...(reported?.scaled !== undefined && { scaled: reported.scaled }),
     ...(kept.length > 0 && { kept: kept.map(({ object, message }) => ({ object, message })) }),
     committed: state?.committed?.version ?? null,
     previous: state?.previous?.version ?? null,

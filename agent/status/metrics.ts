@@ -1,4 +1,4 @@
-import { CRASH_REASONS } from "../../shared/messages/crashes.ts";
+import { ALL_REASONS } from "../../shared/messages/crashes.ts";
 import { REPORTED_STATES } from "../../shared/messages/report.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
 import type { Counters } from "./counters.ts";
@@ -17,7 +17,7 @@ export function metricsText(status: Status, counters: Counters, bytes: { up: num
   const requests = [...counters.requests].toSorted().map(([verb, count]): Sample => [{ verb }, count]);
   const lastSuccess = [...counters.lastSuccess].toSorted().map(([of, ms]): Sample => [{ of }, ms / 1000]);
   const problems = ["storage", "cycle"].map((of): Sample => [{ of }, problem?.kind === of ? 1 : 0]);
-  const crashes = CRASH_REASONS.map((reason): Sample => [{ reason }, counters.crashes.get(reason) ?? 0]);
+  const crashes = ALL_REASONS.map((reason): Sample => [{ reason }, counters.crashes.get(reason) ?? 0]);
   const traffic: Sample[] = [
     [{ direction: "down" }, bytes.down],
     [{ direction: "up" }, bytes.up],

@@ -1,9 +1,10 @@
 import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BlockedVersion } from "../../shared/messages/blocked.ts";
-import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { allCrashes, type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import type { KeptObject } from "../../shared/messages/kept-objects.ts";
 import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
+import type { ScaledWorkload } from "../../shared/messages/scaled-workloads.ts";
 import type { SettingsReport, TransportName } from "../../shared/messages/site-network.ts";
 import type { HeldStatus } from "../hold/hold-tracker.ts";
 import type { SourceStatus } from "../sources/source-health.ts";
@@ -89,6 +90,8 @@ export interface BundleStatus {
   images?: Pick<ReportedImages, "state" | "message">;
   /** This is left out if no agent runs, or if it cannot count the crashes of the bundle. */
   crashes?: ReportedCrashes;
+  /** The workloads whose number of replicas somebody has changed. */
+  scaled?: readonly ScaledWorkload[];
   /** Objects that the bundle no longer has, and that stay. It is left out if there are none. */
   kept?: readonly Omit<KeptObject, "bundle">[];
   committed: string | null;
@@ -140,7 +143,8 @@ export function headlineOf({ running, joining, problem, held, suspended, bundles
 }
 
 function hasJustCrashed({ crashes }: BundleStatus): boolean {
-  return crashes?.last !== undefined && crashes.last.digest === undefined && crashes.last.ago < 3_600;
+  const last = crashes && allCrashes(crashes).last;
+  return last !== undefined && last.digest === undefined && last.ago < 3_600;
 }
 
 const ACTIVITY: ReadonlyMap<BundleStatus["state"], string> = new Map([

@@ -1,8 +1,9 @@
 import { formatDuration } from "../../shared/format-duration.ts";
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
-import { describeCrash, type ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { allCrashes, describeCrash, FURTHER_UNKNOWN, type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { describeKept } from "../../shared/messages/kept-objects.ts";
 import { describeImages, describeProblem } from "../../shared/messages/report.ts";
+import { describeScaled, scaleBackCommand } from "../../shared/messages/scaled-workloads.ts";
 import type { FailureCause } from "../store/store.ts";
 import {
   type BundleStatus,
@@ -126,6 +127,8 @@ export function bundleRows(bundle: BundleStatus): Row[] {
     rows.push(["objects", `${objects.healthy} of ${objects.total} healthy${drifted}`]);
   }
   if (bundle.crashes !== undefined) rows.push(...crashRows(bundle.crashes));
+  for (const workload of bundle.scaled ?? [])
+    rows.push(["scaled", `${describeScaled(workload)}. To undo that, run \`${scaleBackCommand(workload)}\``]);
   for (const object of bundle.kept ?? []) rows.push(["kept", describeKept(object)]);
   if (committed !== null && committed !== version) rows.push(["committed", committed]);
   if (previous !== null) rows.push(["previous", previous]);
@@ -135,8 +138,10 @@ export function bundleRows(bundle: BundleStatus): Row[] {
   return rows;
 }
 
-function crashRows({ total, day, last }: ReportedCrashes): Row[] {
+function crashRows(crashes: ReportedCrashes): Row[] {
+  const { total, day, last } = allCrashes(crashes);
   const rows: Row[] = [];
+  if (crashes.further === undefined) rows.push(["unknown", `${FURTHER_UNKNOWN}; see \`skerry-agent rbac\``]);
   if (total > 0) rows.push(["crashes", `${total} with this version, ${day.crashes} in the last day`]);
   if (last === undefined) return rows;
   const when = `${formatDuration(last.ago)} ago${last.digest === undefined ? "" : ", with another version"}`;

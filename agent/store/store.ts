@@ -282,6 +282,8 @@ export interface BundleState {
   pruned?: readonly DeletedObject[];
   /** The `caBundle` fields that other clients have filled in, by object and webhook. */
   caBundles?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  /** A hash of the Pods that last ran, for each workload that somebody has scaled to zero. */
+  stoppedPods?: Readonly<Record<string, string>>;
 }
 
 export interface DeletedObject {
@@ -312,6 +314,9 @@ export interface FailedRevision {
   code: ErrorCode;
   /** The message of the failure. It is missing in databases of version 0.1.0. */
   words?: string;
+  /** Names the object or check that was not healthy. `isLate` means that the deadline passed. */
+  unhealthy?: string;
+  isLate?: true;
   /** The last rollout run that retried this revision. Each run may retry it once. */
   retried?: string;
   /** Only the last failure keeps its cause, and only until a version is committed. */

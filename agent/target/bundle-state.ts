@@ -26,6 +26,9 @@ export interface GiveUpReason {
   /** A Job of an irreversible phase that may still succeed. The site waits for its result. */
   awaitedJob?: string;
   cause?: FailureCause;
+  /** Names the object or check that was not healthy. `isLate` means that the deadline passed. */
+  unhealthy?: string;
+  isLate?: true;
   /**
    * The run whose assignment already asked for a retry when the revision failed. Only a later run
    * can retry the revision.
@@ -47,12 +50,17 @@ export function startUpdate(
   { state: running, run, up }: { state: Revision; run: string; up: boolean },
   since: string,
 ): BundleState {
-  const { committed = null, previous = null, passed, pruned, caBundles } = before ?? {};
+  const { committed = null, previous = null, passed, pruned, caBundles, stoppedPods } = before ?? {};
   const failed = (before?.failed ?? []).map((revision) =>
     isSameRevision(running, revision) ? { ...revision, retried: run } : revision,
   );
   const jobs = jobRecordsAtStart(before, running, up);
-  const kept = { ...(passed && { passed }), ...(pruned && { pruned }), ...(caBundles && { caBundles }) };
+  const kept = {
+    ...(passed && { passed }),
+    ...(pruned && { pruned }),
+    ...(caBundles && { caBundles }),
+    ...(stoppedPods && { stoppedPods }),
+  };
   return { bundle, running, state: "applying", since, committed, previous, failed, ...jobs, ...kept };
 }
 
@@ -97,15 +105,15 @@ export function giveUp(state: BundleState, reason: GiveUpReason, since: string):
 }
 
 function withFailure({ running, failed }: BundleState, reason: GiveUpReason): BundleState["failed"] {
-  const { code, message, cause, usedRetry } = reason;
+  const { code, message, cause, usedRetry, unhealthy, isLate } = reason;
   const { digest, values, record } = running;
   const before = failed.find((revision) => isSameRevision(running, revision));
   const run = usedRetry ?? before?.retried;
   const retried = run === undefined ? {} : { retried: run };
   const others = failed.filter((revision) => revision !== before).map(withoutCause);
-  return [...others, { digest, values, record, code, words: message, ...retried, ...(cause && { cause }) }].slice(
-    -MAX_FAILED_REVISIONS,
-  );
+  const details = { ...(cause && { cause }), ...(unhealthy && { unhealthy }), ...(isLate && { isLate }) };
+  const entry = { digest, values, record, code, words: message, ...retried, ...details };
+  return [...others, entry].slice(-MAX_FAILED_REVISIONS);
 }
 
 function withoutCause(failed: FailedRevision): FailedRevision {

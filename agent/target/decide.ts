@@ -193,7 +193,7 @@ function checkHealthDeadline(progress: UpdateProgress): Decision {
   const [held, required] = [healthyForMs, requiredHealthyMs].map((ms) => Math.floor(ms / 1000));
   const tooShort = `healthy, but not for long enough: ${held} of ${required} s; if it starts slowly, raise health.deadline`;
   const reason = lastFailure ?? (health.health === "healthy" ? tooShort : health.reason);
-  return giveUp("unhealthy", `not healthy before the deadline: ${reason}`);
+  return { ...giveUp("unhealthy", `not healthy before the deadline: ${reason}`), isLate: true };
 }
 
 function giveUp(code: ErrorCode, message: string): Failure {

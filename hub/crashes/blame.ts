@@ -2,9 +2,9 @@ import { versionKey } from "../fleet/commits.ts";
 import { lastKnownGood } from "../rollout/desired/revert-destination.ts";
 import { type BundleFacts, targetOf } from "../rollout/facts/bundle-facts.ts";
 import { siteState } from "../rollout/facts/evidence.ts";
-import { type CountingSite, predecessorsAt, type SitesOfVersion } from "./counting-sites.ts";
-import type { Blame, CrashEntry, WayBack } from "./crash-entry.ts";
-import { crashesMoreThanBefore, DAY, HOUR } from "./rules.ts";
+import { type CountingSite, hasLeft, predecessorsAt } from "./counting-sites.ts";
+import type { CrashEntry, WayBack } from "./crash-entry.ts";
+import { crashesMoreThanBefore, DAY, HOUR, MIN_SITES } from "./rules.ts";
 
 /**
  * Crashes can rise without a fault of the version, for example while a backend is down. This file
@@ -19,21 +19,37 @@ const WAY_BACK_SITES = 20;
 
 /**
  * `sites` are the version's sites as the entry compares them, and at least one of them must have
- * crashed. Returns undefined if the version is not blamed.
+ * crashed. The result has no `blame` if the version is not blamed.
  */
 export function blameOf(
   entry: CrashEntry,
   sites: readonly CountingSite[],
-  versions: ReadonlyMap<string, SitesOfVersion>,
+  { others, running }: { others: readonly CountingSite[]; running: number },
   facts: BundleFacts,
-): Blame | undefined {
+): Pick<CrashEntry, "blame" | "isCleared"> {
   const crashing = sites.filter(({ recent }) => recent.crashes > 0);
+  const cause = compare(entry, sites, others, facts.now) ?? (entry.isCleared ? "outside" : null);
+  if (cause === "outside") return { isCleared: true };
+  // Without a comparison, only the newest version is suspected.
+  const isReplaced = cause === null && entry.blame === undefined && others.some((site) => hasLeft(site, entry.version));
   const isNew = 2 * crashing.filter(({ age, ranBefore }) => !ranBefore && age <= NEW_FOR).length > crashing.length;
-  if (!isNew || beganEarlier(entry, sites, versions.get(entry.version)?.running ?? 0)) return undefined;
+  if (isReplaced || !isNew || beganEarlier(entry, sites, running)) return {};
+  return { blame: { isImprovement: isImprovement(entry, sites), wayBack: wayBackOf(crashing, facts) } };
+}
+
+/** Says where the sites of other versions place the cause, or returns null if they are too few. */
+function compare(
+  { blame }: CrashEntry,
+  sites: readonly CountingSite[],
+  others: readonly CountingSite[],
+  now: number,
+): "version" | "outside" | null {
+  if (others.length < Math.min(MIN_SITES, sites.length)) return null;
   // It takes more to withdraw the blame than to withhold it, so that the verdict does not flap.
-  const limit = entry.blame === undefined ? 1 / 2 : 3 / 4;
-  if (shareOfOthers(sites, earlierSites(entry, sites, versions), facts.now) >= limit) return undefined;
-  return { isImprovement: isImprovement(entry, sites), wayBack: wayBackOf(crashing, facts) };
+  if (shareOfOthers(sites, others, now) >= (blame === undefined ? 1 / 2 : 3 / 4)) return "outside";
+  // Quiet sites prove something only if a cause outside would have hit several of them by now.
+  const crashing = sites.filter(({ recent }) => recent.crashes > 0).length;
+  return (others.length * crashing) / sites.length >= Math.min(MIN_SITES, sites.length) ? "version" : null;
 }
 
 /**
@@ -49,29 +65,12 @@ function beganEarlier({ passedFrom, blame }: CrashEntry, sites: readonly Countin
   return !crashesMoreThanBefore(compared, running);
 }
 
-/** Returns the sites that still run a version without blame which these sites have left. */
-function earlierSites(
-  { version, passedFrom }: CrashEntry,
-  sites: readonly CountingSite[],
-  versions: ReadonlyMap<string, SitesOfVersion>,
-): CountingSite[] {
-  const earlier = new Set<string>();
-  for (const site of sites) {
-    const { previous, previousValues = "" } = site.item;
-    if (previous !== undefined) earlier.add(versionKey({ digest: previous, values: previousValues }));
-    for (const each of predecessorsAt(site)) earlier.add(each.version);
-  }
-  for (const blamed of [version, ...(passedFrom?.wasBlamed ? passedFrom.versions : [])]) earlier.delete(blamed);
-  return [...earlier].flatMap((each) => versions.get(each)?.counting ?? []);
-}
-
 /**
  * Returns how much the other sites crash, as a share of how much these sites do. Each site is
  * compared with the others in its own hours, because an outage may have begun after its update.
  * No site counts with more crashes than a typical one, so that a sick machine cannot decide.
  */
 function shareOfOthers(sites: readonly CountingSite[], others: readonly CountingSite[], now: number): number {
-  if (others.length === 0) return 0;
   const counts = sites.map(({ recent }) => recent.crashes).filter((crashes) => crashes > 0);
   const typical = counts.toSorted((a, b) => a - b)[Math.floor(counts.length / 2)] ?? 1;
   const sum = (of: readonly CountingSite[]) =>

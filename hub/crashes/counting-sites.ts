@@ -1,7 +1,8 @@
-import type { LastCrash, ReportedCrashes } from "../../shared/messages/crashes.ts";
+import { allCrashes, type CrashSeries, type LastCrash } from "../../shared/messages/crashes.ts";
 import { isSettled, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
+import { comparedCrashes } from "../fleet/compared-crashes.ts";
 import { type EarlierCrashes, earlierCrashesOf, secondsWithoutCrash } from "../fleet/earlier-crashes.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
@@ -11,7 +12,7 @@ import { type Comparison, DAY, HOUR } from "./rules.ts";
 /** This file turns the crash counts in the sites' last reports into counts for the present. */
 
 /** Holds the counts of the version that a site runs. Durations are in seconds. */
-export interface PresentCrashes extends Pick<ReportedCrashes, "age" | "total" | "watched">, Comparison {
+export interface PresentCrashes extends Pick<CrashSeries, "age" | "total" | "watched">, Comparison {
   /** Says when the bundle last crashed, in ms on the hub's clock, or is null if it never did. */
   lastAt: number | null;
   /** This is the last crash, unless that was a crash of another version. */
@@ -31,7 +32,7 @@ export interface SitesOfVersion {
 }
 
 /** Returns null if the site's agent does not count crashes. */
-export function presentCrashes(site: Site, { crashes }: ReportItem, now: number): PresentCrashes | null {
+export function presentCrashes(site: Site, crashes: CrashSeries | undefined, now: number): PresentCrashes | null {
   if (crashes === undefined || site.report === null) return null;
   const { age, total, watched, day, before, last, ranBefore = false } = crashes;
   const silent = secondsWithoutCrash(site, now);
@@ -70,7 +71,8 @@ export function sitesByVersion(
     if (sites === undefined) versions.set(version, (sites = { running: 0, counting: [] }));
     sites.running += 1;
     const knownUntil = (site.report?.at ?? 0) + secondsWithoutCrash(site, now) * 1000;
-    const counts = now - knownUntil > DAY * 1000 ? null : presentCrashes(site, item, now);
+    const counts =
+      now - knownUntil > DAY * 1000 ? null : presentCrashes(site, item.crashes && comparedCrashes(item.crashes), now);
     if (counts !== null) sites.counting.push(countingSite(member, item, counts));
   }
   return versions;
@@ -97,6 +99,13 @@ export function predecessorsAt({ member, item }: CountingSite): EarlierCrashes[]
   return own === -1 ? earlier : earlier.slice(0, own);
 }
 
+/** Whether the site has come to its version from this one, which is a `versionKey`. */
+export function hasLeft(site: CountingSite, version: string): boolean {
+  const { previous = "", previousValues = "" } = site.item;
+  if (versionKey({ digest: previous, values: previousValues }) === version) return true;
+  return predecessorsAt(site).some((each) => each.version === version);
+}
+
 /** Gives each site the past with which the entry compares it, and leaves out accepted crashes. */
 export function comparedSites(
   sites: readonly CountingSite[],
@@ -108,7 +117,10 @@ export function comparedSites(
     if (passedFrom === undefined && accepted === undefined && site.recent.crashes === 0) return site;
     const earlier = predecessorsAt(site);
     const first = earlier.find(({ version }) => passedFrom?.versions.includes(version));
-    const compared = first ? { ...site, past: first.before } : { ...site, dayBefore: earlier.at(-1)?.lastDay };
+    // A fix is judged by the same kinds of failure as the version that it replaces.
+    const { member, item } = site;
+    const all = first?.hadFurther && item.crashes ? presentCrashes(member.site, allCrashes(item.crashes), now) : null;
+    const compared = first ? { ...site, ...all, past: first.before } : { ...site, dayBefore: earlier.at(-1)?.lastDay };
     return accepted === undefined ? compared : withoutAccepted(compared, accepted, now);
   });
 }

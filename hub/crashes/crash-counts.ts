@@ -47,8 +47,8 @@ function causeOf(crashing: readonly CountingSite[]): CrashCounts["cause"] {
   const same = mostCommon(known, ({ workload, reason }) => `${workload} ${reason}`);
   const [last] = same;
   if (last === undefined) return null;
-  const { workload, container, reason, exitCode } = last;
-  return { workload, container, reason, exitCode, sites: same.length };
+  const { workload, container, reason, exitCode, detail } = last;
+  return { workload, container, reason, exitCode, ...(detail && { detail }), sites: same.length };
 }
 
 /** A past that is shorter than the time since the update is not scaled up. */

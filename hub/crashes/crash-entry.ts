@@ -27,6 +27,10 @@ export interface CrashEntry {
   /** Lists the rollouts whose sites run the version. */
   rollouts: readonly string[];
   blame?: Blame;
+  /** Is set if other versions crashed as much, when the hub last had enough sites to compare. */
+  isCleared?: true;
+  /** Says when the version last crashed while the entry was open. */
+  crashedAt?: number;
   /** The entry pauses each run only once, so that a person can let the run continue. */
   pausedRuns?: readonly string[];
   passedFrom?: PassedFrom;
@@ -44,11 +48,13 @@ export type WayBack = { kind: "back"; version: string; name: string } | { kind: 
 
 /** The sites are compared with their past before the first of these versions. */
 export interface PassedFrom {
-  /** These are `versionKey`s, oldest first. */
+  /** These are the `versionKey`s of the versions that crashed, oldest first. */
   versions: readonly string[];
   /** This is the name of the last of them. */
   name: string;
   wasBlamed: boolean;
+  /** Says when it last crashed. Hubs before 0.8.0 did not store that. */
+  crashedAt?: number;
 }
 
 export interface Acceptance {
@@ -69,6 +75,7 @@ export function verdictOf({ state, blame }: CrashEntry): CrashVerdict {
   return blame === undefined ? "risen" : "blamed";
 }
 
-export function ended({ blame: _blame, pausedRuns: _pausedRuns, ...entry }: CrashEntry, now: number): CrashEntry {
-  return { ...entry, state: "ended", since: now };
+export function ended(entry: CrashEntry, now: number): CrashEntry {
+  const { blame: _blame, isCleared: _isCleared, pausedRuns: _pausedRuns, ...rest } = entry;
+  return { ...rest, state: "ended", since: now };
 }

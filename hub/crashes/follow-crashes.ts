@@ -1,4 +1,5 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { haveSameTotals } from "../../shared/messages/crashes.ts";
 import { crashSentences, crashTitle } from "../common/texts/crash-text.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
@@ -74,7 +75,7 @@ function changedBundles(changed: SinceLastTime["changed"], fleet: Fleet): Set<st
     for (const item of old === report ? [] : (report?.body.items ?? [])) {
       if (item.crashes === undefined || bundles.has(item.bundle)) continue;
       const last = old?.body.items.find(({ bundle }) => bundle === item.bundle);
-      const isSame = last?.crashes?.total === item.crashes.total && last.state === item.state;
+      const isSame = last !== undefined && haveSameTotals(last.crashes, item.crashes) && last.state === item.state;
       if (!isSame || !isSameVersion(last, item)) bundles.add(item.bundle);
     }
   }

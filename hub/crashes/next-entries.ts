@@ -4,6 +4,7 @@ import { blameOf } from "./blame.ts";
 import {
   type CountingSite,
   comparedSites,
+  hasLeft,
   predecessorsAt,
   type SitesOfVersion,
   sitesByVersion,
@@ -14,6 +15,7 @@ import { crashesMoreThanBefore, DAY, isQuiet, MIN_SITES } from "./rules.ts";
 /** This file decides when an entry opens, when it ends, and how it passes to the next version. */
 
 const DAY_MS = DAY * 1000;
+const MINUTE_MS = 60_000;
 
 /** Returns the entries of a bundle for what its sites have reported. It reads all sites. */
 export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): CrashEntry[] {
@@ -24,7 +26,9 @@ export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): 
   return [
     ...entries.flatMap((entry) => {
       const sites = versions.get(entry.version);
-      return sites?.counting.length ? judge(entry, versions, facts) : withoutSites(entry, sites !== undefined, now);
+      return sites?.counting.length
+        ? judge(entry, { versions, entries, facts })
+        : withoutSites(entry, sites !== undefined, now);
     }),
     ...unknown.flatMap(([version, { counting }]) => {
       const passedFrom = passedTo(counting, entries);
@@ -33,45 +37,52 @@ export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): 
       const blank = { version, name, since: now, rollouts: [] };
       const entry = judge(
         passedFrom === undefined ? { ...blank, state: "ended" } : { ...blank, state: "watched", passedFrom },
-        versions,
-        facts,
+        { versions, entries, facts },
       );
       return isListed(entry) ? entry : [];
     }),
   ];
 }
 
-function judge(entry: CrashEntry, versions: ReadonlyMap<string, SitesOfVersion>, facts: BundleFacts): CrashEntry {
+interface Bundle {
+  versions: ReadonlyMap<string, SitesOfVersion>;
+  entries: readonly CrashEntry[];
+  facts: BundleFacts;
+}
+
+function judge(entry: CrashEntry, bundle: Bundle): CrashEntry {
+  const { versions, facts } = bundle;
   const { now } = facts;
   const { counting, running } = versions.get(entry.version) as SitesOfVersion;
   const sites = comparedSites(counting, entry, now);
-  const isWorse = crashesMoreThanBefore(sites, running < MIN_SITES ? running + movedOn(entry, versions) : running);
+  // The last sites on an old version are no canaries, so they cannot open an entry alone.
+  const movedOn =
+    sites.length < MIN_SITES ? otherSites(entry, bundle).filter((site) => hasLeft(site, entry.version)) : [];
+  const isWorse = crashesMoreThanBefore(sites, running, movedOn.length);
   if (!isWorse && entry.state === "ended") return entry;
-  if (!isWorse && (entry.state === "left" || now - entry.since >= DAY_MS) && isQuiet(sites, running))
-    return ended(entry, now);
+  // A quiet day of an open entry is one of its own version, but a fix may be younger than that.
+  const from = entry.state === "watched" ? Math.min(entry.since, entry.passedFrom?.crashedAt ?? now) : entry.since;
+  if (!isWorse && (entry.state === "left" || now - from >= DAY_MS) && isQuiet(sites, running)) return ended(entry, now);
   const state = isWorse || entry.state === "left" ? "open" : entry.state;
-  const { blame: before, ...rest } = entry;
-  const hasCrashes = sites.some(({ recent }) => recent.crashes > 0);
-  const blame = state === "open" && hasCrashes ? blameOf(entry, sites, versions, facts) : before;
-  return {
-    ...rest,
-    state,
-    since: state === entry.state ? entry.since : now,
-    rollouts: rolloutsOf(entry.version, sites, facts),
-    ...(blame && { blame }),
-  };
+  const since = state === entry.state ? entry.since : now;
+  const next = { ...entry, state, since, rollouts: rolloutsOf(entry.version, sites, facts) };
+  const crashedAt = sites.reduce((last, { recent, lastAt }) => Math.max(last, recent.crashes && (lastAt ?? 0)), 0);
+  if (state !== "open" || crashedAt === 0) return next;
+  const { blame: _blame, isCleared: _isCleared, ...rest } = next;
+  const verdict = blameOf(entry, sites, { others: otherSites(entry, bundle), running }, facts);
+  // The entry is stored whenever it changes, so the time is rounded.
+  return { ...rest, ...verdict, crashedAt: Math.floor(crashedAt / MINUTE_MS) * MINUTE_MS };
 }
 
 /**
- * Counts the sites that have just left the version. The last site on an old version is no canary,
- * so it cannot open an entry alone.
+ * Returns the sites of all other versions. A blamed version and a fix that has not fixed it crash
+ * for the same reason, so they are not compared with each other.
  */
-function movedOn({ version }: CrashEntry, versions: ReadonlyMap<string, SitesOfVersion>): number {
-  const others = [...versions].flatMap(([other, { counting }]) => (other === version ? [] : counting));
-  return others.filter(
-    ({ item: { previous = "", previousValues = "" } }) =>
-      versionKey({ digest: previous, values: previousValues }) === version,
-  ).length;
+function otherSites(entry: CrashEntry, { versions, entries }: Bundle): CountingSite[] {
+  const blamedBefore = ({ passedFrom }: CrashEntry) => (passedFrom?.wasBlamed ? passedFrom.versions : []);
+  const fixes = entries.filter((each) => each.state === "open" && blamedBefore(each).includes(entry.version));
+  const related = new Set([entry.version, ...blamedBefore(entry), ...fixes.map(({ version }) => version)]);
+  return [...versions].flatMap(([version, { counting }]) => (related.has(version) ? [] : counting));
 }
 
 /** While all sites are updating, no site has committed the next version, so the entry must wait. */
@@ -90,9 +101,17 @@ function passedTo(sites: readonly CountingSite[], entries: readonly CrashEntry[]
   const replaced = new Set(updated.map((site) => predecessorsAt(site).at(-1)?.version));
   const source = unended.findLast(({ version }) => replaced.has(version));
   if (source === undefined) return undefined;
-  const { version, name, blame, passedFrom } = source;
+  const { version, name, blame, passedFrom, crashedAt } = source;
+  // A version that was only watched has not crashed, so it hands the entry on as it got it.
+  if (passedFrom !== undefined && crashedAt === undefined && blame === undefined)
+    return { crashedAt: source.since, ...passedFrom };
   const wasBlamed = blame !== undefined || passedFrom?.wasBlamed === true;
-  return { versions: [...(passedFrom?.versions ?? []), version], name, wasBlamed };
+  return {
+    versions: [...(passedFrom?.versions ?? []), version],
+    name,
+    wasBlamed,
+    crashedAt: crashedAt ?? source.since,
+  };
 }
 
 function rolloutsOf(version: string, sites: readonly CountingSite[], { current }: BundleFacts): string[] {

@@ -1,4 +1,5 @@
 import type { CrashPeriod } from "../../shared/messages/crashes.ts";
+import { FACTOR } from "../fleet/compared-crashes.ts";
 
 /**
  * These rules decide whether a version crashes more than before. Each site is compared with its own
@@ -9,8 +10,6 @@ import type { CrashPeriod } from "../../shared/messages/crashes.ts";
 export const HOUR = 3_600;
 export const DAY = 24 * HOUR;
 
-/** A version must crash this many times as often as the past predicts. */
-const FACTOR = 4;
 export const MIN_SITES = 3;
 /** A site counts with at most this many hours, so that a few sick machines cannot decide. */
 const MAX_HOURS = 3;
@@ -28,17 +27,21 @@ export interface Comparison {
   dayBefore?: Rate | undefined;
 }
 
-/** `running` counts all sites that run the version, including those that do not count crashes. */
-export function crashesMoreThanBefore(sites: readonly Comparison[], running: number): boolean {
-  return isWorseAtMostSites(sites, running) || isWorseAtManySites(sites);
+/**
+ * `running` counts all sites that run the version, including those that do not count crashes, and
+ * `movedOn` those that have left it. One site never speaks for several others.
+ */
+export function crashesMoreThanBefore(sites: readonly Comparison[], running: number, movedOn = 0): boolean {
+  const needed = Math.min(MIN_SITES, Math.max(sites.length + movedOn, running < MIN_SITES ? 1 : 2));
+  return isWorseAtMostSites(sites, needed) || isWorseAtManySites(sites);
 }
 
 /** This rule needs little history, so it also serves a canary and a first version. */
-function isWorseAtMostSites(sites: readonly Comparison[], running: number): boolean {
+function isWorseAtMostSites(sites: readonly Comparison[], needed: number): boolean {
   const worse = sites.filter(({ recent: { crashes, watched }, past, dayBefore = past }) => {
     return crashes >= 2 && crashes > FACTOR * Math.max(predicted(past, watched), predicted(dayBefore, watched));
   });
-  return worse.length > 0 && worse.length >= Math.min(MIN_SITES, running) && 2 * worse.length >= sites.length;
+  return worse.length >= needed && 2 * worse.length >= sites.length;
 }
 
 /**

@@ -1,7 +1,8 @@
-import type { CrashPeriod } from "../../shared/messages/crashes.ts";
+import { allCrashes, type CrashPeriod } from "../../shared/messages/crashes.ts";
 import { isSettled, type Report } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { isSameVersion, versionKey } from "./commits.ts";
+import { comparedCrashes, countsFurtherFailures } from "./compared-crashes.ts";
 import type { Site, StoredCrashCounts } from "./site.ts";
 
 /**
@@ -21,17 +22,20 @@ export interface EarlierCrashes {
   before: CrashPeriod;
   /** Is true if the site went back from this version to an earlier one. */
   wasRolledBack: boolean;
+  /** Is true if `lastDay` and `before` include failed Jobs and the other further failures. */
+  hadFurther: boolean;
 }
 
 /** Returns the versions that the site has left, in the order in which it last left them. */
 export function earlierCrashesOf(site: Site, bundle: string): EarlierCrashes[] {
   return (ownValue(site.earlierCrashes, bundle) ?? []).map(
-    ([version, whole, lastDay, before, wasRolledBack = false]) => ({
+    ([version, whole, lastDay, before, wasRolledBack = false, hadFurther = false]) => ({
       version,
       whole: { crashes: whole[0], watched: whole[1] },
       lastDay: { crashes: lastDay[0], watched: lastDay[1], hours: lastDay[2] },
       before: { crashes: before[0], watched: before[1], hours: before[2] },
       wasRolledBack,
+      hadFurther,
     }),
   );
 }
@@ -46,13 +50,16 @@ export function rememberCrashes(site: Site, next: Report, now: number): Site {
     if (crashes === undefined || !isSettled(item)) return [];
     const following = next.items.find((each) => each.bundle === bundle);
     if (isSameVersion(following, item)) return [];
-    const { total, watched, day, before } = crashes;
+    const { total, watched } = allCrashes(crashes);
+    const { day, before } = comparedCrashes(crashes);
     const silent = secondsWithoutCrash(site, now);
     const counts: StoredCrashCounts = [
       versionKey(item),
       [total, watched + silent],
       [day.crashes, day.watched + silent, day.hours],
       [before.crashes, before.watched, before.hours],
+      false,
+      countsFurtherFailures(crashes),
     ];
     return [[bundle, withCounts(ownValue(site.earlierCrashes, bundle) ?? [], counts)] as const];
   });

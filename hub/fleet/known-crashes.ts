@@ -1,3 +1,4 @@
+import type { CrashSeries } from "../../shared/messages/crashes.ts";
 import type { Report } from "../../shared/messages/report.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { isSameVersion } from "./commits.ts";
@@ -16,13 +17,14 @@ export function withKnownCrashes(report: Report, site: Site, now: number): Repor
   const items = report.items.map((item) => {
     const before = last.body.items.find(({ bundle }) => bundle === item.bundle);
     if (before?.crashes === undefined || !isSameVersion(before, item)) return item;
-    const { age, last: crash } = before.crashes;
-    const crashes = {
-      ...before.crashes,
-      age: age + passed,
-      ...(crash && { last: { ...crash, ago: crash.ago + passed } }),
-    };
+    const { further } = before.crashes;
+    const crashes = { ...aged(before.crashes, passed), ...(further && { further: aged(further, passed) }) };
     return { ...item, crashes };
   });
   return items.some(({ crashes }) => crashes !== undefined) ? { ...report, items } : report;
+}
+
+function aged<T extends CrashSeries>(counts: T, seconds: number): T {
+  const { age, last } = counts;
+  return { ...counts, age: age + seconds, ...(last && { last: { ...last, ago: last.ago + seconds } }) };
 }

@@ -101,7 +101,8 @@ export type StoredCrashCounts = readonly [
   whole: readonly [crashes: number, watched: number],
   lastDay: readonly [crashes: number, watched: number, hours: number],
   before: readonly [crashes: number, watched: number, hours: number],
-  wasRolledBack?: true,
+  wasRolledBack?: boolean,
+  hadFurther?: boolean,
 ];
 
 /** Identifies an MQTT password that the hub has accepted. */

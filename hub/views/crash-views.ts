@@ -106,10 +106,12 @@ function adviceForVersion({ rollouts, passedFrom }: CrashEntry, wayBack: WayBack
   return `Replace it with a fix, or go back by setting the version ${wayBack.name} in ${files}`;
 }
 
-function adviceWithoutBlame({ state }: CrashEntry): string {
-  return state === "watched"
-    ? "This entry ends by itself after a quiet day"
-    : "The hub does not blame this version. Check what the sites depend on, such as a backend";
+function adviceWithoutBlame({ state, isCleared }: CrashEntry): string {
+  if (state === "watched") return "This entry ends by itself after a quiet day";
+  const verdict = isCleared
+    ? "Other versions crash as much, so the cause is probably outside"
+    : "The hub does not blame this version";
+  return `${verdict}. Check what the sites depend on, such as a backend`;
 }
 
 function adviceForLogs(

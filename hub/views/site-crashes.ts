@@ -1,6 +1,8 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { allCrashes } from "../../shared/messages/crashes.ts";
 import type { ReportItem } from "../../shared/messages/report.ts";
 import type { CrashRate, SiteCrashes } from "../common/contract/crashes.ts";
+import type { HiddenFailures } from "../common/findings/remark-causes.ts";
 import { presentCrashes } from "../crashes/counting-sites.ts";
 import { DAY } from "../crashes/rules.ts";
 import { versionKey } from "../fleet/commits.ts";
@@ -14,15 +16,29 @@ export function siteCrashesView(
   item: ReportItem,
   { now, versions }: { now: number; versions: ReadonlyMap<string, string> },
 ): SiteCrashes | null {
-  const counts = presentCrashes(site, item, now);
-  if (counts === null) return null;
-  const { total, recent, lastAt } = counts;
-  if (item.crashes?.last === undefined || lastAt === null) return { total, lastDay: recent.crashes };
-  const { ago: _, digest, ...crash } = item.crashes.last;
+  const all = item.crashes && allCrashes(item.crashes);
+  const present = presentCrashes(site, all, now);
+  if (present === null) return null;
+  const { total, recent, lastAt } = present;
+  const counts = { total, lastDay: recent.crashes, ...(!item.crashes?.further && { containersOnly: true as const }) };
+  if (all?.last === undefined || lastAt === null) return counts;
+  const { ago: _, digest, ...crash } = all.last;
   const version = digest && (versions.get(digest) ?? digest.slice(0, 12));
   // A site can report any number of seconds.
   const at = formatTimestamp(Math.max(0, lastAt));
-  return { total, lastDay: recent.crashes, last: { ...crash, at, ...(version && { version }) } };
+  return { ...counts, last: { ...crash, at, ...(version && { version }) } };
+}
+
+/**
+ * Describes the failed Jobs, evictions and crashes of an operator's Pods in the last day, or returns
+ * null. `isNew` is true if the site counted none of them before its version.
+ */
+export function furtherFailures(site: Site, { crashes }: ReportItem, now: number): HiddenFailures | null {
+  const { recent, past, last, lastAt } = presentCrashes(site, crashes?.further, now) ?? {};
+  if (!recent?.crashes || !past || !last || !lastAt) return null;
+  const { ago: _, digest: _digest, ...crash } = last;
+  const isNew = past.watched > 0 && past.crashes === 0;
+  return { count: recent.crashes, last: { ...crash, at: formatTimestamp(lastAt) }, isNew };
 }
 
 /** Adds up, by short digest, the crashes of the last versions that each site has run. */
@@ -31,7 +47,7 @@ export function crashRates(bundle: string, members: readonly FleetMember[], now:
   for (const { site } of members) {
     const counts = new Map(earlierCrashesOf(site, bundle).map(({ version, whole }) => [version, whole]));
     const item = itemOf(site, bundle);
-    const running = item && presentCrashes(site, item, now);
+    const running = item?.crashes && presentCrashes(site, allCrashes(item.crashes), now);
     // After a rollback, the site's counts include the earlier time with that version.
     if (item && running) counts.set(versionKey(item), { crashes: running.total, watched: running.watched });
     const counted = new Set<string>();

@@ -121,6 +121,8 @@ function bundleView(
     waitingOn: item?.waitingOn ?? null,
     ...(blocked !== undefined && { blocked }),
     ...(crashes && { crashes }),
+    ...(item?.unhealthy !== undefined && { unhealthy: item.unhealthy }),
+    ...(item?.scaled !== undefined && { scaled: item.scaled }),
     ...(images !== undefined && {
       images: {
         state: images.state,

@@ -124,12 +124,16 @@ export interface ObservedObject extends Fingerprint {
   serviceReservations?: readonly string[];
   /** For an autoscaler, the workload that it scales. */
   scaleTarget?: ObjectRef;
+  /** Is set for an autoscaler that may stop its workload. */
+  scalesToZero?: true;
   /** The annotation or label that protects the object from pruning, as `name: value`. */
   keep?: string;
   /** The value of the label `skerry.dev/bundle`. */
   bundle: string;
   /** Who owns the number of replicas: the agent, or somebody who used `/scale`. */
   replicas?: "ours" | "scaled";
+  /** The number that somebody has set through `/scale`, unless that is known to be an autoscaler. */
+  scaledTo?: number;
   /**
    * For a k3s HelmChart, the Job that installs it, and the chart generation that the Job is for.
    */
@@ -231,6 +235,8 @@ export interface LiveView {
   pods?: ReadonlyMap<string, readonly ObservedPod[]>;
   /** Namespaces in which the agent may not watch Pods. */
   podsForbidden?: ReadonlySet<string>;
+  /** Namespaces in which the agent may not watch the Jobs of CronJobs. */
+  jobsForbidden?: ReadonlySet<string>;
   downNodes?: readonly DownNode[];
   /** When a node was last down, in monotonic ms. It is Infinity while a node is down. */
   nodeDownAt?: number;
@@ -253,4 +259,12 @@ export function servedInstead({ unserved }: LiveView, ref: ObjectRef): string | 
 
 export function isSecret({ apiVersion, kind }: Pick<ObjectRef, "apiVersion" | "kind">): boolean {
   return apiVersion === "v1" && kind === "Secret";
+}
+
+/**
+ * Whether an operator may create Pods that an object of this API group owns. The objects that k3s
+ * installs for a HelmChart have no owner.
+ */
+export function mayHaveOperator(group: string): boolean {
+  return group.includes(".") && !group.endsWith(".k8s.io") && group !== "helm.cattle.io";
 }

@@ -17,6 +17,7 @@ import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
 import { reportedCrashes } from "./crashes.ts";
 import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
 import { keptObject, MAX_KEPT_OBJECTS } from "./kept-objects.ts";
+import { MAX_SCALED_WORKLOADS, scaledWorkload } from "./scaled-workloads.ts";
 import { siteNetwork } from "./site-network.ts";
 import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
 
@@ -40,6 +41,10 @@ export const BUNDLE_FLAGS = ["key-left", "epoch", "no-return"] as const;
 export type BundleFlag = (typeof BUNDLE_FLAGS)[number];
 
 const errorCode = z.enum(ERROR_CODES);
+
+export const OBJECT_NAME_MAX_LENGTH = 400;
+/** A name such as `apps/v1 Deployment shop/till`, or `check till` for a check of the bundle. */
+const objectOrCheck = z.string().check(z.maxLength(OBJECT_NAME_MAX_LENGTH));
 
 /** The state of one bundle at the site. */
 const reportItem = z.strictObject({
@@ -71,8 +76,18 @@ const reportItem = z.strictObject({
       values: z.optional(valuesHash),
       record: z.optional(positiveInteger),
       code: errorCode,
+      /**
+       * Names what was not healthy, and says whether the site gave up only at its deadline. Only
+       * hubs from 0.8.0 on get these two fields.
+       */
+      unhealthy: z.optional(objectOrCheck),
+      isLate: z.optional(z.literal(true)),
     }),
   ),
+  /** Names the first object or check that is not healthy. Only hubs from 0.8.0 on get this field. */
+  unhealthy: z.optional(objectOrCheck),
+  /** Only hubs from 0.8.0 on get this field. */
+  scaled: z.optional(z.array(scaledWorkload).check(z.maxLength(MAX_SCALED_WORKLOADS))),
   /**
    * A message for people. It says what is wrong with the running version, or else repeats
    * `blocked`.

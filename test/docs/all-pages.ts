@@ -37,6 +37,7 @@ function indexPage(): string {
   const pageRows = [
     ...titles,
     { name: "rollout-rules", of: "The rules of rollouts" },
+    { name: "crash-rules", of: "Rules for crashes" },
     { name: "hub-rules", of: "The rules of the hub" },
     { name: "findings", of: findingTextsOf().title },
     { name: "errors", of: errorTextsOf().title },

@@ -14,9 +14,11 @@ const crash = z.object({
   /** This is a name such as `apps/v1 Deployment shop/till`. */
   workload: z.string(),
   container: z.string(),
-  /** This is `OOMKilled`, `ProbeFailed` or `Error`. Newer hubs may add reasons. */
+  /** This is `OOMKilled`, `ProbeFailed`, `Error`, `JobFailed` or `Evicted`. More may follow. */
   reason: z.string(),
   exitCode: z.int(),
+  /** Says why Kubernetes gave up the Job, or which limit the evicted Pod has exceeded. */
+  detail: z.optional(z.string()),
 });
 
 /** Describes a trait that the failed sites share, and that few of the other sites have. */
@@ -83,6 +85,8 @@ export const siteCrashes = z.object({
   total: count,
   /** Counts the crashes in the last 24 hours, or since the update if that is shorter. */
   lastDay: count,
+  /** Is set if failed Jobs, evictions and the crashes of an operator's Pods are unknown. */
+  containersOnly: z.optional(z.literal(true)),
   /** This is the last crash of the bundle. `version` is set if another version crashed. */
   last: z.optional(z.extend(crash, { at: timestamp, version: z.optional(z.string()) })),
 });

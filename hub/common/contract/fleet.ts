@@ -17,6 +17,7 @@ import { BLOCK_REASONS } from "../../../shared/messages/blocked.ts";
 import { EVENT_KINDS } from "../../../shared/messages/event.ts";
 import { keptObject } from "../../../shared/messages/kept-objects.ts";
 import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/messages/report.ts";
+import { scaledWorkload } from "../../../shared/messages/scaled-workloads.ts";
 import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { commonTrait, crashesView, siteCrashes } from "./crashes.ts";
@@ -133,6 +134,10 @@ export const bundleView = z.object({
   ),
   /** This is left out if the site does not count crashes. Agents before 0.7.0 do not. */
   crashes: z.optional(siteCrashes),
+  /** Names the first object or check that is not healthy. Agents before 0.8.0 do not report it. */
+  unhealthy: z.optional(z.string()),
+  /** Lists the workloads whose number of replicas somebody has changed at the site, if any. */
+  scaled: z.optional(z.array(z.object(scaledWorkload.shape))),
   /**
    * This is left out if the site has all images and keeps them. With `needsSetUp`, the download
    * waits until a person sets up a node. With `needsDiskSpace`, it waits for space on a disk.

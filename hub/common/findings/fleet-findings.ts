@@ -42,7 +42,8 @@ export function crashingVersions({ crashes = [] }: Pick<FleetState, "crashes">):
   return crashes.map(({ bundle, version, digest, values, verdict, listedAt }) => ({
     cause: verdict === "watched" ? "fix-unproven" : "version-crashes",
     bundle,
-    version,
+    // A rise without blame concerns the bundle, so all its versions share one card.
+    ...(verdict !== "risen" && { version }),
     since: listedAt,
     facts: { digest, values },
   }));

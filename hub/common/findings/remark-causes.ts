@@ -1,17 +1,33 @@
 /** These causes are remarks about a site. They do not change the site's state. */
 import { describeDisk } from "../../../shared/messages/facts.ts";
 import type { BundleFlag } from "../../../shared/messages/report.ts";
+import { describeScaled, type ScaledWorkload, scaleBackCommand } from "../../../shared/messages/scaled-workloads.ts";
 import { describeSuspension, type ReportedSuspension } from "../../../shared/messages/suspension.ts";
 import { command } from "../texts/behind-reasons.ts";
 import { clockText } from "../texts/facts-text.ts";
 import { flagText } from "../texts/labels.ts";
 import { RECONNECT_ADVICE, reconnectText } from "../texts/network-text.ts";
 import { atTime, formatTime } from "../texts/time-text.ts";
-import { siteRow } from "./cause.ts";
+import { type SiteRow, siteRow } from "./cause.ts";
 import { type Crashes, crashesText, releaseStep } from "./site-causes.ts";
 
 /** `node` is null for the volume of the agent. `free` is a percentage. */
 type Disk = { node: string | null; free: number };
+
+/** `isNew` is true if the site had none of these failures before its version. */
+export type HiddenFailures = Required<Crashes> & { isNew: boolean };
+
+function scaledRow(severity: "warning" | "notice", label: string, verb: string): SiteRow<ScaledWorkload> {
+  return {
+    severity,
+    label,
+    what: ({ facts }) => describeScaled(facts),
+    title: ({ sites, first }) => `Somebody has ${verb} a workload of ${first.bundle} at ${sites}`,
+    differsBySite: true,
+    next: ({ first }) =>
+      `To give the number back to the bundle, run \`${scaleBackCommand(first.facts)}\` at ${first.site}.`,
+  };
+}
 
 export const REMARK_CAUSES = {
   barred: siteRow({
@@ -115,6 +131,17 @@ export const REMARK_CAUSES = {
     what: crashesText,
     title: ({ sites, first }) => `${first.bundle} has crashed at ${sites}`,
   }),
+  /** No object's health shows a failed Job of a CronJob, an eviction, or the Pods of an operator. */
+  "hidden-failures": siteRow<HiddenFailures>({
+    severity: "warning",
+    label: "failed Jobs or Pods",
+    what: (found, now) => `${crashesText(found, now)}${found.facts.isNew ? ". That began with this version" : ""}`,
+    title: ({ sites, first }) => `Jobs or Pods of ${first.bundle} have failed at ${sites}`,
+    differsBySite: true,
+    next: ({ first }) => `To see the log, run \`skerry site logs ${first.site} --crashed\`.`,
+  }),
+  "scaled-to-zero": scaledRow("warning", "scaled to zero", "stopped"),
+  scaled: scaledRow("notice", "scaled by hand", "scaled"),
   reconnecting: siteRow<{ seconds: number }>({
     severity: "warning",
     label: "reconnecting often",

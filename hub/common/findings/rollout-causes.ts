@@ -68,14 +68,15 @@ function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ digest: stri
     ...row,
     text: ({ bundle, version, facts }, { crashes = [], runs }) => {
       const view = crashes.find(({ digest, values }) => digest === facts.digest && values === facts.values);
-      if (view === undefined) return { title: `${bundle} ${version}: ${row.label}` };
+      if (view === undefined) return { title: `${[bundle, version].join(" ").trim()}: ${row.label}` };
+      const risen = crashes.filter((each) => each.bundle === bundle && each.verdict === "risen");
       const ofVersion = view.rollouts
         .map((name) => lastRun(runs, name))
         .filter((run) => run?.digest.startsWith(view.digest));
       const verbs: Verb[] = view.revertsTo === null ? ["resume"] : ["revert", "resume"];
       return {
         title: view.title,
-        lines: [crashDetails(view)],
+        lines: (risen.includes(view) ? risen : [view]).map(crashDetails),
         next: view.next,
         steps: verbs.flatMap((verb) => ofVersion.flatMap((run) => stepsOf(run, verb))),
       };

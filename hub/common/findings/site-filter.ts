@@ -29,7 +29,7 @@ export function matchesFilter(site: Site, { states, causes, offlineFor, bundle }
   // The word `crashing` was released for all sites with a crash in the last day.
   const isIn = (word: string): boolean =>
     word === "crashing"
-      ? has(({ cause }) => cause === "crashing" || cause === "crashed")
+      ? has(({ cause }) => cause === "crashing" || cause === "crashed" || cause === "hidden-failures")
       : site.state === word || site.condition === word;
   const hasCause = (word: string): boolean =>
     has(({ cause }) => cause === word || (word === "behind" && cause.startsWith("behind-")));

@@ -52,10 +52,15 @@ function pastText({ before, replaces, of }: CrashFacts): string {
 }
 
 /** For example: `OOMKilled in shop/till`. */
-export function crashText({ workload, reason, exitCode }: Crash): string {
-  const how =
-    reason === "Error" ? `with exit code ${exitCode}` : reason === "ProbeFailed" ? "after a failed probe" : reason;
-  return `${how} in ${workload.split(" ").at(-1)}`;
+export function crashText({ workload, reason, exitCode, detail }: Crash): string {
+  const texts: Record<string, string> = {
+    Error: `with exit code ${exitCode}`,
+    ProbeFailed: "after a failed probe",
+    JobFailed: "with a failed Job",
+    Evicted: "with an eviction",
+  };
+  const more = [detail, reason === "JobFailed" && exitCode !== 0 && `exit code ${exitCode}`].filter(Boolean).join(", ");
+  return `${texts[reason] ?? reason} in ${workload.split(" ").at(-1)}${more && ` (${more})`}`;
 }
 
 /** Returns null if the bundle has not crashed at the site in the last day. */
@@ -86,6 +91,7 @@ export function crashingLabel(
   if (health === "failed") return null;
   if (reason?.includes("CrashLoopBackOff")) return { text: "unhealthy", icon: "bang", tone: "bad" };
   const hasCrashed = crash?.workload === `${apiVersion} ${kind} ${namespace}/${name}`;
+  if (hasCrashed && crash.reason === "JobFailed") return { text: "a Job has failed", icon: "bang", tone: "warn" };
   return hasCrashed
     ? { text: health === "healthy" ? "runs, but has crashed" : "has crashed", icon: "bang", tone: "warn" }
     : null;

@@ -1,3 +1,4 @@
+import { FURTHER_UNKNOWN } from "../../../shared/messages/crashes.ts";
 import type { SiteCrashes as Crashes } from "../../common/contract/crashes.ts";
 import { crashText } from "../../common/texts/crash-text.ts";
 import { TimeAgo } from "../parts/clock.tsx";
@@ -13,6 +14,7 @@ export function CrashCounts({ crashes }: { crashes: Crashes | undefined }) {
       ) : (
         <dd class={crashes.lastDay > 0 ? "tone-warn crash-count" : undefined}>
           {crashes.total === 0 ? "none" : `${crashes.lastDay} in the last day, ${crashes.total} in all`}
+          {crashes.containersOnly && <small title={`Here, ${FURTHER_UNKNOWN}.`}> (only containers are counted)</small>}
         </dd>
       )}
     </div>

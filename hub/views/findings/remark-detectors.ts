@@ -27,6 +27,7 @@ export const REMARK_DETECTORS: readonly Detector[] = [
   givenUpSettings,
   failedProxy,
   keptObjects,
+  scaledWorkloads,
   lags,
 ];
 
@@ -141,6 +142,12 @@ function keptObjects({ member }: SiteFacts): readonly Finding[] {
   const { kept } = member.site.report?.body ?? {};
   return (
     kept?.map(({ bundle, object, message }) => ({ cause: "kept", bundle, words: `${object} ${message}` })) ?? NOTHING
+  );
+}
+
+function scaledWorkloads({ items }: SiteFacts): readonly Finding[] {
+  return items.flatMap(({ bundle, scaled = [] }) =>
+    scaled.map((facts): Finding => ({ cause: facts.replicas === 0 ? "scaled-to-zero" : "scaled", bundle, facts })),
   );
 }
 

@@ -13,7 +13,7 @@ import { failureOf, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { assignedBundles, missingBundle } from "../behind.ts";
 import { siteExplanation } from "../failure-reasons.ts";
 import { withEarlierTrouble } from "../gate-advice.ts";
-import { siteCrashesView } from "../site-crashes.ts";
+import { furtherFailures, siteCrashesView } from "../site-crashes.ts";
 import { troubledNodes } from "../site-facts.ts";
 import { isForOtherSites, wantedRefusals } from "../wanted-refusals.ts";
 import { type Detector, NOTHING, nameOf, type SiteFacts } from "./detector.ts";
@@ -198,11 +198,18 @@ function isDelayed(site: Site, bundle: string, wanted: Assigned): boolean {
 /** Every application crashes now and then, so only a rise of crashes changes the site's state. */
 function crashes({ member, items, context }: SiteFacts): readonly Finding[] {
   return items.flatMap((item): Finding[] => {
-    const view = (item.crashes?.day.crashes ?? 0) > 0 ? siteCrashesView(member.site, item, context) : null;
+    const { day, further } = item.crashes ?? {};
+    const view = day?.crashes || further?.day.crashes ? siteCrashesView(member.site, item, context) : null;
     if (view === null || view.lastDay === 0) return [];
     const facts = { count: view.lastDay, ...(view.last && view.last.version === undefined && { last: view.last }) };
     const explainedBy = context.explanations.get(versionKey(item));
-    return [{ cause: explainedBy === undefined ? "crashed" : "crashing", bundle: item.bundle, facts, explainedBy }];
+    if (explainedBy !== undefined) return [{ cause: "crashing", bundle: item.bundle, facts, explainedBy }];
+    const hidden = furtherFailures(member.site, item, context.now);
+    return [
+      hidden
+        ? { cause: "hidden-failures", bundle: item.bundle, facts: hidden }
+        : { cause: "crashed", bundle: item.bundle, facts },
+    ];
   });
 }
 

@@ -9,11 +9,12 @@ import { ReconcileLoop, type ReconcileLoopDeps } from "../../../agent/reconcile/
 import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
 import { newCounters } from "../../../agent/status/counters.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Assignment } from "../../../shared/messages/assignment.ts";
 import { report } from "../../../shared/messages/report.ts";
 import { type LogQuery, siteLogs } from "../../../shared/messages/site-logs.ts";
 import { noJournal } from "../../../shared/ports.ts";
+import { Client } from "../../lab/kube/client.ts";
 import type { Crash } from "../../lab/kube/crashes.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { JumpingClock } from "../../support/clock.ts";
@@ -23,6 +24,7 @@ import { fingerprint, unsealing } from "../../support/secrets.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { waitFor } from "../../support/wait.ts";
 import { deployment, labSite } from "../reconcile/lab-site.ts";
+import { definition } from "../reconcile/recovery.ts";
 
 const LAST_WORDS = "cannot log in with hunter2";
 const PATIENT = { health: { holdFor: "0", deadline: "999d" } };
@@ -42,15 +44,27 @@ async function countingAgent(forbidden?: string) {
   const clock = new JumpingClock();
   const onChange = () => loop.wake();
   const { kube, cache: store } = site;
+  /** Has the kinds without Skerry's label that the agent has listed. */
+  const opened = new Set<string>();
+  const watch = kube.watch.bind(kube);
+  kube.watch = (kind, options) =>
+    watch(kind, {
+      ...options,
+      onEvent: (event) => {
+        options.onEvent(event);
+        if (event.type === "synced" && options.labels !== "skerry.dev/bundle") opened.add(kind.kind);
+      },
+    });
   const shared = { kube, store, clock, log: quiet, random: () => 0, fingerprint, counters: newCounters(), onChange };
   const file = crashFile(dirname(temporaryFile("crashes.json")), quiet);
   const crashCounter = new CrashCounter({ ...shared, file, isClockSynced: () => true });
-  const finder = new CrashFinder({
+  const live = new LiveState({ ...shared, onFailure: (failure) => finder.onFailure(failure) });
+  const finder: CrashFinder = new CrashFinder({
     ...shared,
-    ownerOf: (pod) => loop.ownerOf(pod),
+    live,
+    ownerOf: (object, created) => loop.ownerOf(object, created),
     onCrashes: (crashes) => crashCounter.add(crashes),
   });
-  const live = new LiveState({ ...shared, onContainerExit: (pod, exit) => finder.onExit(pod, exit) });
   let items: Assignment[] = [];
   const loop: ReconcileLoop = new ReconcileLoop({
     ...shared,
@@ -58,6 +72,7 @@ async function countingAgent(forbidden?: string) {
     unseal: unsealing,
     live,
     crashCounter,
+    crashFinder: finder,
     journal: noJournal,
     trial: newTrialState(null),
     freeBytes: () => null,
@@ -108,6 +123,31 @@ async function countingAgent(forbidden?: string) {
       expect(site.lab.containers.crash(crash)).toBe(1);
       await waitFor(() => expect(restarts()).toBe(before + 1));
     },
+    /** Applies the object as its operator would. */
+    create: async (object: KubeObject, owner: KubeObject) => {
+      clock.jump(60_000);
+      const { apiVersion, kind, metadata } = (await kube.get(refOf(owner))) as KubeObject;
+      const ownerReferences = [
+        { apiVersion, kind, name: metadata.name, uid: String(metadata["uid"]), controller: true },
+      ];
+      await site.edit({ ...object, metadata: { ...object.metadata, ownerReferences } });
+    },
+    /** Ends the Pod of a Deployment as the kubelet does, with its event. */
+    evict: async (name: string, status: JsonObject, message: string) => {
+      const pod = live
+        .view()
+        .pods?.get(`apps/v1 Deployment shop/${name}`)
+        ?.find(({ hasEnded }) => !hasEnded);
+      const involvedObject = { kind: "Pod", name: String(pod?.ref.name), namespace: "shop", uid: String(pod?.uid) };
+      const metadata = { name: `evicted-${pod?.uid}`, namespace: "shop" };
+      await site.edit({ apiVersion: "v1", kind: "Event", metadata, involvedObject, reason: "Evicted", message });
+      const path = `/api/v1/namespaces/shop/pods/${pod?.ref.name}/status`;
+      expect((await new Client(site.lab).patch(path, "merge-patch+json", { status })).code).toBe(200);
+    },
+    skipMinutes: (minutes: number) => clock.jump(minutes * 60_000),
+    further: (total: number, last: object = {}) =>
+      until(() => expect(item()?.crashes).toMatchObject({ total: 0, further: { total, last } })),
+    untilWatching: (...kinds: string[]) => until(() => expect([...opened].toSorted()).toEqual(kinds)),
     counts: (total: number, last: object = {}) => until(() => expect(item()?.crashes).toMatchObject({ total, last })),
     logs: async (query: Partial<LogQuery> = {}) =>
       siteLogs.parse(await readLogs(loop.logSources(), { of: "crashed", lines: 100, ...query }, kube)),
@@ -177,4 +217,84 @@ test("a site that may not watch Pods reports no counts, rather than no crashes",
   const agent = await countingAgent("pods");
   await agent.release(1, [app("till", "1")]);
   await agent.until(() => expect(agent.item()).not.toHaveProperty("crashes"));
+});
+
+const EXPORTER = { name: "export", image: IMAGE, env: [{ name: "LOG", value: LAST_WORDS }] };
+
+function run(name: string, fate: string, restartPolicy = "Never"): KubeObject {
+  const template = {
+    metadata: { labels: { "skerry.dev/test": fate } },
+    spec: { restartPolicy, containers: [EXPORTER] },
+  };
+  const spec = { backoffLimit: restartPolicy === "Never" ? 1 : 7, template };
+  return { apiVersion: "batch/v1", kind: "Job", metadata: { name, namespace: "shop" }, spec };
+}
+
+const CRON_JOB: KubeObject = {
+  ...run("export", "ready"),
+  kind: "CronJob",
+  spec: { schedule: "* * * * *", jobTemplate: { spec: run("export", "ready")["spec"] ?? {} } },
+};
+const RESOURCE = { apiVersion: "shop.example/v1", kind: "Scale", metadata: { name: "edge", namespace: "shop" } };
+const FULL_VOLUME = 'Usage of EmptyDir volume "spool" exceeds the limit "10Mi"';
+
+test.each(["Never", "OnFailure"])("a failed Job of a CronJob counts once, with restartPolicy %s", async (policy) => {
+  const agent = await countingAgent();
+  await agent.release(1, [CRON_JOB], ALLOWED);
+  await agent.untilWatching("Job", "Pod");
+  await agent.edit(run("by-hand", "crash", policy));
+  await agent.create(run("export-1", "ready", policy), CRON_JOB);
+  await agent.create(run("export-2", "crash", policy), CRON_JOB);
+  const last = { workload: "batch/v1 CronJob shop/export", reason: "JobFailed", detail: "BackoffLimitExceeded" };
+  await agent.further(1, { ...last, container: "export", exitCode: 1 });
+  expect(await agent.logs({ workload: "export" })).toMatchObject({ logs: [{ lines: [LAST_WORDS] }] });
+  expect(agent.item()).toMatchObject({ state: "committed", objects: { total: 1, healthy: 1 } });
+});
+
+test("an eviction counts only if the Pod has exceeded its own limit", async () => {
+  const agent = await countingAgent();
+  await agent.release(1, [app("till", "1"), app("spool", "1"), app("signs", "1")]);
+  await agent.untilWatching("Pod");
+  const pressure = "The node was low on resource: ephemeral-storage. ";
+  await agent.evict("till", { phase: "Failed", reason: "Evicted", message: pressure }, pressure);
+  await agent.evict("spool", { phase: "Succeeded" }, `${FULL_VOLUME}. `);
+  await agent.further(1, { workload: "apps/v1 Deployment shop/spool", reason: "Evicted", detail: FULL_VOLUME });
+  const message = "Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ";
+  await agent.evict("signs", { phase: "Failed", reason: "Evicted", message }, message);
+  await agent.further(2, { workload: "apps/v1 Deployment shop/signs" });
+});
+
+async function operatedShop() {
+  const agent = await countingAgent();
+  await agent.edit(definition("shop.example", "v1"));
+  await agent.release(1, [RESOURCE], ALLOWED);
+  await agent.untilWatching("Pod");
+  return agent;
+}
+
+test("a Pod that an operator creates for a custom resource counts, and a foreign Pod does not", async () => {
+  const agent = await operatedShop();
+  await agent.edit(app("foreign", "1"));
+  await agent.create(app("edge", "1"), RESOURCE);
+  for (const name of ["foreign", "edge"])
+    await agent.until(() => expect(agent.lab.containers.crash({ app: name, how: "oom" })).toBe(1));
+  await agent.further(1, { workload: "apps/v1 Deployment shop/edge", reason: "OOMKilled" });
+  expect(await agent.logs({ of: "current", workload: "edge" })).toMatchObject({ logs: [{ container: "edge" }] });
+});
+
+test("the count is unknown while the agent may not read the owner of a crashed Pod", async () => {
+  const agent = await operatedShop();
+  await agent.create(app("edge", "1"), RESOURCE);
+  agent.lab.forbid.push({ user: "skerry", verb: "get", resource: "deployments.apps" });
+  await agent.until(() => expect(agent.lab.containers.crash({ app: "edge", how: "oom" })).toBe(1));
+  await agent.until(() => expect(agent.item()?.crashes).not.toHaveProperty("further"));
+  agent.lab.forbid.pop();
+  agent.skipMinutes(5);
+  await agent.until(() => expect(agent.item()?.crashes).toHaveProperty("further"));
+});
+
+test("the count is unknown if the agent may not watch the Jobs of a CronJob", async () => {
+  const agent = await countingAgent("jobs.batch");
+  await agent.release(1, [CRON_JOB]);
+  await agent.until(() => expect(Object.keys(agent.item()?.crashes ?? { further: 0 })).not.toContain("further"));
 });

@@ -27,7 +27,7 @@ function fileInMemory(): CrashFile {
 /** A site with the bundle pos. Times are in seconds. */
 function countingSite(file = fileInMemory()) {
   const seen = { writes: 0, changes: 0, events: [] as NewEvent[] };
-  const site = { isSynced: true, canCount: true };
+  const site = { isSynced: true, canCount: true, countsJobs: false };
   let clock = new FakeClock(Date.parse("2027-01-04T08:00:00Z"));
   let state: BundleState;
   const startAgent = () =>
@@ -47,7 +47,7 @@ function countingSite(file = fileInMemory()) {
       onChange: () => void (seen.changes += 1),
     });
   let counter = startAgent();
-  const cycle = () => counter.update([{ state, canCount: site.canCount }]);
+  const cycle = () => counter.update([{ state, canCount: { own: site.canCount, further: site.countsJobs } }]);
   const set = (seq: number, more: Partial<BundleState> = {}, values = "") => {
     const running = { digest: digestOf(seq), version: `1.${seq}.0`, pair: [1, seq], values, record: 1 };
     state = { bundle: "pos", state: "applying", up: true, running, ...more } as BundleState;
@@ -67,7 +67,14 @@ function countingSite(file = fileInMemory()) {
     crash: (times = 1) => {
       const { digest, values } = state.running;
       const details = { workload: "apps/v1 Deployment shop/till", container: "till", exitCode: 137 };
-      counter.add([{ bundle: "pos", digest, values, ...details, reason: "OOMKilled", times, log: null }]);
+      counter.add([
+        { bundle: "pos", series: "own", digest, values, ...details, reason: "OOMKilled", times, log: null },
+      ]);
+    },
+    failJob: () => {
+      const { digest, values } = state.running;
+      const details = { workload: "batch/v1 CronJob shop/report", container: "report", exitCode: 1, times: 1 };
+      counter.add([{ bundle: "pos", series: "further", digest, values, ...details, reason: "JobFailed", log: null }]);
     },
     stop: () => counter.stop(),
     /** Starts a new process after `seconds`. Without `stop`, the old one was killed. */
@@ -288,4 +295,23 @@ it("an idle day causes no report, and one write an hour", () => {
     shop.cycle();
   }
   expect(shop.seen).toEqual({ changes: 0, writes: 25, events: [] });
+});
+
+it("failed Jobs have a past of their own, which is only as long as they were counted", () => {
+  const shop = countingSite();
+  shop.run(1);
+  shop.pass(DAY);
+  expect(shop.reported()).not.toHaveProperty("further");
+  shop.site.countsJobs = true;
+  shop.cycle();
+  shop.pass(HOUR);
+  shop.failJob();
+  shop.stop();
+  shop.restart();
+  expect(shop.reported()).toMatchObject({ total: 0, further: { total: 1, last: { reason: "JobFailed" } } });
+  shop.run(2);
+  expect(shop.reported()).toMatchObject({
+    before: { crashes: 0, watched: DAY + HOUR },
+    further: { total: 0, before: { crashes: 1, watched: HOUR } },
+  });
 });

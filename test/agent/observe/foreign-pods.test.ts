@@ -49,7 +49,7 @@ beforeEach(async () => {
     },
   } as Partial<Kube> as Kube;
   const deps = { kube, clock, random: () => 1, log: quiet, fingerprint };
-  live = new LiveState({ ...deps, onChange: () => (wakes += 1), onContainerExit: () => (exits += 1) });
+  live = new LiveState({ ...deps, onChange: () => (wakes += 1), onFailure: () => (exits += 1) });
   live.watchPods([{ ref: refOf(workload("till")) }]);
   live.recordApplied(workload("till"));
   await settle();

@@ -66,13 +66,23 @@ describe("the health of a bundle", () => {
       observed(configMap("c")),
     ]);
     const verdict = { health: "failed", reason: "v1 ConfigMap shop/b is broken" };
-    expect(summariseHealth(healthOfObjects(bundle, live, new Map(), 0))).toEqual({ total: 3, healthy: 1, verdict });
+    expect(summariseHealth(healthOfObjects(bundle, live, new Map(), 0))).toEqual({
+      total: 3,
+      healthy: 1,
+      verdict,
+      unhealthy: "v1 ConfigMap shop/b",
+    });
   });
 
   it("is not healthy with a missing object", () => {
     const live = view([observed(configMap("a")), observed(configMap("c"))]);
     const verdict = { health: "progressing", reason: "v1 ConfigMap shop/b does not exist" };
-    expect(summariseHealth(healthOfObjects(bundle, live, new Map(), 0))).toEqual({ total: 3, healthy: 2, verdict });
+    expect(summariseHealth(healthOfObjects(bundle, live, new Map(), 0))).toEqual({
+      total: 3,
+      healthy: 2,
+      verdict,
+      unhealthy: "v1 ConfigMap shop/b",
+    });
   });
 
   it("is not healthy while the state of an object is unknown", () => {
@@ -84,6 +94,11 @@ describe("the health of a bundle", () => {
       health: "progressing",
       reason: "v1 ConfigMap shop/a is in an unknown state: the watch is broken",
     };
-    expect(summariseHealth(healthOfObjects(bundle, live, new Map(), 0))).toEqual({ total: 3, healthy: 0, verdict });
+    expect(summariseHealth(healthOfObjects(bundle, live, new Map(), 0))).toEqual({
+      total: 3,
+      healthy: 0,
+      verdict,
+      unhealthy: "v1 ConfigMap shop/a",
+    });
   });
 });

@@ -35,7 +35,8 @@ it("an agent that follows gets a custom kind in the whole cluster, and other kin
     "clusterissuers",
   ]);
   const role = objects.find(({ kind, metadata }) => kind === "Role" && metadata["namespace"] === "shop");
-  expect(resources(role)).toEqual(["configmaps", "helmcharts", "jobs"]);
+  const ofOperator = ["pods", "pods/log", "events", "daemonsets", "deployments", "replicasets", "statefulsets"];
+  expect(resources(role)).toEqual(["configmaps", "helmcharts", ...ofOperator, "jobs"]);
 });
 
 it("ends with the rights of the newest root, also if those of an older one take longer", async () => {

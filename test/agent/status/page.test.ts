@@ -130,6 +130,8 @@ it("metrics have the text format of Prometheus, and only labels with fixed sets 
     'skerry_agent_crashes_total{reason="Error"} 0',
     'skerry_agent_crashes_total{reason="OOMKilled"} 5',
     'skerry_agent_crashes_total{reason="ProbeFailed"} 0',
+    'skerry_agent_crashes_total{reason="JobFailed"} 0',
+    'skerry_agent_crashes_total{reason="Evicted"} 0',
     'skerry_agent_kube_requests_total{verb="apply"} 12',
     'skerry_agent_kube_requests_total{verb="watch"} 4',
     'skerry_agent_link_bytes_total{direction="down"} 20',

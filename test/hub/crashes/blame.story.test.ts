@@ -3,6 +3,11 @@ import { ALL, CANARIES, CrashLab, PAUSING } from "./crash-lab.ts";
 
 const ONE_CANARY = { crashes: "pause", waves: [{ name: "canary", sites: { sick: "yes" }, soak: "6h" }] };
 
+function firstWaveWithout(...values: string[]): object {
+  const sites = { matchExpressions: [{ key: "name", operator: "NotIn", values }] };
+  return { crashes: "pause", waves: [{ name: "first", sites, soak: "6h" }, { name: "rest" }] };
+}
+
 function withOneCanary(): Promise<CrashLab> {
   return CrashLab.counting((lab) => lab.addSite("s-1", { sick: "yes" }, [], 2));
 }
@@ -59,6 +64,47 @@ describe("the blame", () => {
     await lab.release("1.1.0", PAUSING);
     await lab.crash(["s-6"], 20, 1);
     await lab.crash(CANARIES);
+    expect(lab.verdicts()).toEqual(["1.1.0 blamed"]);
+  });
+
+  test("is not withheld for a sick machine that is the only site on the earlier version", async () => {
+    const lab = await CrashLab.counting();
+    await lab.release("1.1.0", firstWaveWithout("s-6"));
+    await lab.crash(["s-6"], 20, 1);
+    await lab.crash(ALL.slice(0, 5), 6);
+    expect([lab.verdicts(), lab.view("pos-2")?.phase]).toEqual([["1.1.0 blamed"], "paused"]);
+  });
+
+  test.each([
+    ["three canaries", PAUSING],
+    ["one canary", firstWaveWithout(...ALL.slice(1))],
+  ])("spares both versions if a backend fails during a rollout with %s, also after it", async (_, settings) => {
+    const lab = await CrashLab.counting();
+    await lab.release("1.1.0");
+    await lab.hours(96);
+    await lab.release("1.2.0", settings);
+    await lab.crash(ALL, 4);
+    expect(lab.verdicts().toSorted()).toEqual(["1.1.0 risen", "1.2.0 risen"]);
+    expect(lab.attention()).toMatchObject([
+      { title: "Crashes of pos have risen", next: expect.stringContaining("such as a backend") },
+    ]);
+    await lab.hours(8);
+    expect([lab.sitesWith("1.2.0"), lab.verdicts()]).toEqual([ALL, ["1.2.0 risen"]]);
+  });
+
+  test("stays on a version whose fix crashes as much", async () => {
+    const lab = await CrashLab.counting();
+    await lab.release("1.1.0");
+    await lab.crash(ALL, 3);
+    await lab.release("1.2.0", PAUSING);
+    await lab.crash(ALL, 30);
+    expect(lab.verdicts()).toEqual(["1.1.0 blamed", "1.2.0 blamed"]);
+  });
+
+  test("falls on a version that crashes at both sites that count, whatever a third does", async () => {
+    const lab = await CrashLab.counting((each) => void (each.site("s-3").crashesOf = () => undefined));
+    await lab.release("1.1.0", PAUSING);
+    await lab.crash(["s-1", "s-2"]);
     expect(lab.verdicts()).toEqual(["1.1.0 blamed"]);
   });
 
@@ -177,6 +223,18 @@ describe("an entry", () => {
     expect(lab.attention()).toEqual([]);
   });
 
+  test("ends a day after the last crash, however many versions follow", async () => {
+    const lab = await crashingFleet();
+    for (const version of ["1.2.0", "1.3.0", "1.4.0"]) {
+      await lab.release(version);
+      await lab.hours(7);
+      expect(lab.listed()).toMatchObject([{ version, verdict: "watched", replaces: "1.1.0" }]);
+    }
+    await lab.release("1.5.0");
+    await lab.hours(4);
+    expect(lab.verdicts()).toEqual([]);
+  });
+
   test("passes through fixes that fix nothing, and pauses their runs", async () => {
     const lab = await crashingFleet();
     for (const [version, run] of [
@@ -232,6 +290,62 @@ describe("an entry", () => {
     lab.changeStore(`UPDATE crashes SET body = '${JSON.stringify(body)}'`);
     await lab.start();
     await lab.crash(ALL);
+    expect(lab.verdicts()).toEqual(["1.1.0 blamed"]);
+  });
+});
+
+describe("failed Jobs", () => {
+  test("pause a version if the sites had none before", async () => {
+    const lab = await CrashLab.counting((each) => each.countJobs(false));
+    await lab.release("1.1.0", PAUSING);
+    await lab.failJobs(CANARIES);
+    expect([lab.verdicts(), lab.view("pos-2")?.phase]).toEqual([["1.1.0 blamed"], "paused"]);
+    expect(lab.listed()[0]?.words).toContain("with a failed Job in shop/report (BackoffLimitExceeded, exit code 1)");
+  });
+
+  test("pause a fix with which they go on", async () => {
+    const lab = await CrashLab.counting((each) => each.countJobs(false));
+    await lab.release("1.1.0");
+    await lab.failJobs(ALL, 12);
+    await lab.release("1.2.0", PAUSING);
+    await lab.failJobs(ALL, 3);
+    expect([lab.verdicts(), lab.view("pos-3")?.phase]).toEqual([["1.1.0 blamed", "1.2.0 blamed"], "paused"]);
+  });
+
+  test("blame a first version, which has no past", async () => {
+    const lab = await CrashLab.counting((each) => each.countJobs(false));
+    await lab.failJobs(ALL);
+    expect(lab.verdicts()).toEqual(["1.0.0 blamed"]);
+  });
+
+  test("are unknown with an older agent, and are shown but blame nothing after its upgrade", async () => {
+    const lab = await CrashLab.counting();
+    await lab.release("1.1.0", PAUSING);
+    expect(lab.row("s-1")?.bundles[0]?.crashes).toEqual({ total: 0, lastDay: 0, containersOnly: true });
+    lab.countJobs(true);
+    await lab.failJobs(CANARIES, 4);
+    expect(lab.row("s-1")?.bundles[0]?.crashes).toMatchObject({ last: { reason: "JobFailed" } });
+    expect([lab.verdicts(), lab.view("pos-2")?.phase]).toEqual([[], "rolling"]);
+    expect(lab.attention().map(({ title }) => title)).toEqual(["Jobs or Pods of pos have failed at 3 sites"]);
+  });
+
+  test("do not blame a version that follows the upgrade too soon to know the past", async () => {
+    const lab = await CrashLab.counting();
+    lab.countJobs(true);
+    await lab.crash([], 1);
+    await lab.release("1.1.0", PAUSING);
+    await lab.failJobs(CANARIES, 4, 60);
+    expect(lab.verdicts()).toEqual([]);
+  });
+
+  test("do not blame a version if the CronJob has always failed, and do not hide its crashes", async () => {
+    const lab = await CrashLab.counting();
+    lab.countJobs(true);
+    await lab.failJobs(ALL, 8, 60);
+    await lab.release("1.1.0", PAUSING);
+    await lab.failJobs(ALL, 3, 60);
+    expect(lab.verdicts()).toEqual([]);
+    await lab.crash(CANARIES, 3);
     expect(lab.verdicts()).toEqual(["1.1.0 blamed"]);
   });
 });

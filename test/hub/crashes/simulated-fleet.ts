@@ -1,3 +1,4 @@
+import { rememberCrashes } from "../../../hub/fleet/earlier-crashes.ts";
 import type { Fleet, FleetMember } from "../../../hub/fleet/site.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { seeded } from "../../support/clock.ts";
@@ -22,6 +23,10 @@ export interface FleetOptions {
   incidentsPerMonth: number;
   /** The new version adds this many crashes a day at each site, at random times. */
   addedPerDay: number;
+  /** Returns when a site takes further versions, in hours after the first update. */
+  laterUpdates?: (site: number) => number[];
+  /** Between these hours after the first update, each site crashes `perHour` times more. */
+  trouble?: { from: number; until: number; perHour: number };
 }
 
 interface Shop {
@@ -29,6 +34,10 @@ interface Shop {
   diary: CrashDiary;
   /** Lists the crashes that the site has not reported yet, the next one last. */
   unreported: number[];
+  /** Lists the times of the updates that are still to come, the next one last. */
+  updates: number[];
+  /** Counts the versions that the site has run. */
+  versions: number;
   offline: readonly [from: number, until: number];
   dueAt: number;
 }
@@ -44,13 +53,14 @@ export class SimulatedFleet {
       const diary = new CrashDiary();
       const times = crashTimes(random, firstHour, options);
       for (const at of times) diary.crash(at);
-      diary.run("old", 0);
-      diary.run("new", UPDATE_AT);
+      diary.run("1", 0);
+      diary.run("2", UPDATE_AT);
+      const updates = (options.laterUpdates?.(index) ?? []).map((hours) => UPDATE_AT + hours * HOUR_MS).toReversed();
       // One site in five is offline once, for up to three days.
       const from = random() < 0.2 ? UPDATE_AT + random() * UPDATE_AT : END;
       const unreported = times.filter((at) => at > UPDATE_AT).toReversed();
       const offline = [from, from + random() * 3 * DAY_MS] as const;
-      return { member: memberOf(`s-${index}`), diary, unreported, offline, dueAt: UPDATE_AT };
+      return { member: memberOf(`s-${index}`), diary, unreported, updates, versions: 2, offline, dueAt: UPDATE_AT };
     });
   }
 
@@ -71,10 +81,16 @@ function followSite(shop: Shop, now: number): void {
   const until = isOffline ? offline[0] : now;
   let at = member.site.presence === "offline" && !isOffline ? offline[1] : shop.dueAt <= until ? shop.dueAt : 0;
   while ((unreported.at(-1) ?? END) <= until && unreported.length > 0) at = Math.max(at, unreported.pop() ?? 0);
+  while ((shop.updates.at(-1) ?? END) <= until && shop.updates.length > 0) {
+    shop.updates.pop();
+    diary.run(String((shop.versions += 1)), (at = until));
+  }
   if (at > 0) {
-    const item = { ...(REPORT.items[0] as ReportItem), crashes: diary.counts(at) };
+    const [digest, previous] = [shop.versions, shop.versions - 1].map((each) => digestOf(each).slice(0, 32));
+    const item = { ...REPORT.items[0], digest, previous, crashes: diary.counts(at) } as ReportItem;
     const report = { body: { ...REPORT, items: [item] }, at };
-    shop.member = { ...member, site: { ...member.site, presence: "online", heardAt: at, report } };
+    const site = rememberCrashes(member.site, report.body, at);
+    shop.member = { ...member, site: { ...site, presence: "online", heardAt: at, report } };
     shop.dueAt = at + IDLE_REPORT_MS;
   }
   if (isOffline && shop.member.site.presence === "online")
@@ -84,7 +100,7 @@ function followSite(shop: Shop, now: number): void {
 function crashTimes(
   random: () => number,
   firstHour: number,
-  { incidentsPerMonth, addedPerDay }: FleetOptions,
+  { incidentsPerMonth, addedPerDay, trouble }: FleetOptions,
 ): number[] {
   // The square of a normal number has the mean 1, and leaves most sites with few incidents.
   const normal = Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
@@ -96,7 +112,9 @@ function crashTimes(
     const ofWeek = (firstHour + hour) % WEEK_HOURS;
     const load = (ofWeek % 24 >= 8 && ofWeek % 24 < 20 ? 1.8 : 0.2) * (ofWeek >= 144 ? 2.3 : 0.78);
     const isSick = isAlwaysSick || (hour >= sickFrom && hour < sickFrom + 48);
-    const rate = usual * load + Number(isSick) + (hour >= WEEK_HOURS ? addedPerDay / 24 : 0);
+    const isTroubled = trouble !== undefined && hour >= WEEK_HOURS + trouble.from && hour < WEEK_HOURS + trouble.until;
+    const added = (hour >= WEEK_HOURS ? addedPerDay / 24 : 0) + (isTroubled ? trouble.perHour : 0);
+    const rate = usual * load + Number(isSick) + added;
     for (let part = waitFor(random, rate); part < 1; part += waitFor(random, rate)) {
       const at = Math.ceil((hour + part) * HOUR_MS);
       times.push(...(random() < 0.3 ? [at, at + MINUTE_MS, at + 2 * MINUTE_MS] : [at]));
