@@ -182,7 +182,12 @@ export class EngineState {
     const run = this.runs.get(id);
     if (run === undefined) return null;
     const members = [...this.members.values()].filter((member) => sites?.has(member.id) ?? true);
-    return rollbackPreview(run, factsOfBundle(run.target.bundle, this.hubFacts(), now), members);
+    const versions = [...this.bundles].flatMap(([bundle, all]) =>
+      [...all.values()].flatMap((each) =>
+        each.kind === "accepted" ? { bundle, digest: each.digest, objects: each.objects ?? [] } : [],
+      ),
+    );
+    return rollbackPreview(run, factsOfBundle(run.target.bundle, this.hubFacts(), now), members, versions);
   }
 
   applyCommitted(batch: Omit<Batch, "records" | "root" | "runs">): void {

@@ -120,6 +120,7 @@ async function readVersion(
       scope: manifest.scope,
       requires: manifest.requires,
       images: manifest.images.map((image) => `${image.ref}@${image.digest}`),
+      objects: manifest.files.flatMap((file) => /^(?:.*\/)?\d+-(.+)\.json$/.exec(file.path)?.[1] ?? []),
       removes: manifest.remove === true,
       noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:

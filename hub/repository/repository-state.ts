@@ -92,6 +92,8 @@ export type BundleVersion =
       requires?: BundleManifest["requires"];
       /** The images, each as `name:tag@digest`. */
       images?: readonly string[];
+      /** The objects, each as `kind-name`. The manifest has no more of them than their file names. */
+      objects?: readonly string[];
       /** The version deletes the bundle. */
       removes?: boolean;
       /** The version has a phase with `noReturn`. */

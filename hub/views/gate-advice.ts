@@ -3,22 +3,24 @@ import type { RunStatus } from "../common/contract/run-status.ts";
 import { isOrAre } from "../common/texts/site-health.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { openWave, type Run } from "../rollout/model/run.ts";
-import type { EarlierTrouble } from "../rollout/model/site-progress.ts";
+import { type EarlierTrouble, NO_PODS } from "../rollout/model/site-progress.ts";
 import { aboutSites, type Sentence } from "../rollout/status/sentences.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 
-/** These sentences explain sites that have broken, or that were unhealthy before their update. */
+/** These sentences explain sites that have broken, or whose health says nothing about a version. */
 
 const MAX_TROUBLES = 3;
 
 /** `versions` maps short digests to version names. */
 export function excusedSentences(status: RunStatus, run: Run, versions: ReadonlyMap<string, string>): Sentence[] {
   const troubleAt = (site: string) => {
-    const trouble = run.sites.get(site)?.unhealthyBefore;
+    const { unhealthyBefore: trouble, code, why = "" } = run.sites.get(site) ?? {};
+    if (code === NO_PODS) return why;
     return `${trouble?.workload} was already unhealthy there with ${versionOf(trouble, versions)}`;
   };
   const excused = "excused" in status ? (status.excused ?? []) : [];
-  return [...Map.groupBy(excused, troubleAt)]
+  const stopped = "deferred" in status ? status.deferred.first.filter(({ code }) => code === NO_PODS) : [];
+  return [...Map.groupBy([...excused, ...stopped.map(({ site }) => site)], troubleAt)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .slice(0, MAX_TROUBLES)
     .map(([trouble, sites]) =>

@@ -18,6 +18,7 @@ import { describePause, describeRevert, stepAfterPause } from "../rollout/status
 import { describeSuccessor, type StatusDetails, statusSentences } from "../rollout/status/run-status.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/status/sentences.ts";
 import { crashesOfRun, crashViews } from "./crash-views.ts";
+import { describeDowngrades } from "./downgrades.ts";
 import { fleetContext } from "./findings/detector.ts";
 import { siteFindings } from "./findings/site-findings.ts";
 import { brokenLater, excusedSentences, stepForBrokenWave, stepPastUnhealthySites } from "./gate-advice.ts";
@@ -86,6 +87,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     ...excusedSentences(status, run, fleet.versions),
     aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),
     describeStepBack(run, fleet),
+    describeDowngrades(run, fleet),
     keepsVersions(run) && "This run only brings new site records, and each site keeps its version",
     lacksValues && aboutSites(olderValues, (names) => `The newest values are not at ${names}`),
     warningBeforeResume(run, fleet),

@@ -47,8 +47,9 @@ function causeText(cause: NonNullable<CrashCounts["cause"]>, sites: number): str
 function pastText({ before, replaces, of }: CrashFacts): string {
   const past = replaces === undefined ? "before this version" : `before the crashes of ${replaces} began`;
   if (before === null) return `No crashes were counted ${past}, so there is nothing to compare with`;
-  const time = before.isAsLong ? "as much time" : "the shorter time that was counted";
-  return `In ${time} ${past}, ${of === 1 ? "this site" : "these sites"} had ${crashCount(before.crashes)}`;
+  const had = `${of === 1 ? "this site" : "these sites"} had ${crashCount(before.crashes)}`;
+  if (before.isAsLong) return `In as much time ${past}, ${had}`;
+  return `${past.replace("b", "B")}, ${had}, but ${of === 1 ? "it has" : "they have"} only a short history`;
 }
 
 /** For example: `OOMKilled in shop/till`. */

@@ -64,7 +64,7 @@ function notCounted({ offline, held, deferred }: { offline: Away; held: Away; de
   const parts = [
     [offline.count, "offline"],
     [held.count, "held or suspended"],
-    [deferred.count, "waiting for their window, a delay, an approval or another bundle"],
+    [deferred.count, "waiting for their window, a delay, an approval, another bundle or a stopped workload"],
   ] as const;
   const present = parts.filter(([count]) => count > 0).map(([count, text]) => `${count} ${text}`);
   return present.length === 0 ? [] : [`Not counted: ${present.join(", ")}.`];

@@ -198,10 +198,12 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
     `${hasStarted ? "was not healthy with" : "did not start"} ${version} in time${detail(cause)}`,
   offline: ({ version }) => isAway(version),
   held: isHeld,
-  deferred: ({ version, run, cause, isSigned, opensAt, bundle: { blocked } }) =>
-    blocked === undefined && !isSigned
-      ? `waits for the next window of ${run}, which brings ${version}${opensAt === null ? "" : `; the window opens at ${opensAt}`}`
-      : `has not started ${version}${detail(cause)}`,
+  deferred: ({ version, run, cause, isSigned, opensAt, bundle: { blocked, scaled, version: running } }) =>
+    running === version && scaled?.some(({ untested }) => untested)
+      ? `has ${version}, but is not counted in its wave${detail(cause)}`
+      : blocked === undefined && !isSigned
+        ? `waits for the next window of ${run}, which brings ${version}${opensAt === null ? "" : `; the window opens at ${opensAt}`}`
+        : `has not started ${version}${detail(cause)}`,
   ahead: atRest,
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,

@@ -45,8 +45,17 @@ export function revertEffect({
 }
 
 /** Names the effects of a revert that people may not expect. */
-export function revertWarnings({ migrated, olderValues }: Pick<RevertView, "migrated" | "olderValues">): string[] {
+export function revertWarnings({
+  migrated,
+  olderValues,
+  deletes = [],
+}: Pick<RevertView, "migrated" | "olderValues" | "deletes">): string[] {
+  const deleted = deletes.map(
+    ({ object, movedFrom, sites }) => `${object} (from ${movedFrom}, at ${formatCount(sites, "site")})`,
+  );
   return [
+    deleted.length > 0 &&
+      `A revert deletes these moved objects, because neither the earlier version nor their old bundle has them: ${listFirst(deleted, 10)}. To keep them, release a fix instead`,
     migrated !== undefined &&
       `${formatCount(migrated, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`,
     olderValues !== undefined &&

@@ -39,7 +39,7 @@ export interface SiteProgress {
 export interface EarlierTrouble {
   /** This is the short digest of the version that the site ran. */
   digest: string;
-  /** This is the unhealthy object that the site named, such as `apps/v1 Deployment shop/till`. */
+  /** This is the object or check that the site named, such as `apps/v1 Deployment shop/till`. */
   workload: string;
   /** Counts the objects that were unhealthy. */
   objects: number;
@@ -49,6 +49,9 @@ export interface EarlierTrouble {
 
 /** A site with this reason refuses the version until a person has changed one of the bundles. */
 export const CONFLICT = "another bundle has one of its objects";
+
+/** A site is deferred with this code while the version's Pods cannot run, because there are none. */
+export const NO_PODS = "not-found" satisfies ErrorCode;
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);

@@ -1,6 +1,7 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import { isHealthy, isReportOf, isSettled, type ReportItem } from "../../../shared/messages/report.ts";
+import { describeScaled } from "../../../shared/messages/scaled-workloads.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import type { Assigned } from "../../fleet/site.ts";
@@ -16,7 +17,7 @@ import {
 } from "../facts/evidence.ts";
 import { offlineWithoutAnswerAt } from "../facts/offline.ts";
 import { isUnderWay, openWave, type Run } from "../model/run.ts";
-import { CONFLICT, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
+import { CONFLICT, NO_PODS, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
 
 /** These functions read from a site's reports how far it has come with its assignment. */
@@ -77,7 +78,18 @@ function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteStat
   if (refused !== undefined) return assignedAs("failed", refused);
   if (item === undefined || !isReportOf(item, assigned)) return runsAnotherVersion(item, assigned, obstacle);
   if (item.state === "failed" || item.state === "stuck") return assignedAs("failed", failureOf(item, assigned));
-  return runsAssignedVersion(item, isReportValid(before, site, context));
+  const verdict = runsAssignedVersion(item, isReportValid(before, site, context));
+  return (verdict.outcome === "succeeded" ? withoutPods(item, context.run) : null) ?? verdict;
+}
+
+/**
+ * A workload that somebody has scaled to zero is healthy with any Pods, so its site must not help a
+ * wave to pass. Once the waves have passed, the site is simply up to date.
+ */
+function withoutPods({ scaled }: ReportItem, run: Run): SiteVerdict | null {
+  const stopped = scaled?.find(({ untested }) => untested);
+  if (stopped === undefined || run.purpose.kind !== "release" || run.revert !== undefined) return null;
+  return run.stage.kind === "completed" ? null : { ...assignedAs("deferred", NO_PODS), why: describeScaled(stopped) };
 }
 
 /** The site has not started the assigned version yet, or has given it up. */

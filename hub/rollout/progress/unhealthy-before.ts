@@ -1,22 +1,17 @@
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
 import { unhealthyObjects } from "../../common/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
+import { causeOfFailure, unhealthyObjectOf } from "../../fleet/unhealthy-object.ts";
 import { assignmentOfRun, failureOf, hasBegun, isUpdating, type SiteState } from "../facts/evidence.ts";
 import { repeatsFor } from "../model/purpose.ts";
 import type { EarlierTrouble, SiteProgress, SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
 
 /**
- * A workload that was unhealthy before an update proves nothing about the new version when it fails
- * again. Agents of all releases name the workload in their messages, and count the unhealthy
- * objects.
+ * An object or check that was unhealthy before an update proves nothing about the new version when
+ * it fails again.
  */
-
-/** Matches a name such as `apps/v1 Deployment shop/till`. */
-const OBJECT_NAME = /(?:[a-z0-9.-]+\/)?\bv\d\w* [A-Z]\w* [a-z0-9./-]*[a-z0-9]/;
-const AFTER_DEADLINE = "not healthy before the deadline";
 
 /** Returns what was unhealthy before the update. It is the object in `before` if nothing is new. */
 export function troubleBefore(
@@ -58,7 +53,7 @@ function troubleInEarlierRun({ member }: SiteState, { run, facts }: SiteContext)
 
 function presentTrouble(item: ReportItem, known: EarlierTrouble | undefined): EarlierTrouble | undefined {
   const objects = unhealthyObjects(item);
-  const workload = objects === 0 ? undefined : objectNamedIn(item.waitingOn);
+  const workload = objects === 0 ? undefined : unhealthyObjectOf(item);
   if (workload === undefined) return undefined;
   const { digest } = item;
   const isKnown = known?.digest === digest && known.workload === workload && known.objects === objects;
@@ -79,24 +74,11 @@ export function isSameTrouble(
   if (item === undefined || outcome === "succeeded") return false;
   if (isReportOf(item, sent)) {
     const isUnhealthy = item.objects !== undefined && item.objects.healthy < item.objects.total;
-    return isUnhealthy && !trouble.hasSpread && objectNamedIn(item.waitingOn) === trouble.workload;
+    return isUnhealthy && !trouble.hasSpread && unhealthyObjectOf(item) === trouble.workload;
   }
   if (code !== "unhealthy" || (outcome !== "failed" && outcome !== "reverted")) return false;
-  const explanation = explanationOfFailure(site, sent);
-  if (explanation === undefined) return "unknown";
+  const cause = causeOfFailure(site.member.site, item, sent.digest);
+  if (cause === undefined) return "unknown";
   // If a site gives up before its deadline, its other workloads may only have been starting.
-  const hasSpread = trouble.hasSpread === true && explanation.includes(AFTER_DEADLINE);
-  return !hasSpread && objectNamedIn(explanation) === trouble.workload;
-}
-
-/** An event has the explanation first. Reports repeat it once the rollback has ended. */
-function explanationOfFailure({ member: { site }, bundle }: SiteState, sent: Assigned): string | undefined {
-  const isOfVersion = (entry: { bundle: string; digest?: string | undefined }) =>
-    entry.bundle === bundle && entry.digest === shortenDigest(sent.digest);
-  const blocked = site.report?.body.blocked?.find((entry) => isOfVersion(entry) && entry.reason === "failed-before");
-  return site.refusals?.find(isOfVersion)?.words ?? blocked?.message;
-}
-
-function objectNamedIn(message: string | undefined): string | undefined {
-  return OBJECT_NAME.exec(message ?? "")?.[0];
+  return !(trouble.hasSpread === true && cause.isLate) && cause.unhealthy === trouble.workload;
 }

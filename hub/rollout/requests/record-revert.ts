@@ -9,6 +9,7 @@ import { type BundleFacts, bundleFacts } from "../facts/bundle-facts.ts";
 import { siteState } from "../facts/evidence.ts";
 import { isAboutRecords, isReturn, jobsOfReturn } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
+import { type OrphanedObject, orphanedObjects, type VersionObjects } from "./orphaned-objects.ts";
 
 /** Describes what a revert would do, for the people who decide about it. */
 export interface RollbackPreview {
@@ -22,6 +23,8 @@ export interface RollbackPreview {
   migrated?: number;
   /** Says how many of the `sites` would lose newer values of their site records. */
   olderValues?: number;
+  /** Lists the objects that have moved here from another bundle, and that sites would delete. */
+  deletes?: readonly OrphanedObject[];
   /** Lists the sites that took the version and cannot roll back. */
   left: readonly ExcludedSite[];
   /** Lists the Jobs that ran, because a rollback does not undo them. */
@@ -58,8 +61,14 @@ function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: Bu
  * Previews what a person's revert of the run would do at these sites. For a run that is a return,
  * the preview shows what the return itself does.
  */
-export function rollbackPreview(run: Run, facts: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
-  if (!isReturn(run)) return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members);
+export function rollbackPreview(
+  run: Run,
+  facts: BundleFacts,
+  members: Iterable<FleetMember>,
+  versions: readonly VersionObjects[] = [],
+): RollbackPreview {
+  if (!isReturn(run))
+    return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members, versions);
   const ids = new Set([...members].map(({ id }) => id));
   const sites = [...run.sites].filter(([site]) => ids.has(site)).length;
   return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: jobsOfReturn(run) };
@@ -69,13 +78,20 @@ export function rollbackPreview(run: Run, facts: BundleFacts, members: Iterable<
  * The preview calls `desiredVersion` with the revert added to the facts, so it cannot differ from
  * the real revert.
  */
-function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<FleetMember>): RollbackPreview {
+function preview(
+  run: Run,
+  scope: Scope,
+  before: BundleFacts,
+  members: Iterable<FleetMember>,
+  versions: readonly VersionObjects[] = [],
+): RollbackPreview {
   const { bundle, hub, now } = before;
   const runs = [...before.runs.values()].map((each) =>
     each.run.id === run.id ? reverted(run, scope, [], before) : each.run,
   );
   const facts = bundleFacts(bundle, runs, hub, now);
   const covered: FleetMember[] = [];
+  const rollbacks: { member: FleetMember; to: string }[] = [];
   const left: ExcludedSite[] = [];
   let [migrated, olderValues, alreadyBack] = [0, 0, 0];
   for (const member of members) {
@@ -87,13 +103,16 @@ function preview(run: Run, scope: Scope, before: BundleFacts, members: Iterable<
       continue;
     }
     covered.push(member);
+    rollbacks.push({ member, to: rollback.target.digest });
     if (rollback.isMigrated) migrated += 1;
     if (takesValuesBack(rollback.record, site)) olderValues += 1;
     if (hasRolledBack(site.item, rollback)) alreadyBack += 1;
   }
+  const deletes = versions.length === 0 ? [] : orphanedObjects(bundle, rollbacks, versions);
   return {
     sites: covered.length - alreadyBack,
     ...(alreadyBack > 0 && { alreadyBack }),
+    ...(deletes.length > 0 && { deletes }),
     ...(migrated > 0 && { migrated }),
     ...(olderValues > 0 && { olderValues }),
     left,

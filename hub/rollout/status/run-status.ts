@@ -269,6 +269,7 @@ const AWAITED: Readonly<Record<string, string>> = {
   [UNAPPROVED]: "an approval",
   assignment: "a person after the upgrade of the hub",
   busy: "another update",
+  [NO_PODS]: "a stopped workload to run",
   rushed: "its signed delay",
 };
 

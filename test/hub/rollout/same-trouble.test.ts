@@ -39,3 +39,17 @@ it.each<[string, Report, SiteVerdict, boolean | "unknown"]>([
   const site = siteState(withReport(memberOf("a"), report, 0), "pos");
   expect(isSameTrouble({ digest: V1, workload: TILL, objects: 1 }, verdict, site, SENT)).toBe(expected);
 });
+
+const FAILED = { digest: V2, code: "unhealthy" } as const;
+
+it.each<[string, Report, SiteVerdict, boolean]>([
+  ["the report names it in a field", onV2({ ...healthy(1), unhealthy: "check till" }), VERIFYING, true],
+  ["the field names another check", onV2({ ...healthy(1), unhealthy: "check scale" }), VERIFYING, false],
+  ["it has failed the version", reportOf({ failed: { ...FAILED, unhealthy: "check till" } }, [1, 2]), GAVE_UP, true],
+  ["a workload has failed it", reportOf({ failed: { ...FAILED, unhealthy: TILL } }, [1, 2]), GAVE_UP, false],
+  ["an older agent reports it", onV2({ ...healthy(1), waitingOn: "check till fails: 500" }), VERIFYING, true],
+  ["it has failed the version there", explaining({ message: "too late: check till fails: 500" }), GAVE_UP, true],
+])("whether only a check that failed before is in trouble if %s", (_, report, verdict, expected) => {
+  const site = siteState(withReport(memberOf("a"), report, 0), "pos");
+  expect(isSameTrouble({ digest: V1, workload: "check till", objects: 1 }, verdict, site, SENT)).toBe(expected);
+});

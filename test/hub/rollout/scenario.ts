@@ -36,7 +36,7 @@ import { ScenarioSite } from "./scenario-site.ts";
  *                           healthy=SECONDS, down=N objects, values=N|none|HASH, failed=CODE (of the newest run's version),
  *                           failedValues=N, refused=CODE, floor=vN, job=NAME, node=AWAITED, held, irreversible (a phase was completed), unacknowledged,
  *                           lost (the report does not reach the hub)
- *                           sick=NAME (the Deployment that is down)
+ *                           sick=NAME (the Deployment that is down), stopped=NAME (scaled to zero, with new Pods)
  *  explain ID NAME [late]   the site's event says that this Deployment made the newest version fail; `late`: at the deadline
  *  prepared ID [CODE]       the site is ready, or why it is not
  *  downloading ID           the site acknowledges its set, and adds to its report that it waits for images
@@ -218,9 +218,11 @@ export class Scenario {
     const { sick } = options;
     const items = site.item(Number(options["healthy"] ?? 0), Number(options["down"] ?? (sick === undefined ? 0 : 1)));
     const waitingOn = sick === undefined ? {} : { waitingOn: unhealthyVerdict(sick).reason };
+    const stopped = { object: `apps/v1 Deployment shop/${options["stopped"]}`, replicas: 0, wanted: 2 };
+    const scaled = "stopped" in options ? { scaled: [{ ...stopped, untested: true as const }] } : {};
     const body: Report = {
       ...reportOf({}, "unacknowledged" in options ? before?.assignment : this.#setNumber(id)),
-      items: items.map((item) => ({ ...item, ...jobs, ...node, ...waitingOn })),
+      items: items.map((item) => ({ ...item, ...jobs, ...node, ...waitingOn, ...scaled })),
       record: member.record,
       ...(refused !== undefined && {
         refused: [{ bundle: "pos", digest: shortDigest(target.version), code: oneOf(ERROR_CODES, refused) }],

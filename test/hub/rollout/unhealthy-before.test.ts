@@ -229,3 +229,31 @@ describe("the plan", () => {
     expect(planOf(4, 1, "sites: { name: s-1 }, take: 1", "a")).toMatch(/^wave lab: s-1\nwave rest: [^\n]*\n$/);
   });
 });
+
+describe("a site with a stopped workload whose Pods the version changes", () => {
+  const STOPPED = `${HEALTHY} stopped=db`;
+
+  it("does not let its wave pass, and counts once the workload runs", () => {
+    const scenario = fleetOf(1, 0);
+    after(scenario, "rollout v2");
+    const waiting = after(scenario, each(["s-1"], STOPPED));
+    expect(waiting).toContain("s-1 (waiting for a stopped workload to run) is deferred");
+    expect(scenario.hub.itemOf("s-1")?.version).toBe("1.2.0");
+    expect(after(scenario, each(["s-1"], HEALTHY))).toContain("Completed: 1 of 1");
+  });
+
+  it("fails the version if its Pods do not start then", () => {
+    const scenario = fleetOf(1, 0);
+    after(scenario, "rollout v2");
+    after(scenario, each(["s-1"], STOPPED));
+    after(scenario, "report s-1 committed v2 sick=db");
+    expect(after(scenario, "report s-1 committed v2 sick=db", "+2h")).toContain("Paused");
+  });
+
+  it("does not hold up a wave in which enough other sites have run the version", () => {
+    const scenario = fleetOf(10, 0);
+    after(scenario, "rollout v2");
+    expect(after(scenario, `${each(["s-1"], STOPPED)}; ${each(sitesOf(10).slice(1), HEALTHY)}`)).toContain("Completed");
+    expect(after(scenario, each(["s-1"], STOPPED))).not.toContain("deferred");
+  });
+});

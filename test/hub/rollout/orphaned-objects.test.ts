@@ -1,0 +1,27 @@
+import { expect, it } from "vitest";
+import { revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import { orphanedObjects } from "../../../hub/rollout/requests/orphaned-objects.ts";
+import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
+
+/** The Deployment spooler and its claim move from pos to printer, which also gets a new Service. */
+const MOVING = ["deployment-spooler", "persistentvolumeclaim-spool"];
+const VERSIONS = [
+  { bundle: "pos", digest: digestOf(1), objects: ["deployment-till", ...MOVING] },
+  { bundle: "pos", digest: digestOf(2), objects: ["deployment-till"] },
+  { bundle: "printer", digest: digestOf(3), objects: ["configmap-paper"] },
+  { bundle: "printer", digest: digestOf(4), objects: ["configmap-paper", "service-new", ...MOVING] },
+];
+
+function revertedAt(id: string, pos: number) {
+  const [ofPos, ofPrinter] = [reportOf({ digest: digestOf(pos).slice(0, 32) }, undefined), digestOf(4).slice(0, 32)];
+  const items = [...ofPos.items, ...reportOf({ bundle: "printer", digest: ofPrinter }, undefined).items];
+  return { member: withReport(memberOf(id), { ...ofPos, items }, 0), to: digestOf(3) };
+}
+
+it("a revert names a moved object only for the sites where its old bundle has dropped it", () => {
+  expect(orphanedObjects("printer", [revertedAt("a", 1)], VERSIONS)).toEqual([]);
+  const deletes = orphanedObjects("printer", [revertedAt("a", 1), revertedAt("b", 2), revertedAt("c", 2)], VERSIONS);
+  expect(revertWarnings({ deletes })).toEqual([
+    expect.stringContaining(": deployment/spooler (from pos, at 2 sites)."),
+  ]);
+});
