@@ -60,6 +60,7 @@ function crashView(entry: CrashEntry, { bundle, isPartial }: Bundle, snapshot: S
     pausedRuns: paused.map(({ id }) => id),
     ...crashCounts(entry, sites, now),
     ...(isPartial && { partial: isPartial }),
+    ...(holdsLateSites && { holdsLateSites }),
     revertsTo: wayBack?.kind === "back" ? wayBack.name : null,
   };
   const results = sites.counting.map(({ member, recent }) => ({ member, hasFailed: recent.crashes > 0 }));
@@ -69,7 +70,7 @@ function crashView(entry: CrashEntry, { bundle, isPartial }: Bundle, snapshot: S
     ...facts,
     inCommon: entry.state === "open" ? traitsInCommon(results, "crashing") : [],
     title: crashTitle(facts),
-    words: joinSentences([crashSentences(facts), holdsLateSites && "No late site catches up to it"]),
+    words: crashSentences(facts),
     next: joinSentences([
       wayBack ? adviceForVersion(entry, wayBack, runs) : adviceWithoutBlame(entry),
       adviceForLogs(facts, snapshot),

@@ -66,7 +66,7 @@ function lastRun(runs: Overview["runs"], name: string | undefined): RunView | un
 function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ digest: string; values: string }> {
   return {
     ...row,
-    text: ({ bundle, version, facts }, { crashes = [], runs }) => {
+    text: ({ bundle, version, facts }, { crashes = [], runs }, now) => {
       const view = crashes.find(({ digest, values }) => digest === facts.digest && values === facts.values);
       if (view === undefined) return { title: `${[bundle, version].join(" ").trim()}: ${row.label}` };
       const risen = crashes.filter((each) => each.bundle === bundle && each.verdict === "risen");
@@ -76,7 +76,7 @@ function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ digest: stri
       const verbs: Verb[] = view.revertsTo === null ? ["resume"] : ["revert", "resume"];
       return {
         title: view.title,
-        lines: (risen.includes(view) ? risen : [view]).map(crashDetails),
+        lines: (risen.includes(view) ? risen : [view]).map((each) => crashDetails(each, now)),
         next: view.next,
         steps: verbs.flatMap((verb) => ofVersion.flatMap((run) => stepsOf(run, verb))),
       };

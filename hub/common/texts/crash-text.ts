@@ -3,11 +3,13 @@ import type { BundleView } from "../contract/fleet.ts";
 import type { SiteObjectList } from "../contract/site.ts";
 import { formatCount, formatMinute, type Label } from "./labels.ts";
 import { sitesOf } from "./site-health.ts";
+import { formatTime, type ReaderNow } from "./time-text.ts";
 
 /** The web UI, the command line, events and alerts share these sentences about crashes. */
 
 type KubeObject = SiteObjectList["bundles"][number]["objects"][number];
-type CrashFacts = CrashCounts & Pick<CrashesView, "bundle" | "version" | "verdict" | "replaces" | "partial">;
+type CrashFacts = CrashCounts &
+  Pick<CrashesView, "bundle" | "version" | "verdict" | "replaces" | "partial" | "holdsLateSites">;
 
 export function crashTitle({ bundle, version, verdict, replaces, before }: CrashFacts): string {
   if (verdict === "watched") return `${bundle} ${version} has not shown yet that it fixes the crashes of ${replaces}`;
@@ -16,9 +18,9 @@ export function crashTitle({ bundle, version, verdict, replaces, before }: Crash
 }
 
 /** Says which version crashes, how often, where, since when and why, and how it was before. */
-export function crashSentences(facts: CrashFacts): string {
+export function crashSentences(facts: CrashFacts, now: ReaderNow = null): string {
   const { bundle, version, verdict, crashes, sites, of, unknown, since, cause, partial } = facts;
-  const period = `since ${formatMinute(since)}`;
+  const period = `since ${formatTime(since, now)}`;
   const why = cause === null ? "" : `, ${causeText(cause, sites)}`;
   const sentences = [
     crashes === 0
@@ -31,13 +33,14 @@ export function crashSentences(facts: CrashFacts): string {
       of + unknown < 3 &&
       `Only ${of + unknown === 1 ? "one site runs" : "two sites run"} it, so the machine may be the cause`,
     unknown > 0 && `The crashes of ${formatCount(unknown, "further site")} are unknown`,
+    facts.holdsLateSites && "No late site catches up to it",
   ];
   return sentences.flatMap((sentence) => (sentence ? `${sentence}.` : [])).join(" ");
 }
 
 /** Says what has happened, in the order in which the sentences are shown. */
-export function crashDetails({ words, inCommon }: CrashesView): string {
-  return [words, ...inCommon.map((trait) => `In common: ${trait.words}.`)].join(" ");
+export function crashDetails(view: CrashesView, now: ReaderNow = null): string {
+  return [crashSentences(view, now), ...view.inCommon.map((trait) => `In common: ${trait.words}.`)].join(" ");
 }
 
 function causeText(cause: NonNullable<CrashCounts["cause"]>, sites: number): string {

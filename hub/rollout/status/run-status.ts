@@ -3,6 +3,7 @@ import { listFirst } from "../../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
 import { type Revert, type Run } from "../model/run.ts";
+import { NO_PODS } from "../model/site-progress.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
 import { NO_SUCCESSOR } from "./released-names.ts";
 import { aboutSites, joinSentences, MAX_NAMES, type Sentence } from "./sentences.ts";
