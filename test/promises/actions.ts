@@ -108,7 +108,7 @@ const TABLE = {
   },
   "fleet pause": { isPossible: (people) => !isFleetPaused(people), play: (people) => people.fleet("pause") },
   "fleet resume": {
-    isPossible: (_, { fleet }) => /^paused |restore/m.test(fleet),
+    isPossible: (_, { fleet }) => /The fleet is (paused|frozen)|restore|lost decisions/.test(fleet),
     play: (people) => people.fleet("resume"),
   },
   "site retry": { isPossible: hasCrashed, play: (people) => people.site("retry", "frail") },

@@ -133,7 +133,7 @@ export const CASES: readonly Case[] = [
     name: "a site that fails to install the stable version again is named once",
     sequence: "completed, pause: sites return, canary breaks, disks are lost",
     ends: { others: "v3" },
-    shows: /needs you:\n.*Catching up to pos v3 is paused(?![^]*1 site unhealthy)/,
+    shows: /✗ Catching up to pos v3 is paused(?![^]*pos is unhealthy)/,
   },
   {
     name: "revertAll does not return to a version that the file went back from",
@@ -165,7 +165,7 @@ export const CASES: readonly Case[] = [
     name: "revertAll puts no old programs on migrated data",
     sequence: "completed, revertAll: release bad with noReturn",
     ends: { frail: "v4 (crashed)", last: "v3", late: "v3", others: "v4" },
-    shows: /needs you:[^]*canary/,
+    shows: /[✗!] (.|\n {4})*canary/,
   },
   {
     name: "revertAll acts when the wave cannot pass, also below minSample",
@@ -296,7 +296,7 @@ export const CASES: readonly Case[] = [
     name: "a fix can be reverted to the version that migrated the data",
     sequence: "ready, revertAll: with noReturn, release bad, wait, with a floor, release, revert",
     ends: { canary: "v3 > v4 > v3", others: "" },
-    shows: /needs you:[^]*canary/,
+    shows: /[✗!] (.|\n {4})*canary/,
   },
   {
     name: "revert works on a restored hub, and no site gets the version again",
@@ -313,7 +313,7 @@ export const CASES: readonly Case[] = [
     sequence:
       "two bundles, pause: sites return, release base, requiring this base, release, wait, wait, wait, revert base",
     ends: { others: "v3" },
-    shows: /needs you:[^]*canary/,
+    shows: /[✗!] (.|\n {4})*canary/,
   },
   {
     name: "retry asks a site again that was not ready",
@@ -324,7 +324,7 @@ export const CASES: readonly Case[] = [
     name: "the same fleet resume does not end a freeze the second time",
     sequence: "ready, pause: long freeze, release, fleet pause, fleet resume, again",
     ends: { late: "nothing", others: "v2" },
-    shows: /paused +all rollouts, by kim: freeze/,
+    shows: /All rollouts were paused by kim: freeze/,
   },
   {
     name: "the canary gets a new password before further sites do",

@@ -115,5 +115,5 @@ function* judgeRepeat({ request, refusal, before, after }: Repeat): Generator<Br
 /** The runs with their phases, and the pauses of the fleet. */
 function standing({ rollouts, fleet }: Shown): string {
   const runs = Object.values(rollouts).map((status) => status.split(":")[0]);
-  return [...runs, ...(fleet.match(/^(paused|freeze) .*/gm) ?? [])].join("; ");
+  return [...runs, ...(fleet.match(/^ +(All rollouts were paused|From) .*/gm) ?? [])].join("; ");
 }
