@@ -413,4 +413,11 @@ export const REGION_CASES: readonly Case[] = [
       others: "v1.2.0 > v1.2.1 > v1.4.0",
     },
   },
+  {
+    name: "a shop of a reverted run rolls back if it comes back with that version from the other region",
+    sequence:
+      "regions, revertAll: north releases, south releases a hotfix, wait, north reverts, north follows, n3 moves, " +
+      "south releases, south pauses, wait, wait, north goes back, wait, n3 moves, wait",
+    ends: { n3: "v1.1.1@2 > v1.1.0 > v1.1.0@3", s1: "v1.3.0", s2: "v1.1.1", s3: "v1.1.1", others: "v1.1.1 > v1.1.0" },
+  },
 ];

@@ -356,6 +356,7 @@ function rollbackOf({ now }: Past, wish: Wish, details: Partial<Rollback>): Roll
     rollout: wish.rollout,
     sites: new Set(wish.listed),
     regions: wish.file.regions,
+    plannedAt: wish.plannedAt,
     since: 0,
     at: now,
     isByPerson: true,

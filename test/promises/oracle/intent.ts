@@ -71,6 +71,8 @@ export interface Rollback {
   sites: Set<string>;
   /** It covers only the sites that took the release in one of these regions. */
   regions: RolloutFile["regions"];
+  /** When the reverted run was planned. */
+  plannedAt: number;
   /** It covers only the sites that took the release from this time on. */
   since: number;
   at: number;

@@ -32,13 +32,15 @@ export function rollbacksOf(past: Past, site: string, history: readonly Held[]):
     return !hadIt && tookAt >= since && (liftedAt === null || tookAt < liftedAt || cameBackAlone);
   });
   return covering.flatMap((rollback): Rollback[] => {
-    const { regions, at, isOfRecords } = rollback;
+    const { regions, plannedAt, at, isOfRecords } = rollback;
     if (regions === undefined) return [rollback];
     if (isOfRecords) return regions.includes(past.regionOf(site, last.at)) ? [rollback] : [];
     const [tookItHere, ...wasHere] = past.regionsWith(site, history, at).map((each) => regions.includes(each));
     if (tookItHere) return [rollback];
     // The manual leaves open whether a revert covers a site that brought the release with it.
-    return wasHere.includes(true) ? [{ ...rollback, force: "allowed" }] : [];
+    // A site of the reverted run may also bring it back after the revert.
+    const isBack = [plannedAt, past.now].every((time) => regions.includes(past.regionOf(site, time)));
+    return wasHere.includes(true) || isBack ? [{ ...rollback, force: "allowed" }] : [];
   });
 }
 
