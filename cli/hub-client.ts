@@ -140,7 +140,7 @@ export class HubClient {
 
   async fleet(): Promise<FleetExport> {
     const { fleetExport } = await import("../hub/common/contract/fleet-export.ts");
-    return this.#request(fleetExport, "/api/v1/fleet/export?with=scope&health=true&timing=true");
+    return this.#request(fleetExport, "/api/v1/fleet/export?with=scope&health=true&timing=true&steps=true");
   }
 
   sites(): Promise<FleetView> {

@@ -1,5 +1,5 @@
 /** These checks keep a site from going down to an older version or to older values of secrets. */
-import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { BundleState, Revision, VersionMarks } from "../store/store.ts";
 import { type Blocked, blocked } from "./blocked.ts";
 import type { DesiredState } from "./desired-state.ts";
@@ -59,10 +59,11 @@ export function checkDowngrade(desired: DesiredState, { bundleState, versionMark
   const pair = desired.onDisk?.pair ?? desired.pair;
   if (versionMarks === null || compareVersionOrder(pair, versionMarks.pair) >= 0) return null;
   const committed = bundleState?.committed ?? null;
+  const name = desired.onDisk?.version ?? "an earlier version";
   if (!desired.back) {
     if (bundleState === null) return blocked("rollback", BEHIND_CLUSTER);
     const isAhead = committed !== null && compareVersionOrder(pair, committed.pair) < 0;
-    const downgrade = `refusing downgrade from ${formatOrder(versionMarks.pair)} to ${formatOrder(pair)}`;
+    const downgrade = `refusing downgrade ${isAhead ? `from ${committed.version} ` : ""}to ${name}`;
     return blocked(isAhead ? "ahead" : "rollback", `${downgrade}: the assignment does not set \`back\``);
   }
   // The previous version is allowed unless the committed version forbids every downgrade, which it
@@ -70,10 +71,6 @@ export function checkDowngrade(desired: DesiredState, { bundleState, versionMark
   const forbidsDowngrade = committed !== null && compareVersionOrder(versionMarks.floor, committed.pair) === 0;
   const isPrevious = bundleState?.previous?.digest === desired.digest;
   if ((isPrevious && !forbidsDowngrade) || compareVersionOrder(pair, versionMarks.floor) >= 0) return null;
-  const oldest = formatOrder(versionMarks.floor);
-  return blocked("below-floor", `refusing downgrade to ${formatOrder(pair)}: the oldest allowed version is ${oldest}`);
-}
-
-export function formatOrder(pair: VersionOrder): string {
-  return pair.join(".");
+  const why = "it is older than the oldest version that this site may still run (its floor)";
+  return blocked("below-floor", `refusing downgrade to ${name}: ${why}`);
 }

@@ -17,6 +17,7 @@ import { immutableChanges } from "./immutable-changes.ts";
 import { warnOfNewerBundles, warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
+import { stepWarnings } from "./step-warnings.ts";
 import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
 
 /**
@@ -36,6 +37,7 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   }
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   context.printNotes("warning", await hotfixWarnings(checkout, plan));
+  context.printNotes("warning", await stepWarnings(context, checkout.repository, plan));
   const isConcerned = async ({ id }: SiteView): Promise<boolean> => {
     const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`));
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;

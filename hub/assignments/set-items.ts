@@ -99,7 +99,11 @@ function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"]
  */
 function isIntroduced(desired: Desired, revision: Revision, before: Assignment, site: SiteState): boolean {
   const { target, record, retry = 0 } = revision;
-  if (desired.reason === "admitted" || desired.reason === "catching-up") return isSent(revision, undefined, site);
+  if (desired.reason === "admitted" || desired.reason === "catching-up") {
+    // The site may have committed a hotfix that was published later, since it got the assignment.
+    const lacksBack = revision.mayGoDown && before.back !== true && !isSameVersion(site.item, target);
+    return isSent(revision, undefined, site) && !lacksBack;
+  }
   if (desired.reason === "pinned" || desired.reason === "rolling-back") {
     return isSent(revision, "rollback", site) && (before.back === true) === revision.mayGoDown;
   }

@@ -227,10 +227,10 @@ export class EngineState {
     for (const run of runs) this.runs.set(run.id, run);
   }
 
-  /** A revert can make the version of an archived run the stable one again. */
-  archivedStableRuns(): ArchivedRun[] {
+  /** The version of an archived run can become the stable one again, or a step of a late site. */
+  archivedRunsToLoad(): ArchivedRun[] {
     return this.standings
-      .flatMap(({ stable, otherStables = [] }) => [stable?.run ?? "", ...otherStables])
+      .flatMap(({ stable, otherStables = [], steps = [] }) => [stable?.run ?? "", ...otherStables, ...steps])
       .filter((id, index, all) => all.indexOf(id) === index)
       .flatMap((id) => this.archive.get(id) ?? []);
   }

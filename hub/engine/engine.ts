@@ -365,7 +365,7 @@ export class Engine implements HubPort, BusEvents {
     const { fleet: fleetName, lifetimeMs, clock, log } = this.options;
     let nextDecisionMs = FOLLOW_UP_MS;
     try {
-      for (const archived of state.archivedStableRuns()) await this.unarchive(archived);
+      for (const archived of state.archivedRunsToLoad()) await this.unarchive(archived);
       const returning = this.reconnectWait.status(clock.monotonic());
       const { root: rootNumber } = state;
       const fleetState = {

@@ -245,8 +245,9 @@ export function publishedTargets(bundles: RepositoryState["bundles"]): Map<strin
 
 /** The returned target has no values. */
 function targetOf(bundle: string, version: string, published: Extract<BundleVersion, { kind: "accepted" }>): Target {
-  const { digest, pair, floor, noReturn, scope, requires, removes, publication } = published;
+  const { digest, pair, floor, from, noReturn, scope, requires, removes, publication } = published;
   const limits = {
+    ...(from && { from }),
     ...(noReturn && { noReturn }),
     ...(removes && { removes }),
     ...(requires && { requires }),

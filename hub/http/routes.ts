@@ -5,7 +5,7 @@ import { stream } from "hono/streaming";
 import { formatError } from "../../shared/errors.ts";
 import type { RevertView } from "../common/contract/fleet.ts";
 import { jobsOfReturn } from "../rollout/model/purpose.ts";
-import { exportFleet } from "../views/fleet-export.ts";
+import { exportFleet, exportUpgrades } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { json } from "./api-route.ts";
 import { meView, seenBy, signedInCaller } from "./auth/auth.ts";
@@ -101,17 +101,12 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     await options.refresh?.();
     return json(context, currentFleet(seenBy(context)));
   });
-  app.get("/api/v1/fleet/export", (context) =>
-    json(
-      context,
-      exportFleet(
-        seenBy(context).hub.read(),
-        context.req.query("with") === "scope",
-        context.req.query("health") === "true",
-        context.req.query("timing") === "true",
-      ),
-    ),
-  );
+  app.get("/api/v1/fleet/export", (context) => {
+    const snapshot = seenBy(context).hub.read();
+    const asks = (name: string): boolean => context.req.query(name) === "true";
+    const exported = exportFleet(snapshot, context.req.query("with") === "scope", asks("health"), asks("timing"));
+    return json(context, { ...exported, ...(asks("steps") && { upgrades: exportUpgrades(snapshot) }) });
+  });
   app.get("/api/v1/rollouts/:name/runs/:id/diffs/:hash", async (context) => {
     const { name, id, hash } = context.req.param();
     const seen = seenBy(context).hub;

@@ -57,13 +57,13 @@ export class Retention {
     // A database that is younger than the mirror does not know what offline sites run, and the hub
     // cannot restore an image.
     if (!runs.some(({ startedAt }) => startedAt < before)) return;
-    const inUse = digestsInUse(needsOfSites(state.members), runs);
+    const inUse = digestsInUse(needsOfSites(state.hubFacts(), clock.now()), runs);
     await mirror.retain({ before, isInUse: (digest) => inUse.has(shortenDigest(digest)) }).catch(warn);
   }
 
   #expiredRows(before: number): ExpiredRows[] {
-    const { state, log } = this.#options;
-    const runs = expiredRuns(state, needsOfSites(state.members), {
+    const { state, clock, log } = this.#options;
+    const runs = expiredRuns(state, needsOfSites(state.hubFacts(), clock.now()), {
       before,
       // A bundle whose branch could not be read may still have any version.
       isPublished: ({ bundle, version }) => state.bundles.get(bundle)?.has(version) !== false,

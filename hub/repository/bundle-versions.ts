@@ -116,6 +116,7 @@ async function readVersion(
       digest,
       pair: [epoch, seq],
       floor,
+      from: manifest.from,
       variables,
       scope: manifest.scope,
       requires: manifest.requires,

@@ -87,6 +87,7 @@ export type BundleVersion =
       digest: string;
       pair: VersionOrder;
       floor: VersionOrder;
+      from?: VersionOrder | undefined;
       variables: Readonly<Record<string, VariableDeclaration>>;
       scope?: BundleManifest["scope"];
       requires?: BundleManifest["requires"];

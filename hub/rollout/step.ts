@@ -1,6 +1,6 @@
 import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { followFile, judgeLateSites, rolloutWithStable } from "./desired/catch-up.ts";
+import { followFile, followSteps, judgeLateSites, rolloutWithStable } from "./desired/catch-up.ts";
 import type { Desired } from "./desired/desired-version.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
 import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./facts/bundle-facts.ts";
@@ -9,8 +9,8 @@ import { begin, type GateContext, passGate, type Transition } from "./gates/pass
 import { finalStatus, withPhase } from "./gates/phase.ts";
 import type { ReconnectStatus } from "./gates/reconnect-status.ts";
 import { withoutProof } from "./model/purpose.ts";
-import { hasPause, isFinal, openWave, type Run, withPause } from "./model/run.ts";
-import { pendingProgress, type SiteProgress } from "./model/site-progress.ts";
+import { hasPause, isFinal, openWave, type Run, servesOnlyLateSites, withPause } from "./model/run.ts";
+import { pendingProgress, type SiteProgress, UPDATING } from "./model/site-progress.ts";
 import type { SiteCounts } from "./progress/site-counts.ts";
 import { SiteEvaluator, type Tallies } from "./progress/site-evaluator.ts";
 import { statusAfterEnd, withEndOfRollout } from "./requests/deleted-files.ts";
@@ -46,7 +46,7 @@ export interface RunState {
 
 /** Lets a step evaluate only the sites that have changed since the previous step. */
 export interface PreviousStep {
-  step: Pick<Step, "facts" | "counts" | "behind" | "served" | "unsettled" | "wasReconnecting">;
+  step: Pick<Step, "facts" | "counts" | "behind" | "served" | "steps" | "unsettled" | "wasReconnecting">;
   changed: ReadonlySet<string>;
 }
 
@@ -75,7 +75,7 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
       evaluator.evaluate(facts, evaluated !== undefined && isSameForSites(facts, evaluated) ? changed : null);
       [evaluated, changed] = [facts, []];
       const idle = facts.current.find(({ run }) => evaluator.served.get(run.rollout)?.size === 0);
-      next = idle && withEndOfRollout(idle.run, now);
+      next = idle ? withEndOfRollout(idle.run, now) : withNeededSteps(facts, evaluator);
       for (const seen of facts.runs.values()) {
         const found = transition(seen, evaluator.counts.get(seen.run.id), context);
         if ("run" in found) next ??= found.run;
@@ -83,8 +83,8 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
       }
     }
     if (next === undefined) {
-      const { desired, counts, behind, served, unsettled } = evaluator;
-      const standings = standingsOf(facts, behind, served);
+      const { desired, counts, behind, served, steps, unsettled } = evaluator;
+      const standings = standingsOf(facts, evaluator);
       return {
         runs: states,
         desired,
@@ -92,6 +92,7 @@ export function step(input: StepInput, previous?: PreviousStep): Step {
         counts,
         behind,
         served,
+        steps,
         unsettled,
         standings,
         wasReconnecting: reconnecting !== null,
@@ -111,11 +112,23 @@ function sitesToEvaluate(
   return isSame ? changed : last.unsettled && [...last.unsettled, ...changed];
 }
 
+/** Returns a run that begins or ends to serve as a step, if there is one. */
+function withNeededSteps(facts: BundleFacts, { steps, counts }: Tallies): Run | undefined {
+  const needed = new Set([...steps.values()].flatMap((bySite) => [...bySite.values()]));
+  for (const { run } of facts.runs.values()) {
+    // The run also waits for the results of the sites that have begun the step.
+    const isAwaited = servesOnlyLateSites(run) && counts.get(run.id)?.count(null, UPDATING) !== 0;
+    const changed = followSteps(run, needed.has(run.id) || isAwaited, facts);
+    if (changed !== null) return changed;
+  }
+  return undefined;
+}
+
 /** Only the runs whose sites can still change have counts. */
 function transition(seen: RunFacts, counts: SiteCounts | undefined, context: GateContext): Transition {
   const { run } = seen;
-  const isStable = rolloutWithStable(run, context.facts) !== undefined;
-  const judged = counts && isStable ? judgeLateSites(run, counts) : null;
+  const hasLateSites = servesOnlyLateSites(run) || rolloutWithStable(run, context.facts) !== undefined;
+  const judged = counts && hasLateSites ? judgeLateSites(run, counts) : null;
   if (judged !== null) return { run: judged };
   return isFinal(run)
     ? { status: statusAfterEnd(run) ?? finalStatus(run) }

@@ -80,7 +80,7 @@ export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding 
   if (behind === undefined) return null;
   const { rollout, bundle, candidate } = lagging;
   const wanted = wantedVersion(member, behind.reason, lagging);
-  const isMoving = behind.reason === "updating" || behind.reason === "rolling-back";
+  const isMoving = behind.reason === "updating" || behind.reason === "rolling-back" || behind.reason === "step";
   const reason = isMoving && member.site.presence === "offline" ? "offline" : behind.reason;
   const mayHaveFailed = wanted !== undefined && (reason === "failed" || reason === "not-ready");
   const words = behind.why ?? (mayHaveFailed ? siteExplanation(member, bundle, shortenDigest(wanted.digest)) : null);
@@ -90,7 +90,14 @@ export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding 
     candidate: candidate?.target.version ?? "",
     opensAt: reason === "window" ? lagging.opensAt(member.labels) : null,
   };
-  return { cause: `behind-${reason}`, site: member.id, rollout, bundle, words: words ?? undefined, facts };
+  return {
+    cause: `behind-${reason}`,
+    site: member.id,
+    rollout,
+    bundle,
+    words: words ?? undefined,
+    facts,
+  } as LagFinding;
 }
 
 function wantedVersion(

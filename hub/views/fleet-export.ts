@@ -1,6 +1,8 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { type FleetExport } from "../common/contract/fleet-export.ts";
+import { runsForSteps } from "../rollout/desired/steps.ts";
 import { holdReason } from "../rollout/facts/evidence.ts";
+import { historyOf, selectorOf } from "../rollout/facts/history.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
 import { completions, healthySince } from "./run-forecast.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
@@ -57,4 +59,22 @@ function timingOf(snapshot: Snapshot): NonNullable<FleetExport["timing"]> {
     freezes: freezes.map(({ from, until }) => ({ from, until })),
     completed: completions(snapshot).map(({ at, ...run }) => ({ ...run, at: formatTimestamp(at) })),
   };
+}
+
+export function exportUpgrades(snapshot: Snapshot): NonNullable<FleetExport["upgrades"]> {
+  const versions = [...snapshot.bundles.values()].flatMap((published) => [...published.values()]);
+  const from = versions.flatMap((each) => (each.kind === "accepted" && each.from ? [[each.digest, each.from]] : []));
+  const histories = [...Map.groupBy(allRuns(snapshot), ({ target }) => target.bundle).values()].map((runs) =>
+    historyOf(runs),
+  );
+  const steps = histories.flatMap((history) =>
+    [...history.rollouts.keys()].flatMap((rollout) =>
+      runsForSteps(rollout, history).map((run) => ({
+        rollout,
+        digest: run.target.digest,
+        sites: selectorOf(run) ?? {},
+      })),
+    ),
+  );
+  return { from: Object.fromEntries(from), steps };
 }

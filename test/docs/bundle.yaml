@@ -187,7 +187,7 @@ keys:
   prune.allow: Namespaces, volumes, volume claims and CRDs that may be deleted. All others of these kinds stay.
   hold.atMost: How long the people at a site may put this version off. `"0"` is not at all.
   floor: "The lowest version that a site may return to: `previous`, `this`, or a published version."
-  from: The lowest version that a site may upgrade from.
+  from: The lowest version that a site may upgrade from. A site with a lower version gets there in steps.
   epoch: The epoch of the delegation in the root.
   remove: If `true`, sites delete the bundle. Such a version has no `content`.
   minAgent: The oldest agent that may run this version. The build raises it if the bundle needs a newer one.

@@ -110,17 +110,63 @@ export async function* sequencesInMotion(first: number, count: number, length: n
     const random = new Random(seed);
     const policy = random.pick(["pause", "revertAll"] as const);
     const start: Sequence = { scene: "regions", policy, actions: random.pick(OPENINGS_IN_REGIONS) };
-    const actions: ActionName[] = [];
-    const next = (possible: readonly ActionName[]) => {
-      if (actions.filter((each) => each !== "wait").length === length) return null;
-      const lots = possible.flatMap((each) => Array.from({ length: WEIGHTS_IN_REGIONS[each] ?? 0 }, () => each));
-      const name = (actions.at(-1) ?? "wait") !== "wait" && random.chance(0.5) ? "wait" : random.pick(lots);
-      actions.push(name);
-      return name;
-    };
-    const played = await play(start, { next, ignoresBreaches: true });
-    const sequence = { ...start, actions: [...start.actions, ...actions] };
-    yield { sequence, played: await withVariants(sequence, played), isMerged: false };
+    yield await playInMotion(start, WEIGHTS_IN_REGIONS, length, random);
+  }
+}
+
+async function playInMotion(
+  start: Sequence,
+  weights: typeof WEIGHTS_IN_REGIONS,
+  length: number,
+  random: Random,
+): Promise<Result> {
+  const actions: ActionName[] = [];
+  const next = (possible: readonly ActionName[]) => {
+    if (actions.filter((each) => each !== "wait").length === length) return null;
+    const lots = possible.flatMap((each) => Array.from({ length: weights[each] ?? 0 }, () => each));
+    const name = (actions.at(-1) ?? "wait") !== "wait" && random.chance(0.5) ? "wait" : random.pick(lots);
+    actions.push(name);
+    return name;
+  };
+  const played = await play(start, { next, ignoresBreaches: true });
+  const sequence = { ...start, actions: [...start.actions, ...actions] };
+  return { sequence, played: await withVariants(sequence, played), isMerged: false };
+}
+
+/** What the north may release while n3 is away. */
+const MISSED_RELEASES: readonly ActionName[] = [
+  "north releases",
+  "north releases with from",
+  "north releases with from",
+  "north releases with from and bad for shop 3",
+  "north raises a value",
+];
+
+const WEIGHTS_OF_CLIMBS: typeof WEIGHTS_IN_REGIONS = {
+  ...Object.fromEntries(Object.entries(WEIGHTS_IN_REGIONS).filter(([name]) => !/^(south|s\d) /.test(name))),
+  "north releases with from": 15,
+  "south follows": 4,
+};
+
+/**
+ * Random sequences of the scene `regions`, in which n3 misses releases with `from`. It is slow when
+ * it returns, so that people act between two of its steps.
+ */
+export async function* sequencesWithClimbs(first: number, count: number, length: number): AsyncGenerator<Result> {
+  for (let seed = first; seed < first + count; seed += 1) {
+    const random = new Random(seed);
+    const policy = random.pick(["pause", "revertAll"] as const);
+    const missed = [1, 2].flatMap((): ActionName[] => [random.pick(MISSED_RELEASES), "wait"]);
+    const last: ActionName[] = random.chance(0.5) ? ["wait"] : [];
+    const actions: ActionName[] = [
+      "n3 leaves",
+      "n3 is slow",
+      ...missed,
+      "north releases with from",
+      ...last,
+      "n3 returns",
+    ];
+    yield await playInMotion({ scene: "regions", policy, actions }, WEIGHTS_OF_CLIMBS, length, random);
   }
 }
 

@@ -12,6 +12,7 @@ import {
   type Result,
   seededSequences,
   sequencesInMotion,
+  sequencesWithClimbs,
   sequencesWithNewFiles,
 } from "./explore.ts";
 import { exploreMoves, playOneMove } from "./moves/explore.ts";
@@ -48,6 +49,7 @@ export async function main(args: string[]): Promise<void> {
       seed: { type: "string", default: "1" },
       motion: { type: "string" },
       files: { type: "string" },
+      climbs: { type: "string" },
       length: { type: "string" },
       play: { type: "string" },
       moves: { type: "string" },
@@ -77,6 +79,11 @@ export async function main(args: string[]): Promise<void> {
   if (values.files !== undefined)
     return report(
       [sequencesWithNewFiles(Number(values.seed), Number(values.files), Number(values.length ?? 5))],
+      values.ends,
+    );
+  if (values.climbs !== undefined)
+    return report(
+      [sequencesWithClimbs(Number(values.seed), Number(values.climbs), Number(values.length ?? 4))],
       values.ends,
     );
   const [part = 1, parts = 1] = values.part.split("/").map(Number);

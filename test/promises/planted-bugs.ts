@@ -5,6 +5,7 @@ import type * as commitOf from "../../hub/fleet/commits.ts";
 import type * as admissionOf from "../../hub/rollout/desired/admission.ts";
 import type * as membershipOf from "../../hub/rollout/desired/membership.ts";
 import type * as wayOf from "../../hub/rollout/desired/revert-destination.ts";
+import type * as stepOf from "../../hub/rollout/desired/steps.ts";
 import type * as blockerOf from "../../hub/rollout/facts/blockers.ts";
 import type * as factsOf from "../../hub/rollout/facts/bundle-facts.ts";
 import type * as historyOf from "../../hub/rollout/facts/history.ts";
@@ -282,8 +283,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     sequence: "regions, pause: north releases, wait, north releases, wait, fleet pause, north goes back two",
     functions: replacing<typeof changeOf.revertedByFile>(STEP_BACK, (real) => (...given) => ({
       ...real(...given),
-      passed: [],
+      alsoReverted: [],
     })),
+  },
+  {
+    name: "a late site gets a version whose `from` it does not meet",
+    promise: 5,
+    sequence: "regions, pause: n3 leaves, north releases, wait, north releases with from, n3 returns",
+    functions: replacing<typeof stepOf.waitForStep>("hub/rollout/desired/steps.ts waitForStep", () => () => null),
   },
   {
     name: "a renamed file inherits nothing",

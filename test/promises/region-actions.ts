@@ -48,9 +48,9 @@ function commitsOf(region: Region) {
       (people) => ({ version: versionOf(people) }),
       (people) => versionOf(people) !== people.file(region).version,
     );
-  const crashing = (weight: number, shop: string) =>
+  const crashing = (weight: number, shop: string, hasFrom = false) =>
     edit(weight, (people) => {
-      const version = publishMinor(people);
+      const version = publishMinor(people, hasFrom ? { from: people.file(region).version } : {});
       people.world.crashes.add(`${shop} ${version}`);
       return { version };
     });
@@ -73,8 +73,13 @@ function commitsOf(region: Region) {
     releases: edit(10, (people) => ({ version: publishMinor(people) })),
     "releases bad": crashing(3, frail),
     "releases bad for shop 3": crashing(1, traveller),
+    "releases with from and bad for shop 3": crashing(0, traveller, true),
     "releases a hotfix": edit(5, (people) => ({ version: publishHotfix(people, people.file(region).version) })),
     "releases with scope": edit(0, (people) => ({ version: publishMinor(people, { notFor: traveller }) })),
+    /** Only a site with the version that the file has named until now may take the new one. */
+    "releases with from": edit(0, (people) => ({
+      version: publishMinor(people, { from: people.file(region).version }),
+    })),
     /** The file names the version of the other region, which may be higher or lower. */
     follows: naming(8, (people) => people.file(OTHER[region]).version),
     "names the highest": naming(4, highestVersion),
@@ -155,6 +160,8 @@ function eventsAt(shop: string, weight: number) {
       (people) => people.site("revert", shop),
       ({ world }) => world.site(shop).pos.history.length > 1,
     ),
+    /** Each version then verifies for 40 s, so that people can act between two steps. */
+    "is slow": action(0, async ({ world }) => void (world.site(shop).pos.slowness.start = 400)),
     "is held": action(weight, (people) => people.site("hold", shop)),
     "loses its disk": action(weight, ({ world }) => {
       world.site(shop).agent.loseDisk(1_000);

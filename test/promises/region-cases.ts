@@ -1,5 +1,10 @@
 import type { Case } from "./case.ts";
 
+/** n3 runs v1.1.0, and needs v1.2.0 and v1.3.0 before the stable version v1.4.0. */
+const MISSES_TWO_STEPS =
+  "regions, pause: n3 leaves, n3 is slow, north releases, wait, north releases with from, wait, " +
+  "north releases with from, wait";
+
 /** These cases play the rules for stable versions, labels, stops, steps back, records and pins. */
 export const REGION_CASES: readonly Case[] = [
   {
@@ -419,5 +424,28 @@ export const REGION_CASES: readonly Case[] = [
       "regions, revertAll: north releases, south releases a hotfix, wait, north reverts, north follows, n3 moves, " +
       "south releases, south pauses, wait, wait, north goes back, wait, n3 moves, wait",
     ends: { n3: "v1.1.1@2 > v1.1.0 > v1.1.0@3", s1: "v1.3.0", s2: "v1.1.1", s3: "v1.1.1", others: "v1.1.1 > v1.1.0" },
+  },
+  {
+    name: "a shop that returns during a soak climbs through the version that it has missed",
+    sequence: "regions, pause: n3 leaves, north releases, wait, north releases with from, n3 returns",
+    ends: { n1: "v1.3.0", n2: "v1.3.0", n3: "v1.1.0 > v1.2.0 > v1.3.0", others: "v1.1.0" },
+  },
+  {
+    name: "a revert between two steps leaves the shop on the stable version",
+    sequence: `${MISSES_TWO_STEPS}, n3 returns, north reverts`,
+    ends: { n1: "v1.4.0 > v1.3.0", n2: "v1.4.0 > v1.3.0", n3: "v1.1.0 > v1.2.0 > v1.3.0", others: "v1.1.0" },
+  },
+  {
+    name: "a revert after the last step takes the shop back only to that step",
+    sequence: `${MISSES_TWO_STEPS}, n3 returns, long wait, north reverts`,
+    ends: { n1: "v1.3.0", n2: "v1.3.0", n3: "v1.1.0 > v1.2.0 > v1.3.0 > v1.4.0 > v1.3.0", others: "v1.1.0" },
+  },
+  {
+    name: "a shop whose second step fails stays on the first one, and the run completes",
+    sequence:
+      "regions, revertAll: n3 leaves, north releases, wait, north releases with from and bad for shop 3, wait, " +
+      "north releases with from, n3 returns",
+    ends: { n1: "v1.4.0", n2: "v1.4.0", n3: "v1.1.0 > v1.2.0 > v1.3.0 (crashed) > v1.2.0", others: "v1.1.0" },
+    shows: /needs v1.3.0 before v1.4.0/,
   },
 ];

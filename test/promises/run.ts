@@ -7,6 +7,7 @@
  *  npm run promises -- --seeds N [--length N]                    longer sequences, each from one seed
  *  npm run promises -- --motion N [--length N]                   the same for two regions in motion
  *  npm run promises -- --files N [--length N]                    the same with a file that is renamed or split
+ *  npm run promises -- --climbs N [--length N]                   the same with a late site that needs steps
  *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
  *  npm run promises -- --moves N [--length N]                    an object moves to another bundle, at one site
  *  npm run promises -- --play-move "ACTION, ACTION"              one such sequence

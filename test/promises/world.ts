@@ -184,13 +184,14 @@ export class World {
   /** Returns the new version. */
   publish(signed: Signed = {}, bundle: Bundle = "pos", name: string = this.nextVersion(bundle)): string {
     const seq = this.nextSequenceNumber(bundle);
-    const { floor = "v1", noReturn, notFor, laterAt, requires } = signed;
+    const { floor = "v1", from, noReturn, notFor, laterAt, requires } = signed;
     const version: Version = {
       bundle,
       version: name,
       digest: sha256Hex(Buffer.from(`${bundle} ${seq}`)),
       pair: [1, seq],
       floor: [1, Number(floor.slice(1))],
+      ...(from && { from: [...this.versions.values()].find((each) => each.version === from)?.pair }),
       createdAt: formatTimestamp(this.queue.now),
       scope: [
         ...(laterAt === undefined ? [] : [{ sites: named("In", laterAt), after: "390s" }]),

@@ -15,7 +15,7 @@ export type Behaviour =
   | "unfetched" // no source has it
   | "forged"; // the downloaded version is refused
 
-export interface Version extends Pick<BundleManifest, "createdAt" | "scope" | "requires" | "phases"> {
+export interface Version extends Pick<BundleManifest, "createdAt" | "scope" | "requires" | "phases" | "from"> {
   bundle: string;
   version: string;
   digest: string;

@@ -5,6 +5,7 @@ import type { HubClient } from "../../hub-client.ts";
 import { formatBytes } from "../../images/image-mirror.ts";
 import { unusedImageFiles } from "../../images/prune-images.ts";
 import { type MirrorOptions, withImageMirror } from "../../images/version-images.ts";
+import { neededSteps } from "../../inspect/upgrade-steps.ts";
 import { withHubAddress } from "../options.ts";
 
 export function pruneImagesCommand(context: CliContext): Command {
@@ -28,10 +29,18 @@ export function pruneImagesCommand(context: CliContext): Command {
   });
 }
 
-/** Returns the versions that sites run or can roll back to, and those that rollouts deploy. */
+/**
+ * Returns the versions that sites run, can roll back to or need as a step, and those that rollouts
+ * deploy.
+ */
 async function versionsInUse(hub: HubClient | null): Promise<string[]> {
   if (hub === null) return [];
-  const [{ sites }, { runs }] = [await hub.fleet(), await hub.rollouts({ last: 2 })];
-  const running = sites.flatMap((site) => site.runs.flatMap(({ digest, previous }) => [digest, previous ?? digest]));
-  return [...new Set([...running, ...runs.map(({ digest }) => digest)])];
+  const [fleet, { runs }] = [await hub.fleet(), await hub.rollouts({ last: 2 })];
+  const running = fleet.sites.flatMap((site) =>
+    site.runs.flatMap(({ digest, previous }) => [digest, previous ?? digest]),
+  );
+  // The last step of a rollout is its stable version, to which late sites catch up.
+  const stables = new Map(fleet.upgrades?.steps.map((step) => [step.rollout, step])).values();
+  const goals = [...runs, ...stables];
+  return [...new Set([...running, ...goals.map(({ digest }) => digest), ...neededSteps(goals, fleet)])];
 }

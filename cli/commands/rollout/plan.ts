@@ -21,6 +21,7 @@ import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { withExclusiveSites } from "../../inspect/exclusive-sites.ts";
 import { plannedChanges } from "../../inspect/planned-changes.ts";
+import { sitePaths, stepLines } from "../../inspect/upgrade-steps.ts";
 import { readBytes, readText } from "../../sign/signed-files.ts";
 
 const MAX_SITES_SHOWN = 12;
@@ -63,6 +64,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       const sites = fleet.sites.filter(({ id }) => planned.has(id));
       context.print(
         ...planLines(plan, spec, published !== undefined),
+        ...stepsOfPlan(target, basename(file, ".yaml"), sites, fleet),
         forecastSentence({ forecast }, now) ?? [],
         ...(await plannedChanges(context.repo(), spec, { ...fleet, sites }, hub)),
         ...jobsOfDowngrades(plan, members, target, fleet.versions).map(
@@ -76,6 +78,13 @@ export function rolloutPlanCommand(context: CliContext): Command {
 /** The export does not say from which rollout a site got its version. */
 function downgradeWarning(sites: readonly string[], { version }: Rollout): string {
   return `these sites run a higher version than ${version}: ${listFirst(sites, MAX_SITES_SHOWN)}. They go down to ${version} if they got their version from this rollout, or from a deleted file that it replaces. To keep their version, name it in this file.`;
+}
+
+function stepsOfPlan(target: Target, rollout: string, sites: FleetExport["sites"], fleet: FleetExport): string[] {
+  const from = fleet.upgrades?.from[target.digest];
+  return from === undefined
+    ? []
+    : stepLines(target.version, sitePaths({ ...target, from }, rollout, sites, fleet), fleet);
 }
 
 /**
@@ -100,7 +109,7 @@ async function readExport(path: string): Promise<FleetExport> {
     throw new AppError("malformed", "the export is not JSON", {
       where: basename(path),
       cause,
-      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope&health=true&timing=true'`",
+      fix: "save it again: `curl -o export.json 'http://HUB/api/v1/fleet/export?with=scope&health=true&timing=true&steps=true'`",
     });
   }
   return validate(fleetExport, value, basename(path));

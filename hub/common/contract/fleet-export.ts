@@ -3,6 +3,7 @@ import { bundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import {
   count,
   dnsLabel,
+  labelSelector,
   labels,
   sha256,
   shortDigest,
@@ -35,6 +36,18 @@ export const fleetExport = z.strictObject({
       freezes: z.array(z.object({ from: timestamp, until: z.nullable(timestamp) })),
       /** Lists the runs that have completed, oldest first. */
       completed: z.array(z.object({ rollout: dnsLabel, digest: sha256, at: timestamp })),
+    }),
+  ),
+  /**
+   * Holds what decides which steps a site needs. The hub sends this field only for `?steps=true`,
+   * because `skerry` before 0.8.0 refuses it.
+   */
+  upgrades: z.optional(
+    z.object({
+      /** Maps the digest of each version that has `from` to that version order. */
+      from: z.record(sha256, versionOrder),
+      /** Lists what each rollout can use as a step for the selected sites, the newest last. */
+      steps: z.array(z.object({ rollout: dnsLabel, digest: sha256, sites: labelSelector })),
     }),
   ),
   /** The sites are sorted by id. */

@@ -35,6 +35,16 @@ const TEXTS = {
     cause: () => "that version is stopped, and no other version has completed for its labels",
     next: () => "Release a fix.",
   },
+  step: { cause: () => "it updates in steps" },
+  "step-failed": {
+    cause: () => "the next step of its update has failed there",
+    next: ({ site }) => `Repair the site, and run ${command(`site retry ${site}`)}.`,
+  },
+  "no-step": {
+    cause: () => "a version in between is missing",
+    next: () =>
+      "Roll the missing version out to the site with another rollout file, or release a version with a lower `from`.",
+  },
   window: {
     cause: ({ opensAt }) => `it waits for its window, which ${opensAt === null ? "never opens" : `opens ${opensAt}`}`,
   },

@@ -42,6 +42,8 @@ export interface Target {
   digest: string;
   pair: VersionOrder;
   floor: VersionOrder;
+  /** The oldest version that a site may upgrade from. Runs from hubs before 0.8.0 lack it. */
+  from?: VersionOrder;
   /** The values from the rollout file. */
   given: VariableValues;
   /** The hash of `given`. */

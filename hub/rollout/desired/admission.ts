@@ -29,6 +29,7 @@ import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { lastGoodCommit } from "./revert-destination.ts";
 import type { Revision } from "./revision.ts";
+import { waitForStep } from "./steps.ts";
 import type { Wait } from "./wait.ts";
 import { waitForPace } from "./wait-for-pace.ts";
 
@@ -70,6 +71,7 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
     // This comes before the wave, so that people can approve all takeovers ahead of the first
     // window.
     takeoverWait(run, progress, site, facts) ??
+    checkNeedsNoStep(applicant) ??
     checkWaveOpen(applicant) ??
     checkPrepared(applicant) ??
     checkNotHeld(applicant) ??
@@ -124,6 +126,15 @@ function checkNotGivenUp({ progress, isAskedAgain }: Applicant): Wait | null {
 function checkCatchUpNotPaused({ owner: { run }, site, facts, begun, request }: Applicant): Wait | null {
   const wouldMove = !lacksBundle(site, facts) && begun === undefined && request === undefined;
   return run.lateSites.pause !== null && wouldMove ? { reason: "failures" } : null;
+}
+
+/**
+ * A site begins its steps when its wave opens. With `prepare` it begins at once, because it cannot
+ * pass the dry run before it meets `from`.
+ */
+function checkNeedsNoStep(applicant: Applicant): Wait | null {
+  const { owner, site, facts } = applicant;
+  return preparesFirst(owner.run) || checkWaveOpen(applicant) === null ? waitForStep(owner.run, site, facts) : null;
 }
 
 function checkWaveOpen({ owner: { run }, progress, skipsGates }: Applicant): Wait | null {

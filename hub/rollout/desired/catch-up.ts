@@ -12,6 +12,7 @@ import { type BundleFacts, lastRunOf, newestOfFile, type RunFacts } from "../fac
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "../facts/evidence.ts";
 import { comesAfter } from "../facts/lineage.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
+import type { AnyRun } from "../model/archived-run.ts";
 import {
   isFinal,
   isUnderWay,
@@ -24,19 +25,34 @@ import {
 import type { LateResults, SiteCounts } from "../progress/site-counts.ts";
 import { completedRecord, runsNothing } from "./admission.ts";
 import { compareRunning, isOriginOf, lacksBundle, selects, stableRunFor } from "./membership.ts";
+import { rolloutWithStep } from "./steps.ts";
 import type { Wait } from "./wait.ts";
 
 /** Returns the superseded or inherited run whose stable version the site lacks, if there is one. */
 export function missedRun(owner: RunFacts, site: SiteState, facts: BundleFacts): RunFacts | undefined {
-  const { rollout } = owner.run;
-  const stable = facts.runs.get(stableRunFor(rollout, site, facts)?.id ?? "");
-  if (stable === undefined) return undefined;
-  const isInherited = stable.run.rollout !== rollout;
-  if ((!isInherited && !servesOnlyLateSites(stable.run)) || !lacksRevision(stable.run, site, facts)) return undefined;
-  if (!isInherited) return stable;
+  const stable = asServing(stableRunFor(owner.run.rollout, site, facts)?.id, owner, facts);
+  return stable !== undefined && lacksRevision(stable.run, site, facts) ? stable : undefined;
+}
+
+/**
+ * Returns the run that gives the site its next step. Returns undefined while the site installs
+ * something else, and until the run is loaded and has the rules of today's file.
+ */
+export function runOfStep({ step }: Wait, owner: RunFacts, site: SiteState, facts: BundleFacts): RunFacts | undefined {
+  const serving = asServing(step, owner, facts);
+  if (serving === undefined || (isFinal(serving.run) && !servesOnlyLateSites(serving.run))) return undefined;
+  const { item } = site;
+  return item !== undefined && isUpdating(item) && !isSameVersion(item, serving.run.target) ? undefined : serving;
+}
+
+/** Returns the completed run with this id as it serves the owner's sites, if it does. */
+function asServing(id: string | undefined, owner: RunFacts, facts: BundleFacts): RunFacts | undefined {
+  const completed = facts.runs.get(id ?? "");
+  if (completed === undefined) return undefined;
+  if (completed.run.rollout === owner.run.rollout) return servesOnlyLateSites(completed.run) ? completed : undefined;
   // The parts of a split file share the run, but each has its own windows, and is resumed alone.
   const restores = owner.blockers.filter(({ kind }) => kind === "restore");
-  return { ...stable, isStable: true, windows: owner.windows, blockers: [...stable.blockers, ...restores] };
+  return { ...completed, isStable: true, windows: owner.windows, blockers: [...completed.blockers, ...restores] };
 }
 
 function lacksRevision(run: Run, site: SiteState, facts: BundleFacts): boolean {
@@ -57,16 +73,26 @@ export function whyNoCatchUp(
   site: SiteState,
   facts: BundleFacts,
 ): Wait | null {
-  const { member, item, asked } = site;
+  const { item, asked } = site;
   if (asked?.pin?.from === version) return { reason: "pinned" };
   if (item === undefined || (isSameVersion(item, run.target) && !isSettled(item))) return null;
   if (!lacksBundle(site, facts)) {
     if (hasCandidate(newestOfFile(owner.rollout, facts))) return { reason: "candidate" };
     if (hasLaterVersion(run, owner.run, site, facts)) return { reason: "ahead" };
   }
-  const { failed } = item;
+  return checkNotGivenUp(run, site);
+}
+
+/** Returns the reason why the site does not take this step, or null if it does. */
+export function whyNoStep({ run, version }: RunFacts, site: SiteState): Wait | null {
+  if (site.asked?.pin?.from === version) return { reason: "pinned" };
+  return isSameVersion(site.item, run.target) ? null : checkNotGivenUp(run, site);
+}
+
+function checkNotGivenUp(run: Run, site: SiteState): Wait | null {
+  const failed = site.item?.failed;
   const hasGivenUp =
-    run.sites.get(member.id)?.outcome === "reverted" ||
+    run.sites.get(site.member.id)?.outcome === "reverted" ||
     (failed !== undefined && isSameVersion({ digest: failed.digest, values: failed.values ?? "" }, run.target));
   return hasGivenUp && requestFor(site, run.id, run.target) === undefined ? { reason: "gave-up" } : null;
 }
@@ -105,11 +131,24 @@ export function rolloutWithStable({ id }: Run, { current }: BundleFacts): Rollou
 }
 
 /**
- * Gives a superseded or aborted run the rules of today's file while its version is the stable one.
- * Returns null if nothing changes.
+ * Gives a superseded or aborted run the rules of today's file while its version is the stable one,
+ * or while it serves as a step. Returns null if nothing changes.
  */
 export function followFile(run: Run, facts: BundleFacts): Run | null {
-  const rollout = isFinal(run) ? rolloutWithStable(run, facts) : undefined;
+  const asStep = () => (servesOnlyLateSites(run) ? rolloutWithStep(run, facts) : undefined);
+  return withRulesOf(isFinal(run) ? (rolloutWithStable(run, facts) ?? asStep()) : undefined, run, facts);
+}
+
+/**
+ * The run of an earlier version serves only while a site needs it as a step, so that it can leave
+ * the hub's memory afterwards. Returns null if nothing changes.
+ */
+export function followSteps(run: Run, isNeeded: boolean, facts: BundleFacts): Run | null {
+  if (isNeeded === servesOnlyLateSites(run) || !isFinal(run) || rolloutWithStable(run, facts)) return null;
+  return withRulesOf(isNeeded ? rolloutWithStep(run, facts) : undefined, run, facts);
+}
+
+function withRulesOf(rollout: RolloutRecord | undefined, run: Run, facts: BundleFacts): Run | null {
   const newest = rollout && newestOfFile(rollout, facts);
   if (newest === undefined) return servesOnlyLateSites(run) ? withLateSites(run, { rules: null }) : null;
   const { windows, pace, prepare, failure, site, late } = newest.spec;
@@ -144,11 +183,13 @@ function withoutExcused({ failed, ended }: LateResults, { sites }: Run): LateRes
 }
 
 /**
- * Returns the rollout's stable run after a person has resumed the catching up, or null if it is not
- * paused. The failures until now no longer count.
+ * Returns the run of the stable version or of a step after a person has resumed the catching up, or
+ * null if it is not paused. The failures until now no longer count.
  */
 export function resumeCatchUp(rollout: string, { runs, history, now }: BundleFacts): Run | null {
-  const stables = history.rollouts.get(rollout)?.stables.map(({ id }) => runs.get(id)?.run);
-  const stable = stables?.find((each) => each?.lateSites.pause);
-  return stable === undefined ? null : withLateSites(stable, { pause: null, resumedAt: now });
+  const { stables = [], proven = [] } = history.rollouts.get(rollout) ?? {};
+  const liveRuns = (all: readonly AnyRun[]) => all.flatMap(({ id }) => runs.get(id)?.run ?? []);
+  const serving = [...liveRuns(stables), ...liveRuns(proven).filter(servesOnlyLateSites)];
+  const paused = serving.find(({ lateSites }) => lateSites.pause !== null);
+  return paused === undefined ? null : withLateSites(paused, { pause: null, resumedAt: now });
 }

@@ -3,7 +3,7 @@ import { type BundleFacts, type RunFacts, targetOf } from "../facts/bundle-facts
 import { assignmentOfRun, isUpdating, requestFor, type SiteState } from "../facts/evidence.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import { admission } from "./admission.ts";
-import { missedRun, whyNoCatchUp } from "./catch-up.ts";
+import { missedRun, runOfStep, whyNoCatchUp, whyNoStep } from "./catch-up.ts";
 import { ownerOf } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { activePin, hasReachedPin, pinnedRevision } from "./pin.ts";
@@ -24,8 +24,10 @@ export interface Desired {
   waits: Wait | null;
   /** This is set if a revert covers the version that the site has. */
   rollbackPlan: RollbackPlan | null;
-  /** This is set if the site lacks the stable version of a superseded run. */
+  /** This is set if the site lacks the stable version of a superseded run, or needs its step. */
   catchUp: { stable: RunFacts; waits: Wait | null } | null;
+  /** This is set if the site must take a step first. `catchUp` is then about that step. */
+  climb?: Wait;
 }
 
 const PINNED: Wait = { reason: "pinned" };
@@ -48,7 +50,10 @@ function unlessAdmitted(
   facts: BundleFacts,
   takeSlot: TakeSlot,
 ): Desired {
-  const desired: Desired = { reason: "staying", revision: null, owner, waits, rollbackPlan: null, catchUp: null };
+  const idle: Desired = { reason: "staying", revision: null, owner, waits, rollbackPlan: null, catchUp: null };
+  // Like the version that it leads to, a step ends a pin and spares the site a rollback.
+  const desired = owner && waits?.reason === "step" ? climbing(idle, waits, owner, site, facts, takeSlot) : idle;
+  if (desired.revision !== null) return desired;
   const pin = activePin(site);
   if (pin !== undefined) {
     const revision = pinnedRevision(pin, site, facts);
@@ -59,10 +64,32 @@ function unlessAdmitted(
   const rollback = waits?.reason === "pace" && site.sent?.kind !== "rollback" ? null : rollbackPlan(site, facts);
   if (rollback !== null) return rollingBack(desired, rollback, site, facts, takeSlot);
 
-  const stable = owner && missedRun(owner, site, facts);
+  const stable = owner && desired.climb === undefined ? missedRun(owner, site, facts) : undefined;
   if (owner === undefined || stable === undefined) return staying(desired, site, facts);
   const admitted = whyNoCatchUp(stable, owner, site, facts) ?? admission(stable, site, facts, takeSlot);
-  if (!("target" in admitted)) return staying({ ...desired, catchUp: { stable, waits: admitted } }, site, facts);
+  const late =
+    "reason" in admitted && admitted.reason === "step"
+      ? climbing(desired, admitted, owner, site, facts, takeSlot)
+      : catchingUp(desired, stable, admitted);
+  return late.revision === null ? staying(late, site, facts) : late;
+}
+
+/** The result has no revision if the site may not start the step now. */
+function climbing(
+  desired: Desired,
+  climb: Wait,
+  owner: RunFacts,
+  site: SiteState,
+  facts: BundleFacts,
+  takeSlot: TakeSlot,
+): Desired {
+  const step = runOfStep(climb, owner, site, facts);
+  if (step === undefined) return { ...desired, climb };
+  return catchingUp({ ...desired, climb }, step, whyNoStep(step, site) ?? admission(step, site, facts, takeSlot));
+}
+
+function catchingUp(desired: Desired, stable: RunFacts, admitted: Revision | Wait): Desired {
+  if (!("target" in admitted)) return { ...desired, catchUp: { stable, waits: admitted } };
   return { ...desired, reason: "catching-up", revision: admitted, catchUp: { stable, waits: null } };
 }
 
@@ -83,10 +110,11 @@ function rollingBack(
 }
 
 /** The site may finish an update that it has begun, and otherwise keeps what it runs. */
-function staying({ owner, waits, rollbackPlan: plan, catchUp }: Desired, site: SiteState, facts: BundleFacts): Desired {
+function staying(desired: Desired, site: SiteState, facts: BundleFacts): Desired {
+  const { owner, catchUp } = desired;
   const reason = site.item !== undefined && isUpdating(site.item) ? "finishing" : "staying";
   const serving = catchUp !== null && catchUp.stable.run.id === site.sent?.run ? catchUp.stable : owner;
-  return { reason, revision: presentRevision(site, serving, facts), owner, waits, rollbackPlan: plan, catchUp };
+  return { ...desired, reason, revision: presentRevision(site, serving, facts) };
 }
 
 const NO_VERSION: Wait = { reason: "ineligible", code: "not-found", why: "it runs no version that the hub knows" };

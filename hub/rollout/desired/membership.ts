@@ -15,6 +15,7 @@ import type { AnyRun } from "../model/archived-run.ts";
 import { isStopped, isUnderWay, type Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
+import { waitForStep } from "./steps.ts";
 import type { Wait } from "./wait.ts";
 
 /**
@@ -109,7 +110,9 @@ export function exclusion(
   if (progress?.outcome === "skipped") return { reason: "skipped" };
   const ineligible = ineligibleReason(site.member, run.target);
   if (ineligible !== null) return { reason: "ineligible", ...ineligible };
-  return isAhead(run, site, facts) ? { reason: "ahead" } : null;
+  if (isAhead(run, site, facts)) return { reason: "ahead" };
+  const step = waitForStep(run, site, facts);
+  return step?.reason === "no-step" ? step : null;
 }
 
 /** Returns true if the site keeps a higher version from another rollout or from a USB drive. */

@@ -27,6 +27,8 @@ export interface RolloutRecord {
    * After a merge of files, it holds such a run for each of them, the newest first.
    */
   stables: readonly AnyRun[];
+  /** Holds the runs that have completed a version that is not reverted here, the newest last. */
+  proven: readonly AnyRun[];
   /** This is the id of the newest run that had a version of the file. */
   newest: string;
   /** The values that site records had at this time have passed all waves. */
@@ -87,6 +89,7 @@ export function rolloutRecord(
     highest,
     lastPublished,
     stables: stablesAmong(good, newest),
+    proven: good.filter((run) => !keepsVersions(run)),
     newest: newest.id,
     completedAt: completionTime(good.at(-1)),
     completed,

@@ -17,7 +17,7 @@ export type OutcomeCounts = Partial<Record<SiteOutcome, number>>;
 /**
  * Summarizes a run that moves no site any more. The summary's size does not depend on the fleet,
  * because the plan and the sites stay in the store. The hub loads the run again if a revert makes
- * its version the stable one.
+ * its version the stable one, or if a site needs it as a step.
  */
 export interface ArchivedRun extends Omit<Run, "spec" | "plan" | "sites"> {
   /** This is `sites` from the rollout file. Hubs before 0.5.0 did not keep it. */

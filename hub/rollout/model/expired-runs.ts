@@ -3,7 +3,7 @@
 import { compareVersionOrder, shortenDigest, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
-import type { Fleet } from "../../fleet/site.ts";
+import { stepsOfFleet } from "../desired/steps.ts";
 import { precedingOf } from "../facts/blockers.ts";
 import type { HubFacts } from "../facts/bundle-facts.ts";
 import { historyOf } from "../facts/history.ts";
@@ -13,18 +13,23 @@ import { keepsVersions } from "./purpose.ts";
 import { isStopped } from "./run.ts";
 
 export interface SiteNeeds {
-  /** Holds the `versionKey` of each version that a site runs, is assigned, or may roll back to. */
+  /**
+   * Holds the `versionKey` of each version that a site runs, is assigned, may roll back to, or
+   * needs as a step.
+   */
   versions: ReadonlySet<string>;
-  /** Holds the ids of the runs that assignments and pins name. */
+  /** Holds the ids of the runs that assignments, pins and steps name. */
   runs: ReadonlySet<string>;
 }
 
 type Runs = Pick<HubFacts, "runs" | "archive">;
 
 /** A retired site needs nothing, because it gets no assignment and cannot read the mirror. */
-export function needsOfSites(fleet: Fleet): SiteNeeds {
-  const [versions, runs] = [new Set<string>(), new Set<string>()];
-  for (const { site, assigned, retired } of fleet.values()) {
+export function needsOfSites(hub: HubFacts, now: number): SiteNeeds {
+  const steps = [...stepsOfFleet(hub, now)];
+  const versions = new Set(steps.map(({ target }) => versionKey(target)));
+  const runs = new Set(steps.map(({ id }) => id));
+  for (const { site, assigned, retired } of hub.members.values()) {
     if (retired === true) continue;
     for (const commits of Object.values(site.commits ?? {})) for (const each of commits) versions.add(versionKey(each));
     for (const item of site.report?.body.items ?? []) {

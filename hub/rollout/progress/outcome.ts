@@ -173,7 +173,8 @@ function whileWaiting({ before, event, site, context }: Situation): SiteVerdict 
   const isPlanned = run.stage.kind === "planned";
   // Before the run begins, it is too early to tell that a site is ahead.
   if (EXCLUDED.has(waits.reason) && !(isPlanned && waits.reason === "ahead")) return waiting;
-  const asksToPrepare = preparesFirst(run) && !isPlanned && run.revert === undefined;
+  const meetsFrom = waits.reason !== "step" && waits.reason !== "no-step";
+  const asksToPrepare = preparesFirst(run) && meetsFrom && !isPlanned && run.revert === undefined;
   if (asksToPrepare && event.isServing && before.retriedAt === undefined) {
     // A site that loses its assignment prepares again.
     const ready = readiness(before.assignedAt === null ? before : { ...before, outcome: "pending" }, site, context);

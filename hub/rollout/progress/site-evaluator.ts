@@ -37,6 +37,8 @@ export interface Tallies {
   behind: ReadonlyMap<string, Map<string, Behind>>;
   /** Holds, for each rollout without a file, the sites that keep it from ending. */
   served: ReadonlyMap<string, Set<string>>;
+  /** Holds the id of the run with each site's next step, by rollout and site. */
+  steps: ReadonlyMap<string, Map<string, string>>;
   /**
    * Holds the sites that have to do with the bundle and are not settled (see `settled-sites.ts`).
    * It is null while a run is open, because no site counts as settled then.
@@ -54,6 +56,7 @@ export class SiteEvaluator {
   readonly counts: Map<string, SiteCounts>;
   behind: Tallies["behind"];
   served: Tallies["served"];
+  steps: Tallies["steps"];
   unsettled: Tallies["unsettled"];
   readonly #fleet: Fleet;
   readonly #mayStart: boolean;
@@ -65,6 +68,7 @@ export class SiteEvaluator {
     this.counts = new Map(previous?.counts);
     this.behind = previous?.behind ?? new Map();
     this.served = previous?.served ?? new Map();
+    this.steps = previous?.steps ?? new Map();
     this.unsettled = previous?.unsettled ?? null;
   }
 
@@ -81,6 +85,7 @@ export class SiteEvaluator {
       this.counts.clear();
       this.unsettled = runs.every(({ run }) => run.stage.kind === "completed" || run.revert) ? new Set() : null;
       this.behind = new Map(facts.current.map(({ run }) => [run.rollout, new Map()]));
+      this.steps = new Map(facts.current.map(({ run }) => [run.rollout, new Map()]));
       this.served = new Map(deletedRollouts(facts).map(({ name }) => [name, new Set()]));
       for (const { run } of runs) this.counts.set(run.id, new SiteCounts(run, (wave) => soakOf(run, wave)));
     }
@@ -161,6 +166,8 @@ export class SiteEvaluator {
     const behind = desired && whyBehind(site, desired, facts);
     for (const sites of this.behind.values()) sites.delete(id);
     if (behind) this.behind.get(desired.owner?.run.rollout as string)?.set(id, behind);
+    for (const sites of this.steps.values()) sites.delete(id);
+    if (desired?.climb?.step) this.steps.get(desired.owner?.run.rollout as string)?.set(id, desired.climb.step);
     for (const sites of this.served.values()) sites.delete(id);
     if (site && desired?.owner && needsDeletedFile(site, desired.owner, facts))
       this.served.get(desired.owner.run.rollout)?.add(id);

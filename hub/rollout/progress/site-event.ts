@@ -3,7 +3,7 @@
  * what has just changed, so the same event repeats for as long as it lasts. `outcome.ts` has the
  * table that says what each event does to the site's outcome.
  */
-import { isReportOf } from "../../../shared/messages/report.ts";
+import { isReportOf, isSettled } from "../../../shared/messages/report.ts";
 import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
@@ -84,8 +84,11 @@ function afterRollback({ rollbackTo }: SiteProgress, site: SiteState, desired: D
 }
 
 function finishesLate(site: SiteState, { reason }: Desired, run: Run): boolean {
-  const own = reason === "finishing" || reason === "staying" ? assignmentOfRun(run, site) : undefined;
-  return own !== undefined && hasStarted(site, own);
+  const own = assignmentOfRun(run, site);
+  if (own === undefined || !hasStarted(site, own)) return false;
+  // The report that ends one step already admits the site to the next version.
+  const hasCommitted = site.item !== undefined && isSettled(site.item) && isReportOf(site.item, own);
+  return hasCommitted || reason === "finishing" || reason === "staying";
 }
 
 function hasStarted({ member, item }: SiteState, sent: Assigned): boolean {

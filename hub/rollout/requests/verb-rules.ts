@@ -64,7 +64,9 @@ export function availableVerbs(
 }
 
 function waitsForResume({ stable, behind }: Standing): boolean {
-  return stable?.pausedBy != null || [...behind.values()].some(({ reason }) => reason === "upgrade");
+  return (
+    stable?.pausedBy != null || [...behind.values()].some(({ reason }) => reason === "upgrade" || reason === "failures")
+  );
 }
 
 /** Returns the reason why a person's command is refused, or null if it is allowed. */

@@ -14,12 +14,14 @@ import { isFinal, isStopped, type Run, rulesOf } from "../model/run.ts";
 import { releasedReason } from "./released-names.ts";
 import type { Behind, BehindReason, Standing } from "./standing.ts";
 
-/** `behind` holds the sites that are behind, and `served` those of each rollout without a file. */
-export function standingsOf(
-  facts: BundleFacts,
-  behind: ReadonlyMap<string, Standing["behind"]>,
-  served: ReadonlyMap<string, ReadonlySet<string>>,
-): Standing[] {
+/** These maps have an entry for each rollout, and `served` only for those without a file. */
+interface SitesByRollout {
+  behind: ReadonlyMap<string, Standing["behind"]>;
+  served: ReadonlyMap<string, ReadonlySet<string>>;
+  steps: ReadonlyMap<string, ReadonlyMap<string, string>>;
+}
+
+export function standingsOf(facts: BundleFacts, { behind, served, steps }: SitesByRollout): Standing[] {
   const { bundle, history, runs } = facts;
   return facts.current.map(({ rollout: record, blockers }): Standing => {
     const { name: rollout, stables } = record;
@@ -29,6 +31,7 @@ export function standingsOf(
     const pause = pauseOf(stable?.id);
     const otherStables = stables.flatMap((each) => (each === stable ? [] : each.id));
     const serves = served.get(rollout);
+    const stepRuns = [...new Set(steps.get(rollout)?.values())].toSorted();
     const hasStop = ({ target }: Pick<Run, "target">) => stopsOf(history, versionKey(target), rollout).length > 0;
     return {
       rollout,
@@ -43,6 +46,7 @@ export function standingsOf(
               pausedBy: pause && releasedReason(pause),
             },
       ...(otherStables.length > 0 && { otherStables }),
+      ...(stepRuns.length > 0 && { steps: stepRuns }),
       ...(serves && { serves }),
       candidate: newest.id === stable?.id ? null : { run: newest.id, target: newest.target },
       isStopped:
@@ -77,6 +81,7 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
   if (rollbackPlan?.kind === "stays") return { reason: "no-rollback", why: rollbackPlan.why };
   if (rollbackPlan !== null)
     return { reason: WHILE_ROLLING_BACK[rollbackPlan.waits?.reason ?? "pace"] ?? "rolling-back" };
+  if (desired.climb !== undefined && desired.reason !== "pinned") return behindStep(desired.climb, catchUp, site);
   if (activePin(site) !== undefined && (desired.reason !== "admitted" || keepsVersions(owner.run)))
     return { reason: "pinned" };
   if (site.item === undefined ? desired.reason === "staying" && desired.revision?.mayStart : isUpdating(site.item))
@@ -93,6 +98,12 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
 
 const UPDATING: Behind = { reason: "updating" };
 const WHILE_ROLLING_BACK: Partial<Record<Wait["reason"], BehindReason>> = { held: "held", upgrade: "upgrade" };
+
+function behindStep({ why }: Wait, step: Desired["catchUp"], site: SiteState): Behind {
+  const behind = step === null ? UPDATING : behindRun(step.stable, step.waits, site);
+  if (behind.reason === "failed") return { reason: "step-failed", why };
+  return behind === UPDATING ? { reason: "step", why } : { reason: behind.reason, why: behind.why ?? why };
+}
 
 /** Translates what keeps the site from the version of this run. */
 function behindRun({ run, blockers }: RunFacts, waits: Wait | null, site: SiteState): Behind {

@@ -43,6 +43,10 @@ export function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
       return { outcome: "ineligible", code: "rollback" };
     case "upgrade":
       return { outcome: "deferred", code: "assignment", why: "it has waited since the upgrade of the hub" };
+    case "step":
+      return { outcome: "deferred", code: "busy", why };
+    case "no-step":
+      return { outcome: "deferred", code: "requires", why };
     case "ineligible":
     case "ahead":
     case "held":

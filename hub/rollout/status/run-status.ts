@@ -271,6 +271,7 @@ const AWAITED: Readonly<Record<string, string>> = {
   assignment: "a person after the upgrade of the hub",
   busy: "another update",
   [NO_PODS]: "a stopped workload to run",
+  requires: "another bundle or a version in between",
   rushed: "its signed delay",
 };
 

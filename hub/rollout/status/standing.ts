@@ -9,6 +9,8 @@ export interface Standing {
   stable: StableVersion | null;
   /** After a merge of files, these runs have the stable versions for the other selectors. */
   otherStables?: readonly string[];
+  /** These runs have the versions that sites need as their next step. */
+  steps?: readonly string[];
   /**
    * Is set if the rollout's file was deleted, and holds the sites that the rollout still serves.
    */
@@ -44,6 +46,9 @@ export type BehindReason =
   | "candidate" // the site waits for the candidate, which may be the fix for the stable version
   | "aborted" // the same, but the candidate was aborted or stopped, and will not come by itself
   | "no-stable" // the candidate is stopped, and no version has completed for the site's labels
+  | "step" // the site first commits a version in between, because of `from`
+  | "step-failed" // that version has failed at this site
+  | "no-step" // the rollout has no such version for the site
   | "window"
   | "deferred" // the site waits for a signed delay or for a required bundle
   | "pace"

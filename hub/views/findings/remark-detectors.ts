@@ -157,6 +157,7 @@ const CAUSE_ITSELF: Readonly<Partial<Record<Finding["cause"], readonly Finding["
   "behind-failed": FAILURES,
   "behind-updating": FAILURES,
   "behind-deferred": FAILURES,
+  "behind-step-failed": FAILURES,
   "behind-no-rollback": ["no-rollback"],
   "behind-held": ["held", "held-empty", "suspended", "cloned"],
   "behind-ahead": ["ahead"],

@@ -8,6 +8,8 @@ const completes = (...versions: string[]): string => versions.map((name) => `nor
 const FIVE = `a opens, ${completes("v1", "v2", "v3", "v4", "v5")}`;
 const REVERT = "revert north, sites follow";
 const REVERTED = `a opens, ${completes("v1", "v2")}, ${REVERT}, ${completes("v3", "v4", "v5")}`;
+const MISSED = `a opens, b opens, ${completes("v1")}, b is held, ${completes("v2", "v3")}`;
+const WITH_STEP = `${MISSED}, v4 is from v2, v5 is from v2, ${completes("v4", "v5")}, the fleet is paused, 1s pass`;
 const IN_SOUTH = ["v1", "v2", "v3", "v4", "v5"].map((name) => `south completes ${name}`).join(", ");
 
 interface Example {
@@ -30,7 +32,10 @@ function expired(example: Example): string {
   const { published = [], retention = -1 } = example;
   const hub = fleetOf(example);
   const isPublished = ({ digest }: { digest: string }) => published.includes(nameOf({ digest, values: "" }));
-  const runs = expiredRuns(hub.state(), needsOfSites(hub.fleet), { before: hub.now - retention * 1000, isPublished });
+  const runs = expiredRuns(hub.state(), needsOfSites(hub.state(), hub.now), {
+    before: hub.now - retention * 1000,
+    isPublished,
+  });
   return runs.map(({ id }) => id).join(" ");
 }
 
@@ -42,6 +47,12 @@ describe("with a retention", () => {
       { events: `a opens, ${completes("v1", "v2")}, 1h pass, ${completes("v3", "v4", "v5")}`, retention: 60 },
       "north-1",
     ],
+    [
+      "the run of a step stays while a site needs it, although no site has run that version",
+      { events: WITH_STEP },
+      "north-3",
+    ],
+    ["that step goes when the site is retired", { events: WITH_STEP, retired: ["a", "b"] }, "north-1 north-2 north-3"],
     ["the runs of the versions that a site ran stay", { events: FIVE, retired: [] }, ""],
     [
       "the first and last run of such a version stay, and the one that a site's assignment names",
@@ -85,14 +96,14 @@ describe("with a retention", () => {
   it("a site needs the version to which it is pinned, with the run that has pinned it", () => {
     const hub = fleetOf({ events: `a opens, b opens, ${completes("v1", "v2")}, a is pinned`, retired: ["b"] });
     hub.changeSite("a", { assigned: {} }, { commits: {}, report: null });
-    const { versions, runs } = needsOfSites(hub.fleet);
+    const { versions, runs } = needsOfSites(hub.state(), hub.now);
     expect([[...versions], [...runs]]).toEqual([[versionKey(hub.version("v1"))], ["north-2"]]);
   });
 
   it("a site needs the version that it reports as its previous one", () => {
     const hub = fleetOf({ events: `a opens, ${completes("v1", "v2")}`, retired: [] });
     hub.changeSite("a", {}, { commits: {} });
-    expect(needsOfSites(hub.fleet).versions).toEqual(
+    expect(needsOfSites(hub.state(), hub.now).versions).toEqual(
       new Set(["v1", "v2"].map((name) => versionKey(hub.version(name)))),
     );
   });

@@ -45,6 +45,31 @@ test("a site that waits for an aborted candidate needs a person, and the advice 
   expect([lab.site("s-4").version("pos"), lab.attention()]).toEqual(["1.1.0", []]);
 });
 
+test("a site whose step was archived gets it from the store, and then the stable version", async () => {
+  const lab = await missedBy("s-4");
+  for (const seq of [5, 6, 7]) lab.publish(seq, undefined, { from: [1, 2] });
+  for (const version of ["1.4.0", "1.5.0", "1.6.0"]) await lab.release(version);
+  expect(lab.row("s-4")?.behind).toMatchObject([
+    { message: "runs pos 1.0.0 instead of 1.6.0, because it is offline: it needs 1.1.0 before 1.6.0" },
+  ]);
+  await lab.reconnect("s-4");
+  expect([lab.site("s-4").version("pos"), lab.attention()]).toEqual(["1.6.0", []]);
+  expect(lab.hub.read().archive.map(({ id }) => id)).toContain("pos-2");
+});
+
+test("a site without a way to the stable version needs a person, and the status names the missing step", async () => {
+  const lab = await ShopLab.running();
+  await lab.disconnect("s-4");
+  await lab.release("1.1.0", { waves: [{ name: "all", soak: "1h" }] });
+  lab.publish(5, undefined, { from: [1, 2] });
+  await lab.release("1.4.0");
+  await lab.reconnect("s-4");
+  expect([lab.site("s-4").version("pos"), lab.view("pos-3")?.phase]).toEqual(["1.0.0", "completed"]);
+  expect(lab.attention()).toMatchObject([
+    { reason: expect.stringContaining("1.4.0 needs 1.1.0 first, which has not completed in this rollout") },
+  ]);
+});
+
 test("a site that catches up names the time at which its window opens", async () => {
   const lab = await missedBy("s-4");
   await lab.release("1.2.0", { windows: [{ cron: "0 3 1 1 *", zone: "Europe/Berlin", for: "1h" }] });
@@ -103,6 +128,8 @@ test.each<BehindReason>([
   "no-rollback",
   "aborted",
   "no-stable",
+  "step-failed",
+  "no-step",
   "held",
   "restore",
   "upgrade",

@@ -1,5 +1,6 @@
 /** Where the fleet must be when all sites are back, and have had more time than they need. */
 import { isTakenBackInStaging } from "./admission.ts";
+import { mayBeStuckBelow } from "./climbing.ts";
 import { type Breach, type Held, isSame, name } from "./facts.ts";
 import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
@@ -111,6 +112,7 @@ function waitsFor(past: Past, wish: Wish): RegExp[] {
     ...(sites.some((site) => past.breaksRequires(site, file))
       ? [/ (rolling|planned):.*(deferred|(?<!gate )needs|requires)/]
       : []),
+    ...(sites.some((site) => mayBeStuckBelow(past, wish, site, file)) ? [/ (rolling|preparing):.*deferred/] : []),
     ...(wish.pauses.has("restore") ? [/restore/] : []),
     ...(intent.stopsFor(wish).length > 0 && wish.end === null ? [/ .*: .*(reverted|aborted|stopped)/] : []),
   ];
@@ -156,6 +158,7 @@ function* judgeArrival(past: Past, wish: Wish, site: string): Generator<Breach> 
 function mayStayBehind(past: Past, wish: Wish, site: string): boolean {
   const { file } = wish;
   const isPinned = past.intent.isPinnedAgainst(site, file);
+  if (mayBeStuckBelow(past, wish, site, file)) return true;
   return isPinned || past.cannotRun(site, file) || past.isAhead(wish, site) || past.isLeftOut(wish, site);
 }
 

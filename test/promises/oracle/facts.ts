@@ -36,6 +36,8 @@ export interface RolloutFile extends Release {
 export interface Signed {
   /** The oldest version to which a site may go from this one. */
   floor?: string;
+  /** The oldest version from which a site may come to this one. */
+  from?: string;
   /** Its Job migrates the data, in a phase with `noReturn`. */
   noReturn?: true;
   /** A site that its scope leaves out. */

@@ -2,6 +2,7 @@
  * The promises of docs/operate/rollout.md. Nothing in this folder imports anything from outside it.
  */
 import type { Step } from "./admission.ts";
+import { skipsFrom } from "./climbing.ts";
 import { judgeRecovery, judgeRest } from "./ends.ts";
 import { type Breach, type Facts, IN_FLIGHT_MS, name } from "./facts.ts";
 import { eventsOf, follow, replay } from "./follow.ts";
@@ -39,6 +40,7 @@ function* judgeMove(past: Past, step: Step, starts: Start[]): Generator<Breach> 
   const detail = `${step.site} goes from ${name(step.earlier.at(-1))} to ${name(step.held)}`;
   const kind = judgeInTime(past, step, starts);
   if (kind !== null) yield { kind, detail };
+  if (skipsFrom(past, step)) yield { kind: "11: a site gets a version whose `from` it does not meet", detail };
   if (isDetour(past, step) && isDetour(replay(past.facts, past.now - IN_FLIGHT_MS), step))
     yield { kind: "no detours: a site starts content that is neither candidate, stable nor its way back", detail };
 }

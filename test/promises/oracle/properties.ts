@@ -1,5 +1,6 @@
 /** These properties hold whatever the rules for waves, pauses and catching up are. */
 import type { Step } from "./admission.ts";
+import { stepsOffered } from "./climbing.ts";
 import { type Breach, type Facts, isCommitted, name } from "./facts.ts";
 import { replay, stepsBack } from "./follow.ts";
 import type { Past } from "./past.ts";
@@ -44,14 +45,18 @@ export function* judgeTwins(past: Past): Generator<Breach> {
 }
 
 /**
- * A site starts only a candidate, a stable version, or its last known good version with a cause.
+ * A site starts only a candidate, a stable version, a step towards one of them, or its last known
+ * good version with a cause.
  */
 export function isDetour(past: Past, { site, held, earlier }: Step): boolean {
   const { intent } = past;
   const from = earlier.at(-1);
   const offered = [...intent.wishes.values()]
     .filter(({ file }) => past.selects(file, site))
-    .flatMap((wish) => [wish, ...intent.stablesOf(wish.rollout)].map(({ file }) => file));
+    .flatMap((wish) => [
+      ...[wish, ...intent.stablesOf(wish.rollout)].map(({ file }) => file),
+      ...stepsOffered(past, wish, site, earlier),
+    ]);
   const heard = earlier.slice(0, earlier.findLastIndex(({ isUnreported }) => !isUnreported) + 1);
   const pin = intent.pins.get(site);
   const reverted = [earlier, heard].filter((history) => rollbacksOf(past, site, history).length > 0);

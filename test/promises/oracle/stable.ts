@@ -1,5 +1,6 @@
 /** A site that no run admits catches up to the stable version of its rollout. */
 import { isTakenOver, judgeFleetPauses, judgeLateRecord, judgeRetry, judgeWindow, type Step } from "./admission.ts";
+import { mayBeStuckBelow } from "./climbing.ts";
 import { type Breach, type Held, isEarlier, isOlder, isSame, name } from "./facts.ts";
 import type { Stable, Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
@@ -20,7 +21,13 @@ function runsNothing(history: readonly Held[]): boolean {
   return history.every(({ hasFailed }) => hasFailed);
 }
 
-function whyNoCatchUp(past: Past, wish: Wish, stable: Stable, site: string, history: readonly Held[]): string | null {
+export function whyNoCatchUp(
+  past: Past,
+  wish: Wish,
+  stable: Stable,
+  site: string,
+  history: readonly Held[],
+): string | null {
   const { file } = stable;
   const from = history.at(-1);
   if (!past.selects(file, site)) return "2: a site catches up to a version that has not completed for its labels";
@@ -70,6 +77,7 @@ function mayWait(past: Past, wish: Wish, { file }: Stable, site: string): boolea
   const last = history.at(-1);
   // A permission to pass a pause of the fleet is for one run.
   if (intent.fleetPausesAt(now).length > 0 || past.cannotRun(site, file) || past.isBlocked(file)) return true;
+  if (mayBeStuckBelow(past, wish, site, file)) return true;
   // Aborting a run does not end the pause of a restored hub.
   if (intent.isRestored) return true;
   if (last === undefined) return false;

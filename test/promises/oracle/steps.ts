@@ -1,10 +1,11 @@
 /** Somebody must have wanted each step of a cluster. */
 import { judgeAdmission, judgePauses, judgeRecordsOnly, type Step } from "./admission.ts";
+import { isStepTo, judgeClimb, whyNoStepOfRun } from "./climbing.ts";
 import { IN_FLIGHT_MS, isCommitted, isSame, type RolloutFile, SUSPENDED_MS } from "./facts.ts";
 import type { Rollback, Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { isPinnedTo, rollbacksOf, wayBack } from "./returns.ts";
-import { judgeCatchUp } from "./stable.ts";
+import { judgeCatchUp, whyNoCatchUp } from "./stable.ts";
 
 /** The run or the rollback whose pace a step has used. */
 export interface Lane {
@@ -32,6 +33,7 @@ export function judgeStep(past: Past, step: Step): Ruling {
     ...runsOf(past, step).flatMap((wish) => [...judgeRedeploy(past, wish, step), judgeRun(past, wish, step)]),
     // A wrong step away from a reverted version is named as a fault of the rollback.
     ...judgeCatchUps(past, step).filter((ruling) => "lane" in ruling || rollbacksOf(past, site, earlier).length === 0),
+    ...judgeClimbs(past, step),
     ...judgeRedeployWithoutRun(past, step),
   ];
   return rulings.find((ruling) => "lane" in ruling) ?? rulings[0] ?? { kind: whyUnwanted(past, step) };
@@ -133,6 +135,21 @@ function judgeCatchUps(past: Past, step: Step): Ruling[] {
           : { kind };
       }),
   );
+}
+
+function judgeClimbs(past: Past, step: Step): Ruling[] {
+  const wishes = [...past.intent.wishes.values()].filter(({ file }) => past.selects(file, step.site));
+  return wishes.flatMap((wish) => {
+    const stables = past.intent.stablesOf(wish.rollout).filter(({ file }) => isStepTo(past, wish, file, step));
+    const objections = [
+      ...(wish.beneath === null && isStepTo(past, wish, wish.file, step) ? [whyNoStepOfRun(past, wish)] : []),
+      ...stables.map((stable) => whyNoCatchUp(past, wish, stable, step.site, step.earlier)),
+    ];
+    const lane = { name: `catching up beside ${laneOf(wish).name}`, pace: wish.file.pace };
+    return objections
+      .map((each) => each ?? judgeClimb(past, wish, step))
+      .map((kind) => (kind === null ? { lane } : { kind }));
+  });
 }
 
 /** `site redeploy` gives one site its newest record, outside of the waves and the pace. */

@@ -60,7 +60,7 @@ export class SimRepository {
     return found;
   }
 
-  publish({ bundle, version, digest, pair, floor, scope, phases, requires, createdAt }: Version): void {
+  publish({ bundle, version, digest, pair, floor, from, scope, phases, requires, createdAt }: Version): void {
     const versions = this.bundles.get(bundle) ?? new Map<string, SeenVersion>();
     const ref = { branch: `bundles/${bundle}`, id: digest.slice(0, 8), version };
     const publication = {
@@ -68,7 +68,7 @@ export class SimRepository {
       signedBy: ["owner"],
       source: { repo: "", commit: "", path: "" },
     };
-    const read = { ref, digest, pair, floor, variables: VARIABLES, filesChecked: true, publication };
+    const read = { ref, digest, pair, floor, from, variables: VARIABLES, filesChecked: true, publication };
     const noReturn = phases?.some((phase) => phase.noReturn === true) === true;
     versions.set(version, { kind: "accepted", ...read, scope, noReturn, ...(requires && { requires }) });
     this.bundles.set(bundle, versions);

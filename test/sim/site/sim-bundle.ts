@@ -141,7 +141,7 @@ export class SimBundle {
     const { version, pair, floor, holdAtMostMs: maxHoldMs } = found;
     const record = this.deps.record();
     const fits = {
-      from: null,
+      from: found.from ?? null,
       inScope: isInScope(found, record),
       earliestStart: earliestStart(found as Partial<BundleManifest> as BundleManifest, record, this.deps.time().now),
       requirementMessage: this.requirementMessage(found),

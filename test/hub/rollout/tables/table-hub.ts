@@ -148,12 +148,13 @@ export class TableHub extends FakeHub {
       this.addSite(this.member(set.site));
     }
     this.news.push(...notices.map(({ event }) => event.words ?? ""));
-    const stable = this.standings().flatMap((standing) => this.archive.get(standing.stable?.run ?? "") ?? []);
-    for (const { id } of stable) this.#unarchive(id);
-    if (archive.length + stable.length > 0) this.settle();
+    const wanted = this.standings().flatMap(({ stable, steps = [] }) => [stable?.run ?? "", ...steps]);
+    const toLoad = new Set(wanted.filter((id) => this.archive.has(id)));
+    for (const id of toLoad) this.#unarchive(id);
+    if (archive.length + toLoad.size > 0) this.settle();
   }
 
-  /** Like the engine, this hub loads a run again when a revert makes its version the stable one. */
+  /** Like the engine, this hub loads a run again when sites need its version. */
   #unarchive(id: string): void {
     const runs = [this.#stored.get(id) as Run, ...this.runs.values()].toSorted((a, b) => a.startedAt - b.startedAt);
     this.archive.delete(id);
