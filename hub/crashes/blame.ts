@@ -39,17 +39,22 @@ export function blameOf(
 
 /** Says where the sites of other versions place the cause, or returns null if they are too few. */
 function compare(
-  { blame }: CrashEntry,
+  { version, blame, isCleared, since }: CrashEntry,
   sites: readonly CountingSite[],
-  others: readonly CountingSite[],
+  all: readonly CountingSite[],
   now: number,
 ): "version" | "outside" | null {
+  // A site that got its version after the rise began may just have missed an outage.
+  const others = all.filter(({ age }) => age * 1000 >= now - since);
   if (others.length < Math.min(MIN_SITES, sites.length)) return null;
-  // It takes more to withdraw the blame than to withhold it, so that the verdict does not flap.
-  if (shareOfOthers(sites, others, now) >= (blame === undefined ? 1 / 2 : 3 / 4)) return "outside";
+  // It takes more to change a verdict than to reach it, so that the verdict does not flap.
+  const limit = blame ? 3 / 4 : isCleared ? 1 / 4 : 1 / 2;
+  if (shareOfOthers(sites, others, now) >= limit) return "outside";
   // Quiet sites prove something only if a cause outside would have hit several of them by now.
+  // Sites on a later version have run it too briefly for that.
+  const witnesses = others.filter((site) => !hasLeft(site, version)).length;
   const crashing = sites.filter(({ recent }) => recent.crashes > 0).length;
-  return (others.length * crashing) / sites.length >= Math.min(MIN_SITES, sites.length) ? "version" : null;
+  return (witnesses * crashing) / sites.length >= Math.min(MIN_SITES, sites.length) ? "version" : null;
 }
 
 /**

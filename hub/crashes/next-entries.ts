@@ -31,7 +31,7 @@ export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): 
         : withoutSites(entry, sites !== undefined, now);
     }),
     ...unknown.flatMap(([version, { counting }]) => {
-      const passedFrom = passedTo(counting, entries);
+      const passedFrom = passedTo(counting, entries, now);
       if (passedFrom === undefined && counting.every(({ recent }) => recent.crashes === 0)) return [];
       const name = contentOf(counting[0]?.item.digest ?? "", hub)?.version ?? version.slice(0, 12);
       const blank = { version, name, since: now, rollouts: [] };
@@ -69,7 +69,7 @@ function judge(entry: CrashEntry, bundle: Bundle): CrashEntry {
   const crashedAt = sites.reduce((last, { recent, lastAt }) => Math.max(last, recent.crashes && (lastAt ?? 0)), 0);
   if (state !== "open" || crashedAt === 0) return next;
   const { blame: _blame, isCleared: _isCleared, ...rest } = next;
-  const verdict = blameOf(entry, sites, { others: otherSites(entry, bundle), running }, facts);
+  const verdict = blameOf(next, sites, { others: otherSites(entry, bundle), running }, facts);
   // The entry is stored whenever it changes, so the time is rounded.
   return { ...rest, ...verdict, crashedAt: Math.floor(crashedAt / MINUTE_MS) * MINUTE_MS };
 }
@@ -95,11 +95,16 @@ function withoutSites(entry: CrashEntry, isRunning: boolean, now: number): Crash
  * The sites' own past includes the crashes of the version that they have left. A fix that fixes
  * nothing would look harmless against that past, so it takes over the entry and its older past.
  */
-function passedTo(sites: readonly CountingSite[], entries: readonly CrashEntry[]): PassedFrom | undefined {
+function passedTo(sites: readonly CountingSite[], entries: readonly CrashEntry[], now: number): PassedFrom | undefined {
   const unended = entries.filter(({ state }) => state !== "ended");
   const updated = unended.length === 0 ? [] : sites.filter(({ age }) => age < DAY);
-  const replaced = new Set(updated.map((site) => predecessorsAt(site).at(-1)?.version));
-  const source = unended.findLast(({ version }) => replaced.has(version));
+  // A version that the sites had before the entry opened is no answer to it.
+  const isReplaced = ({ version, state, since }: CrashEntry): boolean =>
+    updated.some(
+      (site) =>
+        (state === "left" || site.age * 1000 <= now - since) && predecessorsAt(site).at(-1)?.version === version,
+    );
+  const source = unended.findLast(isReplaced);
   if (source === undefined) return undefined;
   const { version, name, blame, passedFrom, crashedAt } = source;
   // A version that was only watched has not crashed, so it hands the entry on as it got it.
