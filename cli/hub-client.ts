@@ -57,6 +57,7 @@ const UNTRUSTED =
 interface EventQuery {
   site?: string | undefined;
   since?: string | undefined;
+  until?: string | undefined;
   before?: number | undefined;
 }
 
@@ -149,11 +150,11 @@ export class HubClient {
 
   /**
    * Returns events, newest first. `before` is `next` from the previous page. Hubs of version 0.1.0
-   * refuse `since` with the error `usage`.
+   * refuse `since` with the error `usage`, and hubs before 0.8.0 refuse `until`.
    */
-  events({ site, since, before }: EventQuery): Promise<EventList> {
+  events({ site, since, until, before }: EventQuery): Promise<EventList> {
     const page = { limit: String(EVENTS_PER_PAGE), before: before?.toString() };
-    return this.get(eventList, "/api/v1/events", { site, since, ...page });
+    return this.get(eventList, "/api/v1/events", { site, since, until, ...page });
   }
 
   /** Returns audit entries, newest first. `before` is `next` from the previous page. */

@@ -8,6 +8,7 @@ import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
 import type { CliContext } from "../context.ts";
+import { branchHead } from "../git/repository.ts";
 import type { HubOptions } from "../hub-client.ts";
 import { mainSizeWarnings } from "../release/main-size.ts";
 import { requireExclusiveRollouts } from "../release/partial-removal.ts";
@@ -154,9 +155,11 @@ async function finish(signing: SigningContext, plans: readonly ReleasePlan[], op
   context.printNotes("warning", await mainSizeWarnings(checkout.repository.folder));
   if (dryRun) return context.print("dry run: nothing was changed");
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
+  // A push may change a file's values or waves and keep its version, which an earlier run has too.
+  const pushed = options.watch ? ((await branchHead(checkout.repository, "main")) ?? undefined) : undefined;
   for (const { version, rollouts, wentBack } of options.watch ? plans : []) {
     for (const { name } of rollouts.filter((rollout) => !wentBack.includes(rollout))) {
-      const code = await watchRollout(context, name, { ...options, version, for: end - performance.now() });
+      const code = await watchRollout(context, name, { ...options, version, pushed, for: end - performance.now() });
       if (code !== 0) return;
     }
   }

@@ -33,6 +33,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "fleet events": [
     "skerry fleet events --since 12h",
     "skerry fleet events --since 7d --who ada",
+    "skerry fleet events --site s-0017 --since 2026-01-30 --until 2026-01-31",
     "skerry fleet events --site s-0017 --follow",
   ],
   "fleet pause": [

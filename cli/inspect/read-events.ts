@@ -5,24 +5,25 @@ import type { HubClient } from "../hub-client.ts";
 interface Wanted {
   /** Selects only this site's events. An empty name stands for the hub itself. */
   site?: string | undefined;
-  /** The hub sends only the events since this time. */
+  /** The hub sends only the events between these times, but an older hub may send more. */
   since?: string | undefined;
+  until?: string | undefined;
   isNew(event: EventView): boolean;
 }
 
 /** Returns the events oldest first. */
-export async function readEvents(hub: HubClient, { site, since, isNew }: Wanted): Promise<EventView[]> {
+export async function readEvents(hub: HubClient, { site, since, until, isNew }: Wanted): Promise<EventView[]> {
   const found: EventView[] = [];
   try {
     for (let before: number | undefined; ; ) {
-      const { events, next } = await hub.events({ site, since, before });
+      const { events, next } = await hub.events({ site, since, until, before });
       const news = events.filter(isNew);
       found.push(...news);
       if (news.length < events.length || next === null) return found.toReversed();
       before = next;
     }
   } catch (error) {
-    // A hub of version 0.1.0 does not know the parameter `since`.
+    // Older hubs do not know the parameters `since` and `until`.
     if (since === undefined || !(error instanceof AppError) || error.code !== "usage") throw error;
     return readEvents(hub, { site, isNew });
   }

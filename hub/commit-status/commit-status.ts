@@ -1,4 +1,5 @@
 import { assertNever } from "../../shared/errors.ts";
+import { releaseName } from "../common/texts/labels.ts";
 import { describeHealth, NONE_UNHEALTHY } from "../common/texts/site-health.ts";
 import { isFailing, judgeRun } from "../common/texts/verdict.ts";
 import { isPausing } from "../rollout/facts/blockers.ts";
@@ -7,7 +8,7 @@ import { describePause, describeRevert } from "../rollout/status/pause-text.ts";
 import { releasedReason } from "../rollout/status/released-names.ts";
 import { joinSentences } from "../rollout/status/sentences.ts";
 import type { CommitStatus } from "../store/store.ts";
-import { type FleetFacts, fleetFacts, nextStep, runHealth } from "../views/run-summary.ts";
+import { type FleetFacts, fleetFacts, nextStep, runHealth, unhealthyByBundle } from "../views/run-summary.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
 import { whyNoRunOfFile } from "../views/standing-view.ts";
 
@@ -39,9 +40,11 @@ export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, Com
     if (isSent && (state !== "failure" || before.words.startsWith(NONE_UNHEALTHY))) return [];
     fleet ??= fleetFacts(snapshot);
     const health = runHealth(seen.run, fleet);
-    return isSent && health.unhealthy > 0
-      ? []
-      : [{ rollout, commit, state, words: `${describeHealth(health)} ${text}` }];
+    const { bundle } = seen.run.target;
+    const unhealthy = unhealthyByBundle(seen.run, fleet).find((each) => each.bundle === bundle)?.sites ?? 0;
+    const isOnlyOthers = unhealthy === 0 && health.unhealthy > 0;
+    const headline = isOnlyOthers ? `${NONE_UNHEALTHY} with ${bundle}.` : describeHealth({ ...health, unhealthy });
+    return isSent && unhealthy > 0 ? [] : [{ rollout, commit, state, words: `${headline} ${text}` }];
   });
 }
 
@@ -54,7 +57,7 @@ function stateOf(seen: RunSnapshot): CommitStatus["state"] {
 /** GitHub shows only 140 characters, so these sentences are shorter than those in the web UI. */
 function describeRun({ run, blockers = [] }: RunSnapshot): string {
   const { id, phase, plan, target } = run;
-  const version = keepsVersions(run) ? "new site records" : `${target.bundle} ${target.version}`;
+  const version = keepsVersions(run) ? "new site records" : releaseName(target);
   switch (phase.kind) {
     case "planned":
       return `${id} waits to start with ${version}`;

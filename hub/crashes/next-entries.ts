@@ -31,6 +31,8 @@ export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): 
         : withoutSites(entry, sites !== undefined, now);
     }),
     ...unknown.flatMap(([version, { counting }]) => {
+      // A removal ends the crashes, but is not a fix that has to prove itself.
+      if (contentOf(counting[0]?.item.digest ?? "", hub)?.removes) return [];
       const passedFrom = passedTo(counting, entries, now);
       if (passedFrom === undefined && counting.every(({ recent }) => recent.crashes === 0)) return [];
       const name = contentOf(counting[0]?.item.digest ?? "", hub)?.version ?? version.slice(0, 12);

@@ -1,5 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
 import { withLocation } from "../common/repository/open-rollout-file.ts";
+import { releaseName } from "../common/texts/labels.ts";
 import { approvalWarnings } from "../common/waves/approvals.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet } from "../fleet/site.ts";
@@ -156,6 +157,6 @@ function describeStart(run: Run): string {
   const size = `${count} in ${waves.length} ${waves.length === 1 ? "wave" : "waves"}`;
   const starter = startedBy === undefined ? "" : `; ${reason === undefined ? "committed" : "started"} by ${startedBy}`;
   const why = reason === undefined ? "" : `: ${reason}`;
-  const what = keepsVersions(run) ? "new site records" : `${target.bundle} ${target.version}`;
+  const what = keepsVersions(run) ? "new site records" : releaseName(target);
   return `${id} planned: ${what} for ${size}${excluded}${starter}${why}${describeJobs(jobsOfReturn(run))}`;
 }

@@ -24,12 +24,13 @@ import type { Batch, CommitStatus, ExpiredRows, Notice, Store, Writer } from "..
 import type { HubPort, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, operationAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";
+import { ClockWatch } from "./clock-watch.ts";
 import { planCommand } from "./commands.ts";
 import { type DecisionInput, decide } from "./decide.ts";
 import { DiffCollector } from "./diff-collector.ts";
 import type { EngineState } from "./engine-state.ts";
 import { ErrorLog } from "./error-log.ts";
-import { followFreezes, planFleetCommand } from "./fleet-commands.ts";
+import { followFreezes, planFleetCommand, trustClockInput } from "./fleet-commands.ts";
 import { nextFreezeChange } from "./freezes.ts";
 import { type ProcessedMessages, processMessages } from "./process-messages.ts";
 import { Publisher } from "./publisher.ts";
@@ -69,6 +70,7 @@ export class Engine implements HubPort, BusEvents {
   private readonly publisher: Publisher;
   private readonly diffCollector: DiffCollector;
   private readonly reconnectWait: ReconnectWait;
+  private readonly clockWatch: ClockWatch;
   private readonly archiveReader: ArchiveReader;
   private readonly wakeTimer: WakeTimer;
   private readonly subscribers = new Set<() => void>();
@@ -95,6 +97,7 @@ export class Engine implements HubPort, BusEvents {
     this.publisher = new Publisher({ ...options, signer: this.signer });
     this.diffCollector = new DiffCollector({ ...options, refusals: this.refusals, publisher: this.publisher });
     this.reconnectWait = new ReconnectWait(state.members.values(), clock.monotonic());
+    this.clockWatch = new ClockWatch(clock);
     this.archiveReader = new ArchiveReader(options.store);
     this.wakeTimer = new WakeTimer(clock, () => this.onTimer());
     const onPoll = (read: RepositoryState | null, message: string | null) => this.onPoll(read, message);
@@ -134,7 +137,8 @@ export class Engine implements HubPort, BusEvents {
 
   read(): Snapshot {
     const { fleet, clock, observe } = this.options;
-    return { ...this.state.snapshot(fleet, clock.now()), ...observe?.() };
+    const wrongClock = this.clockWatch.wrongClock(this.state.members);
+    return { ...this.state.snapshot(fleet, clock.now()), ...(wrongClock && { wrongClock }), ...observe?.() };
   }
 
   async readWithArchived(isWanted: (run: ArchivedRun) => boolean): Promise<Snapshot> {
@@ -237,11 +241,23 @@ export class Engine implements HubPort, BusEvents {
 
   actOnFleet(command: FleetCommand): Promise<FleetCommandResult> {
     return this.command(async () => {
+      if (command.trustsHubClock) return this.trustClock(command);
       const { change, result } = planFleetCommand(command, this.state, this.options.clock.now());
       if (change === null) return { ...result(), isRepeated: true };
       await this.carryOut(change.input, change.more);
       return result();
     });
+  }
+
+  private async trustClock(command: FleetCommand): Promise<FleetCommandResult> {
+    const undo = this.clockWatch.overrule(this.state.members);
+    try {
+      await this.carryOut(trustClockInput(command, this.options.clock.now()));
+    } catch (error) {
+      undo();
+      throw error;
+    }
+    return { runs: [], left: [] };
   }
 
   /** A decision does not see the sites that are stored with it, so a second decision follows. */
@@ -306,13 +322,16 @@ export class Engine implements HubPort, BusEvents {
       await this.followClock();
       const { clock } = this.options;
       const received = processMessages(messages, this.state, clock.now(), clock.monotonic() - this.startedAt);
+      const reported = received.sites.filter(({ id, report }) => report !== this.state.site(id).report);
       await this.storeReceived(received);
+      for (const site of reported) this.clockWatch.noteReport(site);
       await this.commit("preview", this.diffCollector.verifyAnswers(received.answers));
       accept();
       this.publisher.answer(received);
       for (const site of received.presences) this.state.setPresence(site);
       this.state.unstoredConnections = received.unstoredConnections;
-      for (const { id } of received.sites) this.reconnectWait.siteReturned(id, clock.monotonic());
+      // Only a report shows the site's time, which the hub needs before it opens a window.
+      for (const { id } of reported) this.reconnectWait.siteReturned(id, clock.monotonic());
       if (received.presences.length > 0) this.wakeTimer.wakeWithin(FOLLOW_UP_MS);
       if (received.sites.length > 0) this.queueDecision();
       else if (received.presences.length > 0) this.notifySubscribers();
@@ -370,6 +389,7 @@ export class Engine implements HubPort, BusEvents {
       const { root: rootNumber } = state;
       const fleetState = {
         ...state.hubFacts(more.meta),
+        suspectsClock: this.clockWatch.wrongClock(state.members) !== null,
         assignments: state.assignments,
         crashes: state.crashes,
         rootNumber,
@@ -546,7 +566,7 @@ interface EngineOptions {
   state: EngineState;
   repository: PolledRepository;
   /** Returns the part of a snapshot that describes only this moment and is never stored. */
-  observe?(): Pick<Snapshot, "connected" | "dependencies" | "upkeep">;
+  observe?(): Pick<Snapshot, "connected" | "dependencies" | "upkeep" | "lostHistory" | "isDatabaseGone">;
   assignKey: PrivateKey;
   /** Says how long an assignment set is valid. */
   lifetimeMs: number;

@@ -72,6 +72,15 @@ export function planFleetCommand(command: FleetCommand, state: State, now: numbe
   return { change: { input: { runs, notices, command: audited }, more }, result };
 }
 
+/** Records that a person has overruled the hub's suspicion of its own clock. */
+export function trustClockInput({ verb, who, reason, origin }: FleetCommand, now: number): DecisionInput {
+  const result = "the hub's clock was declared right";
+  return {
+    notices: [notice(now, "run", `${result} by ${who}: ${reason}`, { who })],
+    command: { action: verb, target: "fleet", who, reason, origin, result },
+  };
+}
+
 function changedRuns(before: ReadonlyMap<string, Run>, after: ReadonlyMap<string, Run>): FleetCommandResult {
   const result: FleetCommandResult = { runs: [], left: [] };
   for (const run of after.values()) {

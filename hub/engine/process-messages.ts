@@ -12,6 +12,7 @@ import type { ReceivedMessage, VerifiedMessage } from "../messages/open-message.
 import type { TrustVersions } from "../messages/trust-frame.ts";
 import { withEndedPins } from "../rollout/desired/pin.ts";
 import type { Batch } from "../store/store.ts";
+import { withOrigin } from "./change-origin.ts";
 import type { EngineState } from "./engine-state.ts";
 
 const NO_ASSIGNMENT = [1, 0] as const;
@@ -197,7 +198,8 @@ class MessageProcessor {
    */
   private addEvents(sender: Site, events: readonly SiteEvent[]): Site {
     const { site, allowed } = countRows(sender, "events", events.length, this.now);
-    for (const event of events.slice(0, allowed)) this.events.push({ site: site.id, at: this.now, event });
+    for (const event of events.slice(0, allowed))
+      this.events.push({ site: site.id, at: this.now, event: withOrigin(event, site.id, this.state) });
     if (allowed > 0 && site.today?.events === DAILY_LIMIT) {
       const message = `the site has sent ${DAILY_LIMIT} events today; the hub drops further ones until midnight UTC`;
       this.refuse(site.id, new AppError("too-large", message, { fix: "look in its events for what repeats" }));

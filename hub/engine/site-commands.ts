@@ -83,7 +83,8 @@ function waitsForDiskSpace({ report }: Site, bundle: string): boolean {
   return report?.body.images?.some((images) => images.bundle === bundle && images.needsDiskSpace) === true;
 }
 
-function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
+function changeBundles(command: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
+  const { verb, bundles, who, reason } = command;
   const { id, site, record } = member;
   if (verb === "sync") {
     if (site.presence !== "offline" && site.heardAt !== 0) return { site, message: "checks its sources now" };
@@ -92,7 +93,8 @@ function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, stat
   const assigned = Object.keys(member.assigned).filter((bundle) => bundles?.includes(bundle) ?? true);
   const concerned = verb === "revert" ? [bundles?.[0] ?? ""] : assigned;
   if (concerned.length === 0) throw new AppError("usage", `nothing is assigned to ${id}`);
-  const asked = { ...site.asked };
+  const [asked, orders] = [{ ...site.asked }, { ...site.orders }];
+  const set = [state.meta.term, (state.assignments.get(id)?.set.number ?? 0) + 1] as const;
   const [done, refused] = [[] as string[], new Set<string>()];
   if (verb === "retry" && concerned.some((bundle) => waitsForDiskSpace(site, bundle))) {
     if (site.presence === "offline") refused.add(`${id} waits for disk space, but is not connected`);
@@ -106,10 +108,11 @@ function changeBundles({ verb, bundles }: SiteCommand, member: FleetMember, stat
     if ("refusal" in answer) refused.add(answer.refusal);
     else {
       asked[bundle] = answer.asked;
+      orders[bundle] = { verb: verb === "revert" || verb === "retry" ? verb : "redeploy", who, reason, set };
       done.push(answer.message);
     }
   }
-  if (done.length > 0) return { site: { ...site, asked }, message: [...done, ...refused].join("; ") };
+  if (done.length > 0) return { site: { ...site, asked, orders }, message: [...done, ...refused].join("; ") };
   const why =
     verb === "retry" ? "no assigned version failed" : `all bundles run as assigned, with site record ${record}`;
   throw new AppError("usage", refused.size > 0 ? [...refused].join("; ") : `nothing to ${verb} at ${id}: ${why}`);

@@ -49,6 +49,8 @@ export interface Site {
   hold?: { who: string; reason: string; at: number };
   /** Holds, by bundle, what people have requested for this site alone. */
   asked?: Readonly<Record<string, Asked>>;
+  /** Keeps, by bundle, who last asked for a change at this site alone. No decision reads it. */
+  orders?: Readonly<Record<string, SiteOrder>>;
   requests?: readonly PastRequest[];
   /** Gives for each bundle the number of the site record in which its values last changed. */
   valuesSince?: Readonly<Record<string, number>>;
@@ -56,6 +58,14 @@ export interface Site {
   sameLabels?: { from: number; to: number };
   /** Says for each bundle when the hub saw that change. Hubs before 0.6.0 did not keep the time. */
   valuesChangedAt?: Readonly<Record<string, number>>;
+}
+
+export interface SiteOrder {
+  verb: "revert" | "retry" | "redeploy";
+  who: string;
+  reason: string;
+  /** Identifies the assignment set that carries the order out. */
+  set: readonly [term: number, number: number];
 }
 
 export interface Asked {

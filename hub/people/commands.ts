@@ -78,6 +78,8 @@ export interface FleetCommand {
   until?: number;
   /** `resume` cancels only the freezes that include this time. */
   freeze?: number;
+  /** `resume` only overrules the hub's suspicion of its own clock. */
+  trustsHubClock?: true;
   origin?: Origin;
 }
 

@@ -1,3 +1,4 @@
+import { statSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { durationMs } from "../../shared/documents/schema-types.ts";
 import type { Clock } from "../../shared/ports.ts";
@@ -59,4 +60,21 @@ export function hubHealth(config: HubConfig, { store, certificate, clock }: Heal
       return { backupAt: known, backupMs, certificateEndsAt: certificateEndsAt() };
     },
   };
+}
+
+/**
+ * Call this once the store is open. SQLite goes on writing to a file that was deleted or replaced,
+ * so nothing fails until the hub stops, and then everything is lost.
+ */
+export function watchDatabaseFile(config: HubConfig): () => boolean {
+  if (config.store !== undefined) return () => false;
+  const inode = (): number | null => {
+    try {
+      return statSync(databaseFile(config)).ino;
+    } catch {
+      return null;
+    }
+  };
+  const opened = inode();
+  return () => inode() !== opened;
 }

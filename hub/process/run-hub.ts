@@ -20,6 +20,7 @@ import { RepositoryMirror } from "../mirror/repository-mirror.ts";
 import { readSmallFile } from "../mirror/small-file.ts";
 import { RecordProofs } from "../repository/record-proof.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
+import { SeenHistory } from "../repository/seen-history.ts";
 import { verifyStoredDocuments } from "../repository/verify-stored-documents.ts";
 import type { HubGroup } from "../standby/hub-group.ts";
 import { acquireLease, openStore } from "../store/leader-lease.ts";
@@ -28,7 +29,7 @@ import { PinWatch } from "../tls/pin-watch.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
 import { type DependencyFacts, dependencyStates } from "../views/dependency-states.ts";
 import type { HubEnvironment } from "./environment.ts";
-import { hubHealth } from "./hub-health.ts";
+import { hubHealth, watchDatabaseFile } from "./hub-health.ts";
 import { STANDBY_LOGIN } from "./leader-mirror.ts";
 import { logAuditHead } from "./log-audit-head.ts";
 import { brokerQuestions, openBroker, serverCertificate } from "./open-broker.ts";
@@ -75,6 +76,7 @@ export async function runHub(
   try {
     const opened = await openStore(() => openHubStore(config, journal, log), { clock, log, onStandby }, signal);
     if (opened === null) return null;
+    const isDatabaseGone = watchDatabaseFile(config);
     const store = trackTokens(opened, { clock, log });
     cleanups.push(() => store.close());
     const leaderLease = await acquireLease(
@@ -137,14 +139,22 @@ export async function runHub(
       if (certificate !== undefined && repository.root !== null)
         void pins?.check(certificate.current.cert, repository.root.document);
     };
+    const history = new SeenHistory({ file: join(config.dataDir, "seen-history.json"), source, report, clock, log });
+    const poll: typeof served.poll = async (onRead) => {
+      const read = await served.poll(onRead).finally(checkPins);
+      if (read !== null) await history.follow(read);
+      return read;
+    };
     const engine: Engine = new Engine({
       fleet: config.fleet,
       store,
       writer,
       state,
-      repository: counters.countPolls({ poll: (onRead) => served.poll(onRead).finally(checkPins) }),
+      repository: counters.countPolls({ poll }),
       observe: () => ({
         connected: bus.connections(),
+        lostHistory: history.lost(),
+        ...(isDatabaseGone() && { isDatabaseGone: true }),
         dependencies: dependencyStates(dependencyFacts(), clock.now()),
         upkeep: health.upkeep(),
       }),

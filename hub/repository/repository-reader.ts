@@ -51,6 +51,7 @@ export class RepositoryReader {
   private readonly bundles = new Map<string, Map<string, BundleVersion>>();
   /** This is false if the last attempt to fetch the roots has failed, before any was verified. */
   private hasFetchedRoots = false;
+  private lacksNewestRoot = false;
   private signedHead: AcceptedHead | null = null;
   private rollouts: ReadonlyMap<string, RolloutFile> | null = null;
   private mainCommits: RepositoryState["mainCommits"] = [];
@@ -109,6 +110,7 @@ export class RepositoryReader {
     this.hasChanged = false;
     return {
       roots: this.roots,
+      ...(this.lacksNewestRoot && { lacksNewestRoot: true }),
       earlierRoots: this.earlierRoots,
       records: new Map(this.records),
       head: this.signedHead,
@@ -154,6 +156,8 @@ export class RepositoryReader {
       this.readVersionsByBundle.clear();
     }
     this.roots = roots;
+    const newest = roots.at(-1)?.document.body;
+    this.lacksNewestRoot = newest !== undefined && documents.every(({ body }) => Buffer.compare(body, newest) !== 0);
     const [pinned] = roots;
     if (pinned !== undefined) this.earlierRoots = rootsBefore(pinned, documents);
     if (refused !== null) throw refused;

@@ -33,6 +33,8 @@ export interface FileCommit {
 export interface RepositoryState {
   /** The roots from the pinned root to the newest, without gaps. */
   roots: readonly AcceptedRoot[];
+  /** Is set if the hub has accepted a newer root than the repository has now. */
+  lacksNewestRoot?: true;
   /** The roots before the pinned root. See `rootsBefore`. */
   earlierRoots: readonly AcceptedRoot[];
   records: ReadonlyMap<string, AcceptedRecord>;

@@ -6,6 +6,7 @@ import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
 import type { AuditEntry, AuditRow } from "../common/audit/entry.ts";
+import type { ChangeOrigin } from "../common/contract/change-origin.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
@@ -225,6 +226,8 @@ export interface Meta {
 export interface HubEvent extends SiteEvent {
   /** For an event of the hub, the person who caused it. */
   who?: string;
+  /** The hub adds this to the event with which a site begins an update. */
+  origin?: ChangeOrigin;
 }
 
 export interface StoredEvent {

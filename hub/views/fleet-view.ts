@@ -155,6 +155,7 @@ export function eventView({ row, site, at, event }: StoredEvent, versions: Reado
     object,
     words,
     who,
+    ...(event.origin && { origin: event.origin }),
   };
 }
 

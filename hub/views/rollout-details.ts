@@ -28,6 +28,7 @@ function runSummary(run: AnyRun, view: RunView): RunSummary {
     digest,
     back,
     ...(view.recordsOnly && { recordsOnly: true }),
+    ...(view.removes && { removes: true }),
     startedAt,
     phase,
     since,

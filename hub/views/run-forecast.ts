@@ -13,7 +13,8 @@ import { NEVER_COUNTED, type SiteProgress } from "../rollout/model/site-progress
 import { missingApproval } from "../rollout/requests/approvals.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
 
-export interface ForecastFacts extends Pick<Snapshot, "now" | "paused" | "freezes" | "runs" | "archive"> {
+export interface ForecastFacts
+  extends Pick<Snapshot, "now" | "paused" | "freezes" | "wrongClock" | "runs" | "archive"> {
   members: ReadonlyMap<string, FleetMember>;
 }
 
@@ -31,7 +32,8 @@ export function runForecast(seen: RunSnapshot, fleet: ForecastFacts): Forecast |
     return null;
   const open = stage.kind === "rolling" ? stage.wave : 0;
   const completed = completions(fleet).filter(({ digest }) => digest === target.digest);
-  const from = goesOnAt(seen, completed, fleet.now);
+  const needsClock = fleet.wrongClock !== undefined && spec.windows !== undefined && spec.lane !== "emergency";
+  const from = needsClock ? "person" : goesOnAt(seen, completed, fleet.now);
   const sites: CourseSite[][] = plan.waves.map(() => []);
   let lacksTakeover = false;
   for (const [id, progress] of typeof from === "number" ? run.sites : []) {

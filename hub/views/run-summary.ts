@@ -4,7 +4,8 @@ import type { HealthCounts, RunView } from "../common/contract/fleet.ts";
 import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
 import { healthOfState } from "../common/findings/site-state.ts";
 import { hasNotStarted } from "../common/texts/code-text.ts";
-import { countHealth, type Health } from "../common/texts/site-health.ts";
+import { targetName } from "../common/texts/labels.ts";
+import { countHealth, type Health, isBroken } from "../common/texts/site-health.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { isPausing } from "../rollout/facts/blockers.ts";
@@ -16,7 +17,7 @@ import { FAILURES } from "../rollout/model/site-progress.ts";
 import { unapprovedSites } from "../rollout/requests/takeover.ts";
 import { describePause, describeRevert, stepAfterPause } from "../rollout/status/pause-text.ts";
 import { describeSuccessor, type StatusDetails, statusSentences } from "../rollout/status/run-status.ts";
-import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/status/sentences.ts";
+import { aboutSites, finishSentences, joinSentences, MAX_NAMES, type Sentence } from "../rollout/status/sentences.ts";
 import { crashesOfRun, crashViews } from "./crash-views.ts";
 import { describeDowngrades } from "./downgrades.ts";
 import { fleetContext } from "./findings/detector.ts";
@@ -34,7 +35,7 @@ import { nextOpening } from "./window-openings.ts";
  */
 type RunSummary = Pick<
   RunView,
-  "health" | "words" | "sentences" | "unapproved" | "opensAt" | "forecast" | "crashes" | "next"
+  "health" | "unhealthy" | "words" | "sentences" | "unapproved" | "opensAt" | "forecast" | "crashes" | "next"
 >;
 
 /** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
@@ -72,7 +73,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const hasEnded = ["completed", "reverted", "aborted"].includes(run.phase.kind);
   const lacksValues = hasEnded && olderValues.length > 0;
   const health = runHealth(run, fleet);
-  const opensAt = nextOpening(run, fleet.members, fleet.now);
+  const opensAt = fleet.wrongClock ? null : nextOpening(run, fleet.members, fleet.now);
   const forecast = runForecast(seen, fleet);
   const unapproved = unapprovedSites(run);
   const crashes = crashesOfRun(run, fleet.crashes);
@@ -102,6 +103,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   ]);
   return {
     health,
+    unhealthy: health.unhealthy === 0 ? [] : unhealthyByBundle(run, fleet),
     words: joinSentences(sentences),
     sentences,
     ...(unapproved.length > 0 && { unapproved }),
@@ -130,20 +132,19 @@ function describeStepBack(run: Run, { runs }: FleetFacts): Sentence {
 }
 
 function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts, fleet: FleetFacts): StatusDetails {
-  const unhealthy: string[] = [];
-  for (const [site, { outcome }] of health.unhealthy > 0 ? sites : []) {
-    if (outcome === "succeeded" && fleet.healthOf(site) === "unhealthy") unhealthy.push(site);
-  }
+  const hasOtherTrouble =
+    health.unhealthy > 0 &&
+    [...sites].some(([site, { outcome }]) => outcome === "succeeded" && fleet.healthOf(site) === "unhealthy");
   // The cause of such a revert names the file's version, but sites may roll back to another one.
   const versions = new Set<string>();
   for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {
     if (outcome === "reverted" && rollbackTo != null) versions.add(rollbackTo.version);
   }
-  const version = purpose.kind === "records" ? "the new site records" : target.version;
+  const version = purpose.kind === "records" ? "the new site records" : targetName(target);
   const hasUnchangedSites =
     revert !== undefined &&
     [...sites].some(([site, { outcome }]) => outcome === "reverted" && !hasRun(fleet.members.get(site), target));
-  return { version, unhealthy, rolledBackTo: [...versions], hasUnchangedSites };
+  return { version, removes: target.removes === true, hasOtherTrouble, rolledBackTo: [...versions], hasUnchangedSites };
 }
 
 /** A revert also covers the sites that refused their assignment, or never started it. */
@@ -151,6 +152,30 @@ function hasRun(member: FleetMember | undefined, { bundle, digest }: Run["target
   if (member === undefined) return false;
   const versions = [...commitsOf(member.site, bundle), itemOf(member.site, bundle)?.failed];
   return versions.some((each) => each?.digest === shortenDigest(digest));
+}
+
+/** A site at which several bundles are unhealthy is listed under each of them. */
+export function unhealthyByBundle(
+  { sites, target }: Run,
+  { members, healthOf }: FleetFacts,
+): NonNullable<RunView["unhealthy"]> {
+  const found: { site: string; bundle: string | null }[] = [];
+  for (const [site, { outcome }] of sites) {
+    if (healthOf(site) !== "unhealthy") continue;
+    const items = members.get(site)?.site.report?.body.items ?? [];
+    const bundles = items.filter(isBroken).map(({ bundle }) => bundle);
+    // The site has refused the bundle's first version, so it has no item for that bundle.
+    if (FAILURES.has(outcome) && items.every(({ bundle }) => bundle !== target.bundle)) bundles.push(target.bundle);
+    for (const bundle of bundles.length === 0 ? [null] : bundles) found.push({ site, bundle });
+  }
+  return [...Map.groupBy(found, ({ bundle }) => bundle)].map(([bundle, group]) => ({
+    bundle,
+    sites: group.length,
+    first: group
+      .map(({ site }) => site)
+      .toSorted()
+      .slice(0, MAX_NAMES),
+  }));
 }
 
 export function runHealth({ sites }: Run, fleet: FleetFacts): HealthCounts {
@@ -174,6 +199,7 @@ export function nextStep(
   { runs, rollouts }: Pick<Snapshot, "runs" | "rollouts">,
 ): string | null {
   const { rollout } = run;
+  const start = `\`skerry rollout start ${rollout} --reason TEXT\``;
   switch (status.kind) {
     case "moving":
       if (status.conflict)
@@ -188,7 +214,12 @@ export function nextStep(
       // `start` would try the version in the file, which is no longer this run's.
       if (run.revert?.because.kind === "file")
         return `Release a fix. \`skerry rollout ls\` says why rollouts/${rollout}.yaml starts no run`;
-      return `Release a fix, or try this version again with \`skerry rollout start ${rollout} --reason TEXT\``;
+      return joinSentences([
+        run.target.removes
+          ? `To try the removal again, run ${start}`
+          : `Release a fix, or try this version again with ${start}`,
+        `Until then, rollouts/${rollout}.yaml can stay as it is`,
+      ]);
     case "paused": {
       const kind = blockers.find(isPausing)?.kind;
       if (kind === "fleet") return "To continue, run `skerry fleet resume --reason TEXT`";
@@ -199,7 +230,10 @@ export function nextStep(
       if (kind === "file" && rollouts.some(({ name, sha256 }) => name === rollout && sha256 === null))
         return stepAfterDeletion(run, runs);
       // The reasons of these two pauses already end with the command that lifts them.
-      return kind === "stopped" || kind === "restore" ? null : stepAfterPause(status.why, rollout);
+      if (kind === "stopped" || kind === "restore") return null;
+      return run.target.removes && isFailure(status.why)
+        ? `Repair these sites and run \`skerry rollout retry ${rollout} --reason TEXT\`, or bring the bundle back with \`skerry rollout revert ${rollout} --reason TEXT\``
+        : stepAfterPause(status.why, rollout);
     }
     default:
       return null;

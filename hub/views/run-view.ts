@@ -75,6 +75,7 @@ function headOf(
   | "values"
   | "back"
   | "recordsOnly"
+  | "removes"
   | "startedAt"
   | "phase"
   | "since"
@@ -88,6 +89,7 @@ function headOf(
     values: run.target.given,
     back: isReturn(run),
     ...(keepsVersions(run) && { recordsOnly: true }),
+    ...(run.target.removes && { removes: true }),
     startedAt: formatTimestamp(run.startedAt),
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),

@@ -9,9 +9,10 @@ import { commitsOf } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { ConnectionChange, StoredEvent } from "../store/store.ts";
 import { connectionSpans } from "./connection-spans.ts";
+import { siteChanges } from "./site-changes.ts";
 import { lastFailure, pastVersions } from "./site-history.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
-import { forbidsLogs } from "./version-traits.ts";
+import { digestsWith, forbidsLogs } from "./version-traits.ts";
 
 interface SiteFacts {
   member: FleetMember;
@@ -46,6 +47,7 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
       history: pastVersions(events, bundle.bundle, versions),
       diff: preparedDiff(bundle.bundle, member, runs),
     })),
+    changes: siteChanges(events, { versions, removals: digestsWith("removes", facts) }),
     connections: connectionSpans(changes, { connection: row.connection, heardAt: member.site.heardAt, now }),
     actions: SITE_VERBS.map((verb) => ({
       verb,

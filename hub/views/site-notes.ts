@@ -20,9 +20,12 @@ export function siteNotes(bundle: string, members: ReadonlyMap<string, FleetMemb
       case "notified":
       case "preparing":
         return isTrue("disconnected", site.presence === "offline" || site.heardAt === 0);
+      case "applying":
+        return isTrue("disconnected", site.presence === "offline");
       case "verifying": {
         const item = itemOf(site, bundle);
-        return isTrue("unhealthy", item !== undefined && isSettled(item) && !isHealthy(item));
+        if (item !== undefined && isSettled(item) && !isHealthy(item)) return { note: "unhealthy" };
+        return isTrue("disconnected", site.presence === "offline");
       }
       default:
         return {};

@@ -4,6 +4,7 @@ import { describeBlocked } from "../../shared/messages/blocked.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import { hasNotStarted, resultText } from "../common/texts/code-text.ts";
+import { targetName } from "../common/texts/labels.ts";
 import {
   describePin,
   REASON_IN_RUN,
@@ -64,7 +65,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
     if (isPinned(run.sites.get(site.id)))
-      return reasonByAssignment(bundle, site) ?? describePin(run.target.version, site);
+      return reasonByAssignment(bundle, site) ?? describePin(targetName(run.target), site);
     const digest = shortenDigest(run.target.digest);
     const progress = run.sites.get(site.id);
     const refusal = [bundle.failed, ...bundle.refused].find((entry) => entry?.digest === digest);
@@ -88,7 +89,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     const facts = {
       bundle,
       site,
-      version: keepsVersions(run) ? "its new site record" : run.target.version,
+      version: keepsVersions(run) ? "its new site record" : targetName(run.target),
       run: run.id,
       wave,
       isOpen,

@@ -44,7 +44,7 @@ export class SiteViews {
    */
   private setContext(context: SiteContext): void {
     this.context = context;
-    const versions = JSON.stringify([...context.versions, ...context.explanations]);
+    const versions = JSON.stringify([...context.versions, ...context.explanations, context.suspectsClock]);
     if (versions !== this.versions) this.versions = versions;
   }
 }

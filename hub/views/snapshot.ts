@@ -7,6 +7,7 @@ import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import type { WrongClock } from "../fleet/wrong-clock.ts";
 import type {
   FleetCommand,
   FleetCommandResult,
@@ -19,6 +20,7 @@ import type {
 } from "../people/commands.ts";
 import type { Preview } from "../preview/preview.ts";
 import type { RepositoryState } from "../repository/repository-state.ts";
+import type { LostHistory } from "../repository/seen-history.ts";
 import type { Blocker } from "../rollout/facts/blockers.ts";
 import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
@@ -60,6 +62,12 @@ export interface Snapshot {
   freezes?: readonly Freeze[];
   /** Says why a restored hub starts nothing yet. */
   restored?: string;
+  /** Is set while the hub suspects its own clock, and therefore opens no window. */
+  wrongClock?: WrongClock;
+  /** Lists what the hub has read in the fleet repository, and no longer finds there. */
+  lostHistory?: readonly LostHistory[];
+  /** Is set if the hub's database file was deleted or replaced while the hub has it open. */
+  isDatabaseGone?: true;
   /** Holds the sites connected to this hub. If it is left out, their stored presence is used. */
   connected?: Pick<ReadonlySet<string>, "has">;
   dependencies?: readonly Dependency[];

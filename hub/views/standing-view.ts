@@ -2,7 +2,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { RolloutView } from "../common/contract/fleet.ts";
 import type { RolloutWarning, RolloutWarningCode, StandingView } from "../common/contract/standing.ts";
 import { command } from "../common/texts/behind-reasons.ts";
-import { formatCount } from "../common/texts/labels.ts";
+import { formatCount, targetName } from "../common/texts/labels.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
@@ -40,7 +40,14 @@ export function endedStandingView(last: AnyRun): StandingView {
 }
 
 function versionView(of: Standing["candidate"]): StandingView["candidate"] {
-  return of && { run: of.run, version: of.target.version, values: of.target.given };
+  return (
+    of && {
+      run: of.run,
+      version: of.target.version,
+      values: of.target.given,
+      ...(of.target.removes && { removes: true }),
+    }
+  );
 }
 
 export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warning {
@@ -98,7 +105,7 @@ function stoppedStable(standing: Standing): Warning {
       "Sites that run it keep it, and new sites get it, but no other site catches up to it",
       waitingSites(standing, "stopped"),
     ]),
-    next: isReplaced ? `Let the candidate ${candidate.target.version} complete.` : `Release a fix${lift}.`,
+    next: isReplaced ? `Let ${targetName(candidate.target)} complete.` : `Release a fix${lift}.`,
   };
 }
 
@@ -148,7 +155,7 @@ function outrun({ rollout, candidate, isStopped: hasEnded }: Standing, { runs, a
     code: "outrun",
     title: `Releases come faster than the soak of rollout ${rollout}`,
     message: `${versions.size} versions in a row were superseded before their last wave, so the sites of that wave got none of them.`,
-    next: `Let ${newest.target.version} complete before the next release, or shorten the soak in rollouts/${rollout}.yaml.`,
+    next: `Let ${targetName(newest.target)} complete before the next release, or shorten the soak in rollouts/${rollout}.yaml.`,
   };
 }
 

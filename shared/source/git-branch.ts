@@ -23,6 +23,8 @@ import { MAIN_LIMITS } from "./source.ts";
  */
 const MAX_PACKS = 64;
 const MAX_COMMITS = 1_000;
+/** A commit that is not among this many of the nearest ancestors counts as lost. */
+const MAX_ANCESTORS = 5_000;
 const TEXT_MAX_CHARS = 200;
 /** How many commits are searched for the last change of a file. */
 const MAX_HISTORY = 200;
@@ -98,6 +100,21 @@ export class GitBranch {
       id = parent[0] !== undefined && this.#objects.has(parent[0]) ? parent[0] : undefined;
     }
     return commits;
+  }
+
+  /**
+   * Follows all parents, because `git pull` makes the server's commit the second parent of a merge.
+   * Returns null if a shallow history may hide the ancestor.
+   */
+  async contains(commit: string, ancestor: string): Promise<boolean | null> {
+    const found = new Set([commit]);
+    let isShallow = false;
+    for (const id of found) {
+      if (found.has(ancestor) || found.size > MAX_ANCESTORS) break;
+      if (this.#objects.has(id)) for (const parent of (await this.#readCommit(id)).parent) found.add(parent);
+      else isShallow = true;
+    }
+    return found.has(ancestor) || (isShallow ? null : false);
   }
 
   /**

@@ -41,6 +41,8 @@ export interface GitCalls {
   documents: { params: BranchCommit & { folder: string; names: string[] | "all" }; result: [string, SignedDocument][] };
   /** Lists commits with their subjects, newest first. */
   log: { params: BranchCommit; result: (GitCommit & { subject: string })[] };
+  /** Says whether `ancestor` is in the commit's history, or gives null if that history is cut. */
+  contains: { params: BranchCommit & { ancestor: string }; result: boolean | null };
   /** Reads the first `maxBytes` bytes of a file. The result is null if the file does not exist. */
   read: { params: BranchCommit & { path: string; maxBytes: number }; result: Uint8Array | null };
   /**

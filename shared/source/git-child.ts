@@ -47,6 +47,8 @@ async function run(repository: GitRepository, call: GitCall): Promise<GitCalls[k
       return repository.log(call);
     case "read":
       return repository.read(call);
+    case "contains":
+      return repository.contains(call);
     case "changed":
       return repository.changed(call);
     case "files":

@@ -57,6 +57,10 @@ export class GitRepository {
     return this.#branch(branch).readAt(commit, () => this.#branch(branch).history(commit));
   }
 
+  contains({ branch, commit, ancestor }: Params<"contains">): Result<"contains"> {
+    return this.#branch(branch).readAt(commit, () => this.#branch(branch).contains(commit, ancestor));
+  }
+
   changed({ branch, commit, paths }: Params<"changed">): Result<"changed"> {
     return this.#branch(branch).readAt(commit, () => this.#branch(branch).lastChanges(commit, paths));
   }

@@ -18,6 +18,8 @@ export interface FleetFiles {
    * left out.
    */
   lastCommits(head: string, paths: readonly string[]): Promise<ReadonlyMap<string, GitCommit>>;
+  /** Says whether a commit is in the head's history, or returns null if that cannot be known. */
+  contains(head: string, commit: string): Promise<boolean | null>;
 }
 
 export interface GitSourceOptions {
@@ -135,6 +137,7 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
       return files;
     },
     lastCommits: async (head, paths) => new Map(await git.call("changed", { ...parseHead(head), paths })),
+    contains: (head, ancestor) => git.call("contains", { ...parseHead(head), ancestor }),
     close: () => git.close(),
   };
 }

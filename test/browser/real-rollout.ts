@@ -72,6 +72,10 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByRole("link", { name: "s-2", exact: true }).first().click();
     await page.getByRole("heading", { name: "s-2" }).waitFor(STEP);
     await page.locator(".site-bundle", { hasText: "1.0.0" }).waitFor(STEP);
+    const reverted = 'reverted by ada: "the receipts are wrong" (run pos-2)';
+    const change = page.getByRole("region", { name: "History" }).locator("details", { hasText: reverted });
+    await change.getByText("pos 1.1.0 → 1.0.0").click(STEP);
+    await change.getByRole("listitem").filter({ hasText: "applying" }).waitFor(STEP);
     await signIn(page, tokens.eve);
     await page.getByRole("link", { name: "Audit" }).click();
     await page.getByRole("row", { name: /ada[\s\S]*revert[\s\S]*the receipts are wrong/ }).waitFor(STEP);

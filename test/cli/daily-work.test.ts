@@ -18,7 +18,7 @@ import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 /** The questions that an operator asks each day, to a hub with its real engine, store and API. */
 
 const FAILURE = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/till";
-const SOAKING = 'Wave "north" has soaked for 0 of 10 min. 1 of 2 sites is updated and healthy';
+const SOAKING = 'Wave "north" has soaked for 27 s of 10 min. 1 of 2 sites is updated and healthy';
 const WAITS = `waits for wave rest of pos-2, which brings 1.1.0. ${SOAKING}`;
 
 let fleet: DailyFleet;
@@ -77,7 +77,7 @@ test("why does s-2 not update?", async () => {
     "  Service shop/till      healthy",
     "",
     "last events:",
-    `2026-11-02T09:01:00Z  failed     pos 1.1.0: unhealthy: ${FAILURE}`,
+    `2026-11-02 09:01:00  failed     pos 1.1.0: unhealthy: ${FAILURE}`,
   ]);
   expect((await fleet.skerry("site", "show", "s-22")).err).toEqual([
     "not-found: the hub has no site s-22; did you mean s-2? Else see `skerry site ls`, also with --waiting",
@@ -86,7 +86,7 @@ test("why does s-2 not update?", async () => {
 
 test("what changed last night, and who did it?", async () => {
   const events = await answer("fleet events --since 30m");
-  expect(events.map((line) => line.slice(22))).toEqual([
+  expect(events.map((line) => line.slice(21))).toEqual([
     "run        pos-2 planned: pos 1.1.0 for 5 sites in 3 waves; committed by Ada <ada@example.com>",
     "run        pos-1 superseded by pos-2",
     "run        pos-2: wave lab opened",
@@ -99,7 +99,7 @@ test("what changed last night, and who did it?", async () => {
   expect(await answer("fleet events --since 2026-11-02T09:02:00Z")).toEqual(["no events"]);
   expect(await fleet.skerry("fleet", "events", "--since", "yesterday")).toMatchObject({
     code: 2,
-    err: [expect.stringMatching(/^usage: --since yesterday is not a duration or a time; write 12h/)],
+    err: [expect.stringMatching(/^usage: --since yesterday is not a duration, a day or a time; write 12h/)],
   });
 });
 
@@ -164,14 +164,14 @@ test("who committed, approved and pressed?", async () => {
   await answer("rollout pause pos --reason tills --who bob");
   await answer("rollout resume pos --reason done --who bob");
   expect(await answer("rollout history pos")).toEqual([
-    "pos-2                   1.1.0, rolling since 2026-11-02T09:01:00Z, 2 of 5 sites",
-    `                        ${SOAKING}.`,
-    "  2026-11-02T09:00:25Z  Ada <ada@example.com> committed it in 7d2e5b400",
-    "  2026-11-02T09:01:00Z  pos-2 paused by bob (by the hub's token): tills",
-    "  2026-11-02T09:01:00Z  pos-2 resumed by bob (by the hub's token): done",
+    "pos-2    1.1.0, rolling since 09:01, 2 of 5 sites",
+    `         ${SOAKING}.`,
+    "  09:00  Ada <ada@example.com> committed it in 7d2e5b400",
+    "  09:01  pos-2 paused by bob (by the hub's token): tills",
+    "  09:01  pos-2 resumed by bob (by the hub's token): done",
     "",
-    "pos-1                   1.0.0, completed, superseded since 2026-11-02T09:00:25Z, 5 of 5 sites",
-    "  2026-11-02T08:00:05Z  Ada <ada@example.com> committed it in 1f0c9a700",
+    "pos-1    1.0.0, completed, superseded since 09:00, 5 of 5 sites",
+    "  08:00  Ada <ada@example.com> committed it in 1f0c9a700",
   ]);
   expect(await answer("rollout history pos --last 1")).toHaveLength(5);
 });

@@ -4,6 +4,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { watchRollout } from "../../cli/commands/rollout/status.ts";
+import type { CliContext } from "../../cli/context.ts";
 import { runSkerry } from "../../cli/program.ts";
 import { type Api, apiServer } from "../../hub/http/server.ts";
 import { deliveryMetrics } from "../../hub/metrics/delivery-metrics.ts";
@@ -89,7 +91,7 @@ test("status shows the run, and the exit code tells its progress", async () => {
   const rolling = await skerry("status", "pos");
   expect([rolling.code, ...rolling.out.slice(0, 2)]).toEqual([
     3,
-    "pos-2 pos 1.2.0 rolling: No site is unhealthy, and none is offline.",
+    "pos-2 pos 1.2.0 rolling: 0 of 1 sites are updated.",
     'In wave "lab", 0 of 1 sites are updated and healthy. The run waits for s-1 (applying).',
   ]);
   expect(rolling.out.at(-1)).toBe("allowed verbs: pause, promote, skip, revert, abort");
@@ -254,6 +256,24 @@ test("watch fails if the hub refuses what was pushed, or a later commit replaces
   addRun("1.3.0", { kind: "superseded", by: "pos-4", at: NOW });
   setRead([NEXT, OURS, OLD], NEXT, "1.4.0");
   expect((await watching.end).code).toBe(1);
+});
+
+test("watch does not succeed with the last run if the file has changed and starts none", async () => {
+  become({ kind: "completed", at: NOW });
+  setRead([OURS, OLD], OURS, "1.3.0", 'schema: unknown key "soack"');
+  expect(await skerry("watch", "pos")).toMatchObject({ code: 1, err: [expect.stringContaining("no run starts")] });
+});
+
+test("the watch of a release takes a run of the same version only after the hub has read the push", async () => {
+  const printed: string[] = [];
+  const print = (line: string) => void printed.push(line);
+  const context = { folder, now: 0, env: { SKERRY_HUB: api.url }, print, setExitCode: () => {} };
+  const watch = () => watchRollout(context as unknown as CliContext, "pos", { version: "1.2.0", pushed: OURS, for: 1 });
+  become({ kind: "completed", at: NOW });
+  setRead([OLD], OLD, "1.2.0");
+  expect([await watch(), printed]).toEqual([3, ["the hub has not read commit aaaaaaaaa yet"]]);
+  setRead([OURS, OLD], OLD, "1.2.0");
+  expect(await watch()).toBe(0);
 });
 
 test("for a commit that did not change the rollout, the latest run counts", async () => {

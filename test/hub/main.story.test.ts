@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -591,4 +591,26 @@ test("a hub that cannot connect to its external broker says so, with the reason"
   hub = await start();
   const item = { title: "The hub cannot connect to the MQTT broker", reason: expect.stringContaining("ECONNREFUSED") };
   await waitFor(async () => expect(attentionOf(await view())[0]).toMatchObject(item));
+});
+
+test("a hub says that its database file is gone, until the file is back", async () => {
+  hub = await start();
+  const [file, elsewhere] = [join(config.dataDir, "hub.db"), join(dir, "moved.db")];
+  const titles = async () => attentionOf(await view()).map(({ title }) => title);
+  const gone = "The hub's database file is gone";
+  renameSync(file, elsewhere);
+  expect((await titles())[0]).toBe(gone);
+  writeFileSync(file, "");
+  expect(await titles()).toContain(gone);
+  renameSync(elsewhere, file);
+  expect(await titles()).not.toContain(gone);
+});
+
+test("a hub says that main was rewritten, and follows it all the same", async () => {
+  hub = await start();
+  await waitFor(async () => expect((await view()).runs).toHaveLength(1));
+  const rollout = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n";
+  commitFiles(join(dir, "fleet.git"), "main", { "rollouts/pos.yaml": rollout }, "rewritten", true);
+  await waitFor(async () => expect((await view()).runs.at(-1)).toMatchObject({ id: "pos-2", blockers: [] }));
+  expect((await view()).findings).toContainEqual(expect.objectContaining({ cause: "history-lost", part: "main" }));
 });

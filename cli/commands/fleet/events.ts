@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -11,9 +11,11 @@ import { eventRow } from "../../output/event-row.ts";
 import { withHubOptions } from "../options.ts";
 
 const POLL_MS = 2_000;
+const DAY_MS = 86_400_000;
 
 interface EventOptions extends HubOptions, OutputOption {
-  since: string;
+  since?: string;
+  until?: string;
   site?: string;
   who?: string;
   follow?: true;
@@ -22,21 +24,32 @@ interface EventOptions extends HubOptions, OutputOption {
 export function fleetEventsCommand(context: CliContext): Command {
   const command = new Command("events")
     .description("list what happened at the sites and at the hub, and who did it; the newest come last")
-    .option("--since <time>", "start: a duration such as 12h, or a time such as 2026-01-31T18:00:00Z", "24h")
+    .option("--since <time>", "start: 12h (ago), 2026-01-31 or 2026-01-31T18:00:00Z (default: 24h before the end)")
+    .addOption(
+      new Option("--until <time>", "end, in the same forms; a day is included (default: now)").conflicts("follow"),
+    )
     .option("--site <id>", "events of this site")
     .option("--who <name>", "what this person did")
     .option("-f, --follow", "print new events until you stop it");
   return withHubOptions(command).action(async (options: EventOptions) => {
     const hub = new HubClient(context, options);
-    const since = startOf(options.since, context.now);
-    const isWanted = ({ who = null, words }: EventView) => {
+    const until = options.until === undefined ? undefined : timeOf("--until", options.until, context.now);
+    const since =
+      options.since === undefined ? (until ?? context.now) - DAY_MS : timeOf("--since", options.since, context.now);
+    if (until !== undefined && until <= since)
+      throw new AppError("usage", "--until must be later than --since", { fix: "swap the two times" });
+    const isWanted = ({ who = null, words, origin, storedAt }: EventView) => {
+      if (until !== undefined && Date.parse(storedAt) >= until) return false;
       if (options.who === undefined) return true;
+      // Without a site, one release would be listed once for each of its sites.
+      if (options.site !== undefined && origin?.who !== undefined) return isPerson(origin.who, options.who);
       // A hub of version 0.1.0 has the person's name only in the message.
       return who === null ? (words ?? "").includes(` by ${options.who}`) : isPerson(who, options.who);
     };
     const { site } = options;
     const isNew = ({ storedAt }: EventView) => Date.parse(storedAt) >= since;
-    const found = await readEvents(hub, { site, since: formatTimestamp(since), isNew });
+    const range = { since: formatTimestamp(since), until: until === undefined ? undefined : formatTimestamp(until) };
+    const found = await readEvents(hub, { site, ...range, isNew });
     const events = found.filter(isWanted);
     const isData = wantsData(options.output);
     if (options.follow === undefined) {
@@ -59,11 +72,14 @@ export function fleetEventsCommand(context: CliContext): Command {
   });
 }
 
-function startOf(text: string, now: number): number {
+/** A day is one in the reader's zone, and `--until` includes it. */
+function timeOf(flag: "--since" | "--until", text: string, now: number): number {
   if (timestamp.safeParse(text).success) return Date.parse(text);
   if (duration.safeParse(text).success) return now - durationMs(text);
-  throw new AppError("usage", `--since ${text} is not a duration or a time`, {
-    fix: "write 12h, 7d or 2026-01-31T18:00:00Z",
+  if (timestamp.safeParse(`${text}T00:00:00Z`).success)
+    return Date.parse(`${text}T${flag === "--until" ? "24" : "00"}:00:00`);
+  throw new AppError("usage", `${flag} ${text} is not a duration, a day or a time`, {
+    fix: "write 12h, 7d, 2026-01-31 or 2026-01-31T18:00:00Z",
   });
 }
 

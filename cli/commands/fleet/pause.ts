@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import type { FleetVerbAnswer, SiteChange } from "../../../hub/common/contract/verb.ts";
 import { freezesEndedByResume, freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
@@ -17,7 +17,7 @@ const TIME_FLAGS = ["from", "until", "freeze"] as const;
 const MAX_CLOCK_DIFFERENCE_MS = 300_000;
 const LOST_REVERTS = "the hub was restored, and does not know whether a version was reverted after the backup";
 
-type FleetVerbOptions = VerbOptions & Partial<Record<(typeof TIME_FLAGS)[number], string>>;
+type FleetVerbOptions = VerbOptions & Partial<Record<(typeof TIME_FLAGS)[number], string>> & { trustHubClock?: true };
 
 export function fleetPauseCommands(context: CliContext): Command {
   const pause = new Command("pause")
@@ -28,22 +28,28 @@ export function fleetPauseCommands(context: CliContext): Command {
     .description(
       "continue what `pause`, a restore or an upgrade of the hub holds; in a terminal, it asks before it ends a freeze",
     )
-    .option("--freeze <time>", "cancel only the freeze that includes this time, also before it begins");
+    .option("--freeze <time>", "cancel only the freeze that includes this time, also before it begins")
+    .addOption(
+      new Option(
+        "--trust-hub-clock",
+        "only let windows open, although the sites disagree with the hub's clock",
+      ).conflicts("freeze"),
+    );
   return new Command("fleet")
     .addCommand(withVerbOptions(pause).action((options: FleetVerbOptions) => sendVerb(context, "pause", options)))
     .addCommand(withVerbOptions(resume).action((options: FleetVerbOptions) => sendVerb(context, "resume", options)));
 }
 
 async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerbOptions): Promise<void> {
-  const { reason, who, output } = options;
+  const { reason, who, output, trustHubClock } = options;
   const times = TIME_FLAGS.flatMap((flag) => {
     const text = options[flag];
     return text === undefined ? [] : [[flag, freezeTime(`--${flag}`, text, context.now)] as const];
   });
-  const body = { reason, ...(who && { who }), ...Object.fromEntries(times) };
+  const body = { reason, ...(who && { who }), ...(trustHubClock && { trustHubClock }), ...Object.fromEntries(times) };
   const hub = new HubClient(context, options);
   const isFreeze = times.length > 0;
-  const declined = verb === "resume" && !isFreeze ? await askBeforeResume(context, hub) : null;
+  const declined = verb === "resume" && !isFreeze && !trustHubClock ? await askBeforeResume(context, hub) : null;
   if (declined !== null) {
     context.printError(`nothing was changed: ${declined}`);
     return context.setExitCode(1);
@@ -53,6 +59,7 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
   if (isFreeze && answer.now !== undefined && Math.abs(Date.parse(answer.now) - context.now) > MAX_CLOCK_DIFFERENCE_MS)
     context.printNotes("warning", [`a freeze follows the clock of the hub, which differs from yours: ${answer.now}`]);
   if (wantsData(output)) context.printData(answer);
+  else if (trustHubClock) context.print("windows open by the hub's clock again");
   else context.print(...answerLines(answer, isFreeze));
 }
 

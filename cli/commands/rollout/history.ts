@@ -2,6 +2,7 @@ import { Command } from "commander";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import { type RolloutDetails, rolloutDetails } from "../../../hub/common/contract/rollout.ts";
 import { PHASE, runVersion } from "../../../hub/common/texts/labels.ts";
+import { formatTime } from "../../../hub/common/texts/time-text.ts";
 import { positiveInteger } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -36,7 +37,9 @@ export function rolloutHistoryCommand(context: CliContext): Command {
     const history = shown.map((run) => ({ ...run, actions: actionsOf(run, events) }));
     if (wantsData(options.output)) return context.printData(history);
     if (history.length === 0) return context.print(`${name} has no run yet`);
-    context.printDetails(history.flatMap((run, index) => [...(index === 0 ? [] : [[""]]), ...runRows(run)]));
+    context.printDetails(
+      history.flatMap((run, index) => [...(index === 0 ? [] : [[""]]), ...runRows(run, context.now)]),
+    );
   });
 }
 
@@ -71,7 +74,7 @@ function approvedText({ approved, wave }: Pick<Run["approvals"][number], "approv
   return approved == null ? next : `wave ${approved}, for ${next}`;
 }
 
-function runRows(run: Run & { actions: Action[] }): Cell[][] {
+function runRows(run: Run & { actions: Action[] }, now: number): Cell[][] {
   const { id, phase, result, since, words, counts, actions } = run;
   // Sites that are retired, or cannot run the version, were never meant to get it.
   const sites = Object.values(counts).reduce((sum, count) => sum + count, 0) - (counts.ineligible ?? 0);
@@ -83,10 +86,10 @@ function runRows(run: Run & { actions: Action[] }): Cell[][] {
   return [
     [
       toned(id, PHASE[phase].tone),
-      `${runVersion(run)}, ${state} since ${since}, ${counts.succeeded ?? 0} of ${sites} sites`,
+      `${runVersion(run)}, ${state} since ${formatTime(since, now)}, ${counts.succeeded ?? 0} of ${sites} sites`,
     ],
     ...(phase === "superseded" || phase === "completed" ? [] : [["", words]]),
-    ...actions.map((action) => [`  ${action.at}`, withPerson(action)]),
+    ...actions.map((action) => [`  ${formatTime(action.at, now)}`, withPerson(action)]),
   ];
 }
 

@@ -2,8 +2,8 @@ import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/co
 import { crashDetails } from "../../../hub/common/texts/crash-items.ts";
 import { forecastClause, forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
-import { formatCount, standingText } from "../../../hub/common/texts/labels.ts";
-import { describeHealth } from "../../../hub/common/texts/site-health.ts";
+import { formatCount, runVersion, standingText } from "../../../hub/common/texts/labels.ts";
+import { otherTrouble, runHeadline } from "../../../hub/common/texts/run-headline.ts";
 import { atTime, formatTime } from "../../../hub/common/texts/time-text.ts";
 import { revertEffect, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
@@ -17,7 +17,7 @@ const LISTED_SITES = 3;
 export const STANDING_TITLES: readonly string[] = ["STABLE", "CANDIDATE"];
 
 export function standingCells({ stable, candidate }: Pick<RolloutView, "stable" | "candidate">): string[] {
-  return [stable?.version ?? "-", candidate?.version ?? "-"];
+  return [stable, candidate].map((each) => (each ? runVersion(each) : "-"));
 }
 
 function standingLines(rollout: RolloutView): string[] {
@@ -33,18 +33,21 @@ export function runLine(run: RunView, now: number): string {
   return whatHappened(run) + (forecastClause(run, now) === null ? "" : ` ${forecastSentence(run, now)}`);
 }
 
-function whatHappened({ id, bundle, version, phase, words }: RunView): string {
-  const beginsWithPhase = words.toLowerCase().startsWith(phase);
-  return `${id} ${bundle} ${version} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
+function titleOf({ id, bundle, version, removes }: RunView): string {
+  return `${id} ${bundle} ${removes ? "removal" : version}`;
 }
 
-/**
- * Says how healthy the sites are, what happened, and what to do next. Older hubs send only what
- * happened.
- */
+function whatHappened(run: RunView): string {
+  const { phase, words } = run;
+  const beginsWithPhase = words.toLowerCase().startsWith(phase);
+  return `${titleOf(run)} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
+}
+
+/** Says how far the run has come, what happened, and what to do next. */
 function summaryLines(run: RunView, now: number): string[] {
-  const { id, bundle, version, phase, health, words, next } = run;
-  const head = health ? [`${id} ${bundle} ${version} ${phase}: ${describeHealth(health)}`, words] : [whatHappened(run)];
+  const { phase, words, next } = run;
+  const headline = runHeadline(run);
+  const head = headline ? [`${titleOf(run)} ${phase}: ${headline.text}`, words] : [whatHappened(run)];
   return [
     ...head,
     ...[forecastSentence(run, now) ?? []].flat(),
@@ -52,6 +55,7 @@ function summaryLines(run: RunView, now: number): string[] {
     ...(run.crashes ?? []).flatMap((each) => [crashDetails(each), ...(next?.includes(each.next) ? [] : [each.next])]),
     ...(run.inCommon ?? []).map((trait) => `in common: ${trait.words}`),
     ...(next === undefined ? [] : [next]),
+    ...[otherTrouble(run) ?? []].flat(),
   ];
 }
 

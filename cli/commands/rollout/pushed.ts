@@ -82,6 +82,6 @@ export function isWaiting(refused: string): boolean {
   return /^unreachable: |; the rollout waits/.test(refused);
 }
 
-function noRunStarts(refused: string): AppError {
+export function noRunStarts(refused: string): AppError {
   return new AppError("not-found", `no run starts: ${refused}`);
 }

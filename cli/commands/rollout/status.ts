@@ -11,7 +11,14 @@ import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { withHubOptions } from "../options.ts";
 import { runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
-import { findRunOfCommit, findRunOfVersion, isWaiting, type PushedOptions, withPushedOptions } from "./pushed.ts";
+import {
+  findRunOfCommit,
+  findRunOfVersion,
+  isWaiting,
+  noRunStarts,
+  type PushedOptions,
+  withPushedOptions,
+} from "./pushed.ts";
 
 const POLL_MS = 2_000;
 /** This is more runs than can start between two polls. */
@@ -41,6 +48,8 @@ function exitCodeOf({ phase, because }: RunView): number {
 
 interface StatusOptions extends HubOptions, PushedOptions, OutputOption {
   run?: string;
+  /** With `version`, a run that already exists counts only once the hub has read this commit. */
+  pushed?: string | undefined;
 }
 
 export function rolloutLsCommand(context: CliContext): Command {
@@ -137,7 +146,7 @@ function statusCommand(name: string, description: string): Command {
  * waits for.
  */
 function runReader(client: HubClient, name: string, options: StatusOptions): () => Promise<RunView | string> {
-  const { run, version, commit } = options;
+  const { run, version, commit, pushed } = options;
   if (commit !== undefined) {
     return async () => {
       const list = await client.rollouts({ rollout: name, last: 1, commit });
@@ -147,8 +156,11 @@ function runReader(client: HubClient, name: string, options: StatusOptions): () 
   if (version === undefined) return () => findRun(client, name, run);
   let first: RolloutList | null = null;
   return async () => {
-    const list = await client.rollouts({ rollout: name, last: RUNS_PER_POLL });
+    const list = await client.rollouts({ rollout: name, last: RUNS_PER_POLL, ...(pushed && { commit: pushed }) });
     first ??= list;
+    const isUnchanged = list.runs.at(-1)?.id === first.runs.at(-1)?.id;
+    if (list.commit?.read === false && isUnchanged)
+      return withCause(`the hub has not read commit ${pushed?.slice(0, 9)} yet`, list);
     return withCause(findRunOfVersion(list, name, version, first), list);
   };
 }
@@ -167,11 +179,18 @@ function statusLine(run: RunView | string, now: number): string {
   return typeof run === "string" ? run : runLine(run, now);
 }
 
-/** Returns the latest run, or a message if the hub still waits for the version of a newer run. */
+/**
+ * Returns the latest run, or a message if the hub still waits for the version of a newer run.
+ * Throws if that run has completed, but the file has changed since and starts no run.
+ */
 async function findNextRun(client: HubClient, name: string): Promise<RunView | string> {
   const list = await client.rollouts({ rollout: name, last: 1 });
   const refused = list.rollouts.find((rollout) => rollout.name === name)?.refused;
-  return refused != null && isWaiting(refused) ? withCause(refused, list) : runIn(list, name);
+  if (refused != null && isWaiting(refused)) return withCause(refused, list);
+  const run = runIn(list, name);
+  // A person starts a run with only site records by hand, and may do so while the file is stopped.
+  if (refused != null && run.phase === "completed" && !run.recordsOnly) throw noRunStarts(refused);
+  return run;
 }
 
 /**

@@ -3,6 +3,7 @@ import type { Crash } from "../../../hub/common/contract/crashes.ts";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import {
   type ActionView,
+  type SiteChangeView,
   type SiteDetails,
   type SiteObjectList,
   type SiteRow,
@@ -13,6 +14,7 @@ import { cardOf } from "../../../hub/common/findings/cards.ts";
 import type { Severity } from "../../../hub/common/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../../hub/common/findings/causes.ts";
 import { worstFirst } from "../../../hub/common/findings/site-state.ts";
+import { changeDetails, changeText } from "../../../hub/common/texts/change-text.ts";
 import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts/crash-text.ts";
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
 import { CONNECTION, flagText, headText, podText, STATE } from "../../../hub/common/texts/labels.ts";
@@ -34,13 +36,14 @@ import { toned } from "../../output/tone.ts";
 import { withHubOptions } from "../options.ts";
 
 const SHOWN_EVENTS = 10;
+const SHOWN_CHANGES = 10;
 /** This many objects of each bundle are shown. `-o json` shows all of them. */
 const SHOWN_OBJECTS = 10;
 /** This many Pods of each workload are shown. */
 const SHOWN_PODS = 3;
 const OBJECT_TONES = { healthy: "good", progressing: "moving", failed: "bad" } as const;
 /** The details are optional, because a hub of version 0.1.0 does not send them. */
-type Site = Omit<SiteRow, "bundles"> & Partial<Pick<SiteDetails, "record">> & { bundles: Bundle[] };
+type Site = Omit<SiteRow, "bundles"> & Partial<Pick<SiteDetails, "record" | "changes">> & { bundles: Bundle[] };
 type KubeObject = SiteObjectList["bundles"][number]["objects"][number];
 type Bundle = SiteRow["bundles"][number] &
   Partial<Pick<BundleDetails, "lastFailure" | "history" | "actions" | "actionsRefused">>;
@@ -48,7 +51,7 @@ type BundleDetails = SiteDetails["bundles"][number];
 
 export function siteShowCommand(context: CliContext): Command {
   const command = new Command("show")
-    .description("show what a site runs, what it should run and why it does not, and its last events")
+    .description("show what a site runs, what it should run and why it does not, and who has changed it")
     .argument("<site>");
   return withHubOptions(command).action(async (id: string, options: HubOptions & OutputOption) => {
     const hub = new HubClient(context, options);
@@ -67,9 +70,23 @@ export function siteShowCommand(context: CliContext): Command {
       context.print("", objects.missing === null ? heading : `no list of objects: ${objects.missing}`);
       context.printDetails(rows);
     }
+    if (site.changes?.length) {
+      context.print("", "history:");
+      context.printDetails(historyRows(site.changes, context.now));
+    }
     context.print("", last.length === 0 ? "no events" : "last events:");
     context.printDetails(last.map((event) => eventRow({ ...event, site: "" } satisfies EventView)));
   });
+}
+
+/** The newest change comes last, as in the list of events. */
+function historyRows(all: readonly SiteChangeView[], now: number): Cell[][] {
+  const changes = all.slice(0, SHOWN_CHANGES).toReversed();
+  const width = Math.max(...changes.map(({ at }) => formatTime(at, now).length));
+  return changes.map((each) => [
+    `${formatTime(each.at, now).padStart(width)}  ${changeText(each)}`,
+    changeDetails(each),
+  ]);
 }
 
 /** Throws `not-found` with a suggestion of the site that was probably meant. */

@@ -20,6 +20,7 @@ import { BUNDLE_FLAGS, IMAGE_STATES, REPORTED_STATES } from "../../../shared/mes
 import { scaledWorkload } from "../../../shared/messages/scaled-workloads.ts";
 import { reportedSuspension } from "../../../shared/messages/suspension.ts";
 import { RUN_PHASES, VERBS, type Verb } from "../../../shared/run-verbs.ts";
+import { changeOrigin } from "./change-origin.ts";
 import { commonTrait, crashesView, siteCrashes } from "./crashes.ts";
 import { dependencyView } from "./dependencies.ts";
 import { factsView } from "./facts.ts";
@@ -338,6 +339,8 @@ export const runView = z.object({
    * then the stable version, which may differ from the version in the rollout file.
    */
   recordsOnly: z.exactOptional(z.literal(true)),
+  /** Is set if `version` is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+  removes: z.exactOptional(z.literal(true)),
   startedAt: timestamp,
   phase: z.enum(RUN_PHASES),
   /** Says when the phase, or the current step of the phase, started. */
@@ -372,6 +375,11 @@ export const runView = z.object({
    * before 0.5.0.
    */
   health: z.exactOptional(healthCounts),
+  /**
+   * Groups the run's unhealthy sites by the bundle that is unhealthy there, or by null if the cause
+   * is another one, such as a node. It is left out for archived runs, and by hubs before 0.8.0.
+   */
+  unhealthy: z.exactOptional(z.array(z.object({ bundle: z.nullable(dnsLabel), sites: count, first: z.array(siteId) }))),
   /** Explains `because` in sentences: what has happened, and what the run is waiting for. */
   words: z.string(),
   /**
@@ -559,6 +567,8 @@ export const eventView = z.object({
    * it out.
    */
   who: z.optional(z.nullable(z.string())),
+  /** Says who asked for the update that a site begins with this event, if the hub knows that. */
+  origin: z.optional(changeOrigin),
 });
 
 /**

@@ -36,6 +36,7 @@ const runSummary = z.object({
     digest: true,
     back: true,
     recordsOnly: true,
+    removes: true,
     startedAt: true,
     phase: true,
     since: true,

@@ -18,7 +18,7 @@ export const outcome = z.enum(SITE_OUTCOMES);
 export type SiteNote =
   | "node-down" // the site is updating and waits for `node`, which is not ready
   | "suspended" // the site is `held` because the bundle is suspended
-  // the site is `notified` or `preparing`, and turns `offline` after `offlineAfter`
+  // the site has no connection; if it has not begun, it turns `offline` after `offlineAfter`
   | "disconnected"
   | "unhealthy"; // the site is `verifying` because its committed version has become unhealthy
 export const note = z.optional(z.string());

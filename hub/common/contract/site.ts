@@ -12,7 +12,8 @@ import {
 import { ERROR_CODES } from "../../../shared/errors.ts";
 import { SITE_VERBS } from "../../../shared/run-verbs.ts";
 import { USER_ROLES } from "../../../shared/user-roles.ts";
-import { bundleView, CONDITIONS, siteView } from "./fleet.ts";
+import { changeOrigin } from "./change-origin.ts";
+import { bundleView, CONDITIONS, eventView, siteView } from "./fleet.ts";
 
 /** These schemas describe lists of sites, and everything that the hub knows about one site. */
 
@@ -49,6 +50,34 @@ const pastVersion = z.object({
   from: timestamp,
   /** This is null for the site's last version. */
   until: z.nullable(timestamp),
+});
+
+const changedVersion = z.object({
+  /** This is null if the hub knows no version with this digest. */
+  version: z.nullable(version),
+  digest: shortDigest,
+  /** Is set if this is the removal of the bundle. */
+  removes: z.optional(z.literal(true)),
+});
+
+/** Describes one change of a bundle at a site, according to the site's events. */
+const siteChange = z.object({
+  /** Says when the change began, by the site's clock. */
+  at: timestamp,
+  bundle: dnsLabel,
+  /** This is null if the events show no earlier version. */
+  from: z.nullable(changedVersion),
+  to: changedVersion,
+  /** This is null if the hub does not know it, as for the events that a hub before 0.8.0 stored. */
+  origin: z.nullable(changeOrigin),
+  /**
+   * This is `updating`, `succeeded`, `failed`, `rolling-back`, `rolled-back`, or `replaced` if the
+   * next change began first. Newer hubs may add results.
+   */
+  result: z.string(),
+  rolledBackTo: z.optional(changedVersion),
+  /** Lists the bundle's events during the change, oldest first. Long lists are shortened. */
+  steps: z.array(eventView),
 });
 
 /** If the API server refused something, `message` quotes its error. */
@@ -120,6 +149,8 @@ export const siteDetails = z.extend(siteView, {
       diff: z.nullable(z.object({ rollout: dnsLabel, run: dnsLabel, hash: shortDigest })),
     }),
   ),
+  /** Lists the site's last 20 changes, newest first. Hubs before 0.8.0 leave it out. */
+  changes: z.optional(z.array(siteChange)),
   /**
    * Says when the site was connected in the last 30 days, oldest first. The list is empty before
    * the first connection.
@@ -198,6 +229,7 @@ export const siteObjectList = z.object({
 
 export type SiteObjectList = z.infer<typeof siteObjectList>;
 export type ActionView = z.infer<typeof actionView>;
+export type SiteChangeView = z.infer<typeof siteChange>;
 export type SiteRow = z.infer<typeof siteRow>;
 export type SiteList = z.infer<typeof siteList>;
 export type SiteDetails = z.infer<typeof siteDetails>;

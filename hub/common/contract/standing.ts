@@ -44,7 +44,13 @@ const rolloutWarning = z.object({
   sentences: z.exactOptional(z.array(sentenceView)),
 });
 
-const versionOfRun = z.object({ run: dnsLabel, version, values: variableValues });
+const versionOfRun = z.object({
+  run: dnsLabel,
+  version,
+  values: variableValues,
+  /** Is set if this is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+  removes: z.exactOptional(z.literal(true)),
+});
 
 export const standingView = z.object({
   /** This is the newest version that has completed in the rollout, and was not reverted there. */

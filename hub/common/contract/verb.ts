@@ -101,6 +101,8 @@ export const fleetVerbRequest = z.strictObject({
   until: z.optional(timestamp),
   /** `resume` cancels only the freezes that include this time. */
   freeze: z.optional(timestamp),
+  /** `resume` only lets windows open although the sites disagree with the hub's clock. */
+  trustHubClock: z.optional(z.literal(true)),
 });
 
 /** `from` is null if the site lacks the bundle, and equals `to` if only values change. */

@@ -1,8 +1,10 @@
 /** These causes are about the hub, or about the fleet as a whole. */
+
 import { listFirst } from "../../../shared/list-first.ts";
 import { dependencyText } from "../texts/dependency-text.ts";
 import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "../texts/freeze-text.ts";
-import { formatCount } from "../texts/labels.ts";
+import { formatCount, formatDuration } from "../texts/labels.ts";
+import { lostHistoryText } from "../texts/lost-history-text.ts";
 import { atTime, formatTime } from "../texts/time-text.ts";
 import { type FleetText, type Found, fleetRow } from "./cause.ts";
 
@@ -25,6 +27,40 @@ export const HUB_CAUSES = {
       lines: [words],
       next: RESTORED_ADVICE,
       steps: [{ kind: "resume-fleet" }],
+    }),
+  }),
+  "database-gone": fleetRow({
+    severity: "critical",
+    label: "database file is gone",
+    alert: { title: "The hub's database file is gone", afterMinutes: 0 },
+    text: () => ({
+      title: "The hub's database file is gone",
+      lines: ["hub.db was deleted or replaced while the hub has it open. The hub loses its data when it stops."],
+      next: "If the file was moved, move it back. Otherwise note all pauses, reverts and holds, stop the hub, and run `skerry-hub restore FILE` with the newest backup.",
+    }),
+  }),
+  "hub-clock": fleetRow<{ aheadSeconds: number; sites: number; of: number }>({
+    severity: "critical",
+    label: "wrong clock of the hub",
+    alert: { title: "The hub's clock seems to be wrong", afterMinutes: 5 },
+    text: ({ facts: { aheadSeconds, sites, of } }) => ({
+      title: "The hub's clock seems to be wrong",
+      lines: [
+        `It is ${formatDuration(Math.abs(aheadSeconds))} ${aheadSeconds > 0 ? "ahead of" : "behind"} ${sites} of the ${of} online sites, so no window opens. Reverts and emergency runs go on.`,
+      ],
+      next: "Correct the hub's clock. If the sites are wrong instead, run `skerry fleet resume --trust-hub-clock --reason TEXT`.",
+    }),
+  }),
+  /** The part is the branch. */
+  "history-lost": fleetRow<{ lacks: string }>({
+    severity: "warning",
+    label: "repository has lost history",
+    alert: { title: "The fleet repository has lost history", afterMinutes: 0 },
+    text: ({ part = "", facts: { lacks } }) => ({
+      title: "The fleet repository has lost history",
+      because: `because ${lostHistoryText({ branch: part, lacks })}`,
+      lines: part === "main" ? ["The hub follows the rollout files as they are now, so sites may go back."] : [],
+      next: "Find out who force-pushed or restored the repository, and push what is missing from a clone that has it.",
     }),
   }),
   "fleet-paused": fleetRow<{ isFrozen: boolean; until: string | null }>({

@@ -28,7 +28,8 @@ function runRow(
   };
 }
 
-function subjectOf({ bundle, version, recordsOnly }: RunView): string {
+function subjectOf({ bundle, version, recordsOnly, removes }: RunView): string {
+  if (removes) return `The removal of ${bundle}`;
   return recordsOnly ? `The run with new site records for ${bundle}` : `${bundle} ${version}`;
 }
 

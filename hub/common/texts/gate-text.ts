@@ -1,3 +1,4 @@
+import { formatExactDuration } from "../../../shared/format-duration.ts";
 import type { RunView, WaveView } from "../contract/fleet.ts";
 import { formatCount, formatDuration } from "./labels.ts";
 
@@ -38,7 +39,7 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
           : `That is enough: ${needed} are needed.`,
         ...(because.kind === "soaking"
           ? [
-              `The newest of them has been healthy for ${formatDuration(because.shortestSeconds)}; after ${formatDuration(because.soakSeconds)}, ${then}.`,
+              `The newest of them has been healthy for ${formatDuration(because.shortestSeconds)}; after ${formatExactDuration(because.soakSeconds)}, ${then}.`,
             ]
           : []),
         ...notCounted(because),
@@ -78,6 +79,13 @@ export function waveState({ phase }: Pick<RunView, "phase">, { state }: Pick<Wav
   if (phase === "paused") return state === "open" ? "paused" : state;
   if (!["reverting", "reverted", "aborted", "superseded"].includes(phase)) return state;
   return state === "open" ? "stopped" : "not started";
+}
+
+const STEPS = { opening: "is being updated", soaking: "soaks", gating: "waits at its gate" } as const;
+
+/** Continues the name of the run's phase, as in `rolling: wave canary soaks`. */
+export function stepText({ step, wave }: Pick<RunView, "step" | "wave">): string {
+  return step === null ? "" : `: wave ${wave} ${STEPS[step]}`;
 }
 
 export function nextWave({ waves }: Pick<RunView, "waves">, name: string | null): string | null {

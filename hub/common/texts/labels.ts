@@ -15,6 +15,7 @@ import type {
 import type { RunSummary } from "../contract/rollout.ts";
 import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
+import { originText } from "./change-text.ts";
 import { verdictOf } from "./verdict.ts";
 
 type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
@@ -156,8 +157,22 @@ export function hasFailed(run: Pick<RunView, "because" | "verdict">): boolean {
 }
 
 /** Names what a run brings to its sites. */
-export function runVersion({ version, recordsOnly }: Pick<RunView, "version" | "recordsOnly">): string {
-  return recordsOnly ? "new site records" : version;
+export function runVersion({
+  version,
+  recordsOnly,
+  removes,
+}: Pick<RunView, "version" | "recordsOnly" | "removes">): string {
+  return recordsOnly ? "new site records" : removes ? "removal" : version;
+}
+
+/** For example: `pos 1.2.0` or `the removal of pos`. */
+export function releaseName(target: { bundle: string; version: string; removes?: true | undefined }): string {
+  return target.removes ? `the removal of ${target.bundle}` : `${target.bundle} ${target.version}`;
+}
+
+/** Names a version in a sentence. A removal has a number too, but people think of no version. */
+export function targetName({ version, removes }: { version: string; removes?: true | undefined }): string {
+  return removes ? "the removal" : version;
 }
 
 /** For example: `stable 1.2.0, candidate 1.3.0, 2 sites behind`. It is null for older hubs. */
@@ -166,9 +181,9 @@ export function standingText({ stable, candidate, isStopped, behind = 0 }: Rollo
   const hasOtherValues =
     candidate?.version === stable?.version && JSON.stringify(candidate?.values) !== JSON.stringify(stable?.values);
   return [
-    stable === null ? "no stable version" : `stable ${stable.version}`,
+    stable === null ? "no stable version" : stable.removes ? "removed" : `stable ${stable.version}`,
     candidate
-      ? `candidate ${candidate.version}${hasOtherValues ? " with other values" : ""}${isStopped ? " (stopped)" : ""}`
+      ? `${candidate.removes ? "being removed" : `candidate ${candidate.version}`}${hasOtherValues ? " with other values" : ""}${isStopped ? " (stopped)" : ""}`
       : "no candidate",
     ...(behind === 0 ? [] : [`${formatCount(behind, "site")} behind`]),
   ].join(", ");
@@ -284,7 +299,9 @@ export function formatCount(count: number, noun: string): string {
 }
 
 /** Returns the message of an event without its error code, because the code is shown separately. */
-export function eventText({ kind, code, words }: Pick<EventView, "kind" | "code" | "words">): string | null {
+export function eventText(event: Pick<EventView, "kind" | "code" | "words" | "origin">): string | null {
+  const { kind, code, words, origin } = event;
+  if (origin !== undefined) return originText(origin);
   // Agents send only the number of the assignment, which means nothing to a reader.
   if (kind === "assigned") return "received new instructions from the hub";
   return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);

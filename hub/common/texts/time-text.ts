@@ -30,6 +30,11 @@ export function atTime(at: string, now: ReaderNow): string {
   return day === null ? `at ${time}` : `${day.isDate ? "on " : ""}${day.text} at ${time}`;
 }
 
+/** For a log, whose lines are compared and searched: `2026-12-30 21:31:05`. */
+export function formatLogTime(at: string): string {
+  return wallClock(Date.parse(at)).toISOString().slice(0, 19).replace("T", " ");
+}
+
 /** For example: `8 min of 2 h`. The first duration is rounded down, and the second is exact. */
 export function formatProgress(seconds: number, of: number): string {
   return `${formatDuration(seconds)} of ${formatExactDuration(of)}`;

@@ -94,7 +94,7 @@ export function authorize(caller: SignedInCaller, verb: Permission, statedName: 
     }
     if (statedName !== undefined) return `${statedName}${UNPROVEN_SUFFIX}`;
     return problemResponse("bad-request", "the hub's shared token does not say who you are", {
-      fix: 'add {"who": "your name"}',
+      fix: 'give `skerry` the option --who NAME, or send {"who": "your name"} to the API',
     });
   }
   const { name } = caller;

@@ -20,6 +20,8 @@ const LIST = {
     site: z.optional(z.union([siteId, z.literal("")], "must be a site id, or empty for the hub itself")),
     /** Selects only the events that the hub has stored since this time. */
     since: z.optional(timestamp),
+    /** Selects only the events that the hub has stored before this time. */
+    until: z.optional(timestamp),
     /** Selects only the events that this person caused. */
     who: z.optional(z.string().check(z.minLength(1), z.maxLength(200))),
     /** This is `next` from the previous page. */
@@ -41,14 +43,15 @@ export function addEventRoutes(app: Hono): void {
 
 type EventQuery = z.output<typeof LIST.query>;
 
-/** Keeps reading until the page is full, because few of the events may belong to the person. */
+/** Keeps reading until the page is full, because few of the events may match. */
 async function findEvents(
   hub: Pick<HubPort, "events">,
   // Only the hub's own events name a person, so a search by person skips the sites' many events.
-  { who, site = who === undefined ? undefined : "", since, before, limit }: EventQuery,
+  { who, site = who === undefined ? undefined : "", since, until, before, limit }: EventQuery,
 ): Promise<{ events: StoredEvent[]; next: number | null }> {
   const start = since === undefined ? 0 : Date.parse(since);
-  const size = who === undefined ? limit : EVENTS_PER_READ;
+  const end = until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
+  const size = who === undefined && until === undefined ? limit : EVENTS_PER_READ;
   const events: StoredEvent[] = [];
   for (let last = before; ; ) {
     const rows = await hub.events({
@@ -57,7 +60,7 @@ async function findEvents(
       ...(last !== undefined && { before: last }),
     });
     const recent = rows.filter(({ at }) => at >= start);
-    events.push(...recent.filter(({ event }) => who === undefined || event.who === who));
+    events.push(...recent.filter(({ at, event }) => at < end && (who === undefined || event.who === who)));
     if (events.length >= limit) {
       const page = events.slice(0, limit);
       const isLast = events.length === limit && recent.length < size;

@@ -22,16 +22,19 @@ export async function handleFleetVerb(context: Context, { log }: Pick<ApiOptions
     });
   }
   const body = parseJsonBody(await context.req.text(), SEND_VERB);
-  const { reason, who: statedName, ...times } = validate(fleetVerbRequest, body, "request");
+  const { reason, who: statedName, trustHubClock, ...times } = validate(fleetVerbRequest, body, "request");
   const wrong = Object.keys(times).find((key) => (key === "freeze") !== (verb === "resume"));
   if (wrong !== undefined)
     return problemResponse("bad-request", `${verb} does not take \`${wrong}\``, { fix: "remove it" });
+  if (trustHubClock && (verb !== "resume" || times.freeze !== undefined))
+    return problemResponse("bad-request", "only `resume` without `freeze` takes `trustHubClock`", { fix: "remove it" });
   const who = authorize(caller, verb, statedName);
   if (who instanceof Response) return who;
   try {
     const { hub } = seenBy(context);
     const dates = Object.fromEntries(Object.entries(times).map(([key, time = ""]) => [key, Date.parse(time)]));
-    const { cancelled, ...result } = await hub.actOnFleet({ verb, who, reason, ...dates, origin: originOf(context) });
+    const command = { verb, who, reason, ...dates, ...(trustHubClock && { trustsHubClock: trustHubClock }) };
+    const { cancelled, ...result } = await hub.actOnFleet({ ...command, origin: originOf(context) });
     log.info({ verb, who, reason, ...times }, `${verb} of the fleet by ${who}: ${reason}`);
     const after = hub.read();
     const answer: FleetVerbAnswer = {

@@ -20,6 +20,8 @@ export interface HubFacts {
   /** After a restore, this says why nothing starts until a person resumes. Otherwise it is null. */
   restored: string | null;
   fleetPauses: readonly PauseEntry[];
+  /** No window is open while the hub suspects its own clock. */
+  suspectsClock?: boolean;
   files: ReadonlyMap<string, SeenRollout>;
   /** Maps short digests to the versions in the fleet repository. These targets have no values. */
   published: ReadonlyMap<string, Target>;
@@ -90,7 +92,7 @@ export function bundleFacts(
       blockers: isServing ? blockers(run, facts) : [],
       windows: windowsAt(
         isServing ? rulesOf(run).windows : undefined,
-        now,
+        hub.suspectsClock ? null : now,
         (last?.run.lateSites.rules ?? null) === run.lateSites.rules ? (last?.windows ?? null) : null,
       ),
     };
@@ -111,7 +113,14 @@ export function bundleFacts(
     runs: new Map(all.map((each) => [each.run.id, each])),
     current: current.toSorted(byPrecedence),
     now,
-    fingerprint: JSON.stringify([historyKey, stages, hub.term, hub.restored, hub.fleetPauses.length]),
+    fingerprint: JSON.stringify([
+      historyKey,
+      stages,
+      hub.term,
+      hub.restored,
+      hub.fleetPauses.length,
+      hub.suspectsClock,
+    ]),
     historyKey,
   };
 }

@@ -29,18 +29,19 @@ export function changeOnWholeMinutes(windows: NonNullable<Rollout["windows"]>): 
   return windows.every((window) => durationMs(window.for) % MINUTE_MS === 0);
 }
 
-/** The results of `last` are reused within the same minute. */
-export function windowsAt(windows: Rollout["windows"], now: number, last: WindowStates | null): WindowStates {
+/** The results of `last` are reused within the same minute. Without a time, no window is open. */
+export function windowsAt(windows: Rollout["windows"], now: number | null, last: WindowStates | null): WindowStates {
   const parsed = (windows ?? []).map(({ cron, zone, for: length }) => ({
     cron: validCron(cron),
     zone,
     lengthMs: durationMs(length),
   }));
-  const minute = changeOnWholeMinutes(windows ?? []) ? Math.floor(now / MINUTE_MS) : null;
+  const minute = now !== null && changeOnWholeMinutes(windows ?? []) ? Math.floor(now / MINUTE_MS) : null;
   // Results are cached by time zone, because thousands of sites share a few zones.
   const byZone = new Map(minute !== null && last?.minute === minute ? last.byZone : []);
   const closesAt = (labels: Labels) => {
     if (parsed.length === 0) return Number.POSITIVE_INFINITY;
+    if (now === null) return null;
     const label = labels[ZONE_LABEL] ?? "";
     const known = byZone.get(label);
     if (known !== undefined) return known;

@@ -1,6 +1,7 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { PauseReason } from "../../common/contract/run-status.ts";
+import { targetName } from "../../common/texts/labels.ts";
 import { hasEnded, openWave, type Phase, type Run } from "../model/run.ts";
 import { describePause, pauseDetails } from "./pause-text.ts";
 import { releasedReason } from "./released-names.ts";
@@ -30,7 +31,7 @@ export function noticesOf(before: Run, after: Run): RunNotice[] {
     if (failure === undefined || isRolledBack) continue;
     if (index < before.sites.size && before.sites.at(index).outcome === outcome) continue;
     const excuse = isExcusable ? ", but the same workload was unhealthy before the update" : "";
-    const message = `${after.id}: ${after.target.version} ${failure}${excuse}`;
+    const message = `${after.id}: ${targetName(after.target)} ${failure}${excuse}`;
     failures.push({ message, site: after.sites.idAt(index), code });
   }
   const news = describeChange(before, after);
@@ -65,11 +66,14 @@ function describeChange(before: Run, after: Run): string | null {
     case "planned":
       return null;
     case "preparing":
-      return before.stage.kind === "planned" ? `${id}: sites prepare ${target.version}` : null;
+      return before.stage.kind === "planned" ? `${id}: sites prepare ${targetName(target)}` : null;
     case "rolling":
       return was === wave ? null : `${id}: wave ${plan.waves[phase.wave]?.name} opened`;
     case "paused":
-      return withDetails(`${id} paused ${describePause(phase.because, target)}`, phase.because);
+      return withDetails(
+        `${id} paused ${describePause(phase.because, { version: targetName(target) })}`,
+        phase.because,
+      );
     case "reverting":
       return revert === undefined ? null : `${id} ${describeRollback(revert, after)}`;
     case "reverted":

@@ -2,6 +2,7 @@ import { downloadsImages, UNAPPROVED } from "../../../shared/documents/rollout.t
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
+import { formatProgress } from "../../common/texts/time-text.ts";
 import { type Revert, type Run } from "../model/run.ts";
 import { NO_PODS } from "../model/site-progress.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
@@ -17,8 +18,10 @@ export interface StatusDetails {
   rolledBackTo?: readonly string[];
   /** Is true if a revert covers sites that may never have applied the version. */
   hasUnchangedSites?: boolean;
-  /** Lists the updated sites that are unhealthy because of another bundle or their machine. */
-  unhealthy?: readonly string[];
+  /** Is true if the run removes its bundle. */
+  removes?: boolean;
+  /** Is true if an updated site is unhealthy because of another bundle or its machine. */
+  hasOtherTrouble?: boolean;
 }
 type Details = Required<StatusDetails>;
 
@@ -36,7 +39,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   ],
   moving: (status, details) => (status.broken ? brokenWave(status, details) : openWave(status, details)),
   soaking: (status, details) => [
-    `Wave "${status.wave}" has soaked for ${ofDuration(status.shortestSeconds, status.soakSeconds)}`,
+    `Wave "${status.wave}" has soaked for ${formatProgress(status.shortestSeconds, status.soakSeconds)}`,
     ...waveProgress(status, "", details),
   ],
   quorum: ({ wave, counted, of, needed, returning, partial, ...sites }) => {
@@ -62,7 +65,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   after: ({ rollout, forSeconds, soakSeconds }) => [
     forSeconds === null
       ? `The run waits for rollout ${rollout} to complete with this version`
-      : `The run waits for rollout ${rollout}, which has soaked for ${ofDuration(forSeconds, soakSeconds)}`,
+      : `The run waits for rollout ${rollout}, which has soaked for ${formatProgress(forSeconds, soakSeconds)}`,
   ],
   queued: ({ run, rollout, site, sites, partial }) => [
     partial
@@ -79,12 +82,11 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   ],
   reverting: (status, details) => rollback("Reverting", status, details),
   reverted: (status, details) => rollback("Reverted", status, details),
-  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, partial }, { version, unhealthy }) => [
-    `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of, unhealthy)}`,
-    unhealthyAnyway(unhealthy),
-    waitingFor(without(behind, excused)),
+  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, partial }, details) => [
+    `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of, details)}`,
+    ...sitesBehind(without(behind, excused), fleetPaused || stopped ? null : details.version),
     fleetPaused && "The fleet is paused",
-    stopped && `The version is stopped ${describePause(stopped, { version, partial })}`,
+    stopped && `The version is stopped ${describePause(stopped, { version: details.version, partial })}`,
     keepingIt(keeping),
     partial && ONLY_OWN,
   ],
@@ -111,7 +113,8 @@ export function statusSentences(status: RunStatus, details: StatusDetails): Sent
     version: "the version",
     rolledBackTo: [],
     hasUnchangedSites: false,
-    unhealthy: [],
+    removes: false,
+    hasOtherTrouble: false,
     ...details,
   });
 }
@@ -144,12 +147,11 @@ function brokenWave(status: StatusOf<"moving">, { version }: Details): Sentence[
   ];
 }
 
-function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string, { unhealthy }: Details): Sentence[] {
+function waveProgress(status: StatusOf<"moving" | "soaking">, needs: string, details: Details): Sentence[] {
   const { kind, wave, healthy, of, partial } = status;
   const where = partial ? "In your part of the fleet, " : kind === "moving" ? `${inWave(wave)}, ` : "";
   return [
-    of > 0 && `${where}${updated(healthy, of, unhealthy)}${partial ? "" : needs}`,
-    unhealthyAnyway(unhealthy),
+    of > 0 && `${where}${updated(healthy, of, details)}${partial ? "" : needs}`,
     waitingFor(status.waitingFor),
     ...notCounted(status),
   ];
@@ -172,7 +174,7 @@ function rollback(
     `${phase} ${describeRevert(why, { version, partial })}`,
     ...pauseDetails(why),
     of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${result}`,
-    waitingFor(behind),
+    status.kind === "reverting" ? waitingFor(behind) : sitesAre(behind, withOutcome, "still to roll back"),
     aboutSites(left, (names) => `${names} cannot roll back`),
     keepingIt(keeping),
     jobs.length > 0 && `A rollback does not undo ${jobNames(jobs)}`,
@@ -195,7 +197,7 @@ export function describeRollback({ covers, because, jobs }: Revert, run: Pick<Ru
     rollbackTo === null ? [`${site} (${why})`] : [],
   );
   const staying = left.length === 0 ? "" : `; ${firstOf(left)} cannot roll back`;
-  return `is reverted at ${sites} ${describeRevert(because)}${staying}${describeJobs(jobs)}`;
+  return `is being reverted at ${sites} ${describeRevert(because)}${staying}${describeJobs(jobs)}`;
 }
 
 /** Returns a clause to append to the text of an event, or nothing if no Job has run. */
@@ -207,12 +209,36 @@ function jobNames(jobs: readonly FinishedJob[]): string {
   return firstOf(jobs.map(({ job, sites }) => `Job ${job}${sites === 1 ? "" : ` (${sites} sites)`}`));
 }
 
-function updated(healthy: number, of: number, unhealthy: readonly string[]): string {
-  return `${sitesOf(healthy, of)} ${isOrAre(healthy)} updated${unhealthy.length === 0 ? " and healthy" : ""}`;
+function updated(healthy: number, of: number, { removes, hasOtherTrouble }: Details): string {
+  const sites = sitesOf(healthy, of);
+  return removes
+    ? `${sites} ${healthy === 1 ? "has" : "have"} removed the bundle`
+    : `${sites} ${isOrAre(healthy)} updated${hasOtherTrouble ? "" : " and healthy"}`;
 }
 
-function unhealthyAnyway(sites: readonly string[]): Sentence {
-  return aboutSites(sites, (names) => `${names} ${isOrAre(sites.length)} unhealthy for a reason outside this bundle`);
+/** A completed run waits for nothing, so these sentences only say where its other sites stand. */
+function sitesBehind(sites: SiteSample, promise: string | null): Sentence[] {
+  const all = (is: (site: Failure) => boolean) => sites.first.length > 0 && sites.first.every(is);
+  const isOne = sites.count === 1;
+  const isKnown = sites.count === sites.first.length;
+  if (isKnown && all(({ outcome, note }) => outcome === "offline" || note === "disconnected")) {
+    const later =
+      promise === null || sites.first.some(hasBegun)
+        ? ""
+        : `, and ${isOne ? "gets" : "get"} ${promise} when ${isOne ? "it connects" : "they connect"}`;
+    return [sitesAre(sites, ({ site }) => site, `offline${later}`)];
+  }
+  const isBroken = ({ note }: Failure) => note === "unhealthy";
+  const broken = sites.first.filter(isBroken);
+  const others = { count: sites.count - broken.length, first: sites.first.filter((site) => !isBroken(site)) };
+  if (others.count > 0 && others.first.length === 0) return [sitesAre(sites, withOutcome, "unhealthy or behind")];
+  return [
+    aboutSites(
+      broken.map(({ site }) => site),
+      (names) => `${names} ${broken.length === 1 ? "has" : "have"} become unhealthy since the update`,
+    ),
+    sitesAre(others, withOutcome, "behind"),
+  ];
 }
 
 function inWave(wave: string | null): string {
@@ -279,19 +305,18 @@ function withWait({ site, code }: Failure): string {
   return code === null ? site : `${site} (waiting for ${AWAITED[code] ?? "another bundle"})`;
 }
 
+function hasBegun({ outcome }: Failure): boolean {
+  return outcome === "applying" || outcome === "verifying";
+}
+
 function withOutcome(progress: Failure): string {
   const { site, note, node, outcome } = progress;
   if (note === "node-down") return `${site} (its node ${node} is not ready)`;
-  if (note === "disconnected") return `${site} (not connected, soon counted as offline)`;
+  if (note === "disconnected") return `${site} (not connected${hasBegun(progress) ? "" : ", soon counted as offline"})`;
+  if (outcome === "timedOut") return `${site} (timed out)`;
   return `${site} (${note ?? (downloadsImages(progress) ? "downloading images" : outcome)})`;
 }
 
 function firstOf(items: readonly string[], count: number = items.length): string {
   return listFirst(items, MAX_NAMES, count);
-}
-
-/** Formats both times in the unit that suits `of`, rounded down, as in `6 of 10 s`. */
-function ofDuration(seconds: number, of: number): string {
-  const [unit, size] = of < 120 ? ["s", 1] : of < 7200 ? ["min", 60] : ["h", 3600];
-  return `${Math.floor(seconds / size)} of ${Math.floor((of / size) * 10) / 10} ${unit}`;
 }

@@ -1,4 +1,5 @@
 import type { FleetView, RolloutView, RunView } from "../../common/contract/fleet.ts";
+import { stepText } from "../../common/texts/gate-text.ts";
 import { failedFirst, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
 import { TimeAgo } from "./clock.tsx";
@@ -48,7 +49,7 @@ export function RunList({ fleet, told = [], isHeading = true }: Props) {
         >
           <div class="run-head">
             <RunTitle run={run} />
-            <Badge sign={phaseLabel(run)} detail={run.step === null ? "" : `: ${run.step}`} />
+            <Badge sign={phaseLabel(run)} detail={stepText(run)} />
             <span class="quiet">
               <TimeAgo at={run.since} />
             </span>

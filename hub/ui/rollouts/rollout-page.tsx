@@ -3,18 +3,20 @@ import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
 import { behindGroups } from "../../common/texts/behind-groups.ts";
 import { crashDetails } from "../../common/texts/crash-items.ts";
-import { gateSentences } from "../../common/texts/gate-text.ts";
+import { forecastSentence } from "../../common/texts/forecast-text.ts";
+import { gateSentences, stepText } from "../../common/texts/gate-text.ts";
 import { formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { bundleHref, rolloutHref, sitesHref } from "../../common/texts/links.ts";
+import { otherTrouble, runHeadline } from "../../common/texts/run-headline.ts";
 import { BehindList } from "../parts/behind.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
-import { Badge } from "../parts/icon.tsx";
+import { Badge, Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { withButtonNames } from "../parts/page-words.ts";
 import { fileOfNewest } from "../parts/run-list.tsx";
 import { Loading, Notice, Refused } from "../parts/states.tsx";
-import { HealthLine, Standing, WithCode } from "../parts/summary.tsx";
+import { Standing, WithCode } from "../parts/summary.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { WaveTrack } from "../parts/wave-track.tsx";
 import { useHub } from "../state/hub-answer.ts";
@@ -51,6 +53,7 @@ export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: strin
 function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
   const file = fileOfNewest(run, fleet);
   const buttons = buttonNames({ run, file });
+  const [times, remark] = [forecastSentence(run, Date.parse(fleet.now)), otherTrouble(run)];
   const sites = run.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
   const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
   const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
@@ -65,7 +68,7 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
           </>
         }
       >
-        <Badge sign={phaseLabel(run)} detail={run.step === null ? "" : `: ${run.step}`} />
+        <Badge sign={phaseLabel(run)} detail={stepText(run)} />
         <p class="facts">
           {run.back && "Return to an earlier version. "}
           {formatCount(sites, "site")} in {formatCount(run.waves.length, "wave")}, started{" "}
@@ -80,11 +83,12 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
         <Origin run={run} bundle={bundle} rollout={rollout} />
         <Standing file={file} />
       </PageTitle>
-      {run.health && <HealthLine health={run.health} crashes={run.crashes} />}
+      <Headline run={run} />
       <div class="because">
         <WithCode text={withButtonNames(run.words, buttons)} />
         <Reasons reasons={run.reasons} />
       </div>
+      {times !== null && <p class="forecast">{times}</p>}
       {run.crashes?.map((each) => (
         <p
           key={`${each.digest} ${each.values}`}
@@ -114,6 +118,7 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
           <WithCode text={withButtonNames(`${message} ${next}`, buttons)} />
         </Notice>
       ))}
+      {remark !== null && <p class="quiet in-common">{remark}</p>}
       <RunButtons run={run} file={file} />
       {file && <SitesBehind sites={fleet.sites} rollout={run.rollout} buttons={buttons} />}
       {run.recordsOnly !== true && <Changes key={run.id} run={run} />}
@@ -139,6 +144,18 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
         )}
       </div>
     </div>
+  );
+}
+
+function Headline({ run }: { run: RunView }) {
+  const headline = runHeadline(run);
+  if (headline === null) return null;
+  const { text, tone } = headline;
+  return (
+    <p class={`health tone-${tone}`}>
+      <Icon name={tone === "good" ? "check" : tone === "none" ? "ring" : "bang"} />
+      {text}
+    </p>
   );
 }
 

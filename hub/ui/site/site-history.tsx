@@ -1,7 +1,10 @@
 import type { SiteDetails } from "../../common/contract/site.ts";
+import { changeDetails, changeText } from "../../common/texts/change-text.ts";
 import { CODE_TEXT } from "../../common/texts/code-text.ts";
 import { formatDuration } from "../../common/texts/labels.ts";
-import { TimeAgo } from "../parts/clock.tsx";
+import { Time, TimeAgo } from "../parts/clock.tsx";
+import { EventList } from "../parts/event-list.tsx";
+import { Fold } from "../parts/fold.tsx";
 
 type Bundle = SiteDetails["bundles"][number];
 
@@ -28,6 +31,34 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
           );
         })}
     </ol>
+  );
+}
+
+/** Shows who changed which bundle, newest first. The events of each change are behind a fold. */
+export function SiteChanges({ changes = [] }: Pick<SiteDetails, "changes">) {
+  if (changes.length === 0) return null;
+  return (
+    <section aria-labelledby="changes">
+      <h2 id="changes">History</h2>
+      <ol class="site-changes">
+        {changes.map((change) => {
+          const name = `change-${change.steps[0]?.row}`;
+          const summary = (
+            <>
+              <Time at={change.at} /> <b>{changeText(change).replace("->", "→")}</b>{" "}
+              <span>{changeDetails(change)}</span>
+            </>
+          );
+          return (
+            <li key={name}>
+              <Fold name={name} summary={summary}>
+                <EventList events={change.steps} ofSite />
+              </Fold>
+            </li>
+          );
+        })}
+      </ol>
+    </section>
   );
 }
 

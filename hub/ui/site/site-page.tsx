@@ -20,6 +20,7 @@ import { fleetView, siteById } from "../state/hub-stream.ts";
 import { isLimitedFor } from "../state/person.ts";
 import { ConnectionStrip } from "./connection-strip.tsx";
 import { SiteBundle } from "./site-bundle.tsx";
+import { SiteChanges } from "./site-history.tsx";
 import { SiteMachines } from "./site-machines.tsx";
 import { SiteNetwork } from "./site-network.tsx";
 
@@ -68,6 +69,7 @@ export function SitePage({ id }: { id: string }) {
           />
         ))}
       </section>
+      <SiteChanges changes={details?.changes} />
       <KeptList texts={(site.kept ?? []).map(keptText)} />
       {site.facts !== undefined && <SiteMachines facts={site.facts} />}
       <SiteNetwork site={site} />

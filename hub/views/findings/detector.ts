@@ -21,6 +21,8 @@ export interface FleetContext {
   rollbacks: readonly Run[];
   lagging: readonly LaggingRollout[];
   connected: Snapshot["connected"];
+  /** While the hub suspects its own clock, it cannot judge the clocks of sites. */
+  suspectsClock: boolean;
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
   /**
@@ -56,6 +58,7 @@ export function fleetContext(snapshot: Snapshot): FleetContext {
     rollbacks: runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined),
     lagging: laggingRollouts(snapshot),
     connected,
+    suspectsClock: snapshot.wrongClock !== undefined,
     versions: knownVersions(snapshot),
     explanations: explanationsOf(snapshot),
   };

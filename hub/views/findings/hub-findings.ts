@@ -12,6 +12,19 @@ import type { Snapshot } from "../snapshot.ts";
 /** These detectors read facts that only the hub has. */
 const DETECTORS: readonly ((snapshot: Snapshot) => readonly Finding[])[] = [
   ({ upkeep, now }) => (upkeep === undefined ? [] : upkeepFindings(upkeep, now)),
+  ({ isDatabaseGone }) => (isDatabaseGone ? [{ cause: "database-gone" }] : []),
+  ({ wrongClock }) => {
+    if (wrongClock === undefined) return [];
+    const { aheadMs, sites, of } = wrongClock;
+    return [{ cause: "hub-clock", facts: { aheadSeconds: Math.round(aheadMs / 60_000) * 60, sites, of } }];
+  },
+  ({ lostHistory = [] }) =>
+    lostHistory.map(({ branch, lacks, at }) => ({
+      cause: "history-lost",
+      part: branch,
+      since: formatTimestamp(at),
+      facts: { lacks },
+    })),
 ];
 
 /** `rollouts` are the views of the snapshot's rollouts. */

@@ -46,8 +46,8 @@ function fullDisk({ member }: SiteFacts): readonly Finding[] {
   return disks.length === 0 ? NOTHING : [{ cause: "disk", facts: { disks } }];
 }
 
-function wrongClock({ member: { site } }: SiteFacts): readonly Finding[] {
-  const seconds = site.report?.body.facts === undefined ? 0 : clockError(site.report);
+function wrongClock({ member: { site }, context }: SiteFacts): readonly Finding[] {
+  const seconds = site.report?.body.facts === undefined || context.suspectsClock ? 0 : clockError(site.report);
   return Math.abs(seconds) < WRONG_CLOCK_SECONDS ? NOTHING : [{ cause: "clock", facts: { seconds } }];
 }
 

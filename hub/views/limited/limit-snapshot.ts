@@ -37,6 +37,9 @@ export function limitSnapshot(
     ...snapshot,
     upkeep: undefined,
     dependencies: (snapshot.dependencies ?? []).map(limitDependency),
+    lostHistory: (snapshot.lostHistory ?? []).filter(
+      ({ branch }) => !branch.startsWith("bundles/") || isVisibleBundle(branch.slice("bundles/".length)),
+    ),
     members: snapshot.members.flatMap((member) => limited(member) ?? []),
     runs: snapshot.runs.flatMap((run) => limitRun(run, limits) ?? []),
     // The summary of an archived run counts all its sites, so it needs a role for all sites.

@@ -235,6 +235,15 @@ describe("an entry", () => {
     expect(lab.verdicts()).toEqual([]);
   });
 
+  test("does not take the removal of the bundle for a fix", async () => {
+    const lab = await crashingFleet();
+    lab.publish(7, undefined, { remove: true, files: [] });
+    await lab.release("1.6.0");
+    await lab.hours(1);
+    expect(lab.sitesWith("1.6.0")).toEqual(ALL);
+    expect(lab.listed()).toEqual([]);
+  });
+
   test("passes through fixes that fix nothing, and pauses their runs", async () => {
     const lab = await crashingFleet();
     for (const [version, run] of [

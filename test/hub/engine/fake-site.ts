@@ -71,6 +71,8 @@ export class FakeSite {
   images: BundleImageState[] = [];
   /** Returns the crash counts for an item of a report. By default, the site does not count. */
   crashesOf: (item: ReportItem) => ReportItem["crashes"] = () => undefined;
+  /** The time in its reports is ahead of the hub's clock by this much. */
+  clockAheadMs = 0;
   /** It neither receives nor sends anything. */
   dark = false;
   /** Each version that the site installs has this floor. */
@@ -158,7 +160,7 @@ export class FakeSite {
       ...this.holds,
       head: null,
       staleSince: null,
-      now,
+      now: now + this.clockAheadMs,
       synced: true,
       holdReason: null,
       suspended: this.suspended,

@@ -216,9 +216,11 @@ test("after each start, new runs wait until the sites are back, or for a minute"
   await silence(30);
   expect(lab.run("pos-3").run.phase.kind).toBe("planned");
   await lab.site("s-1").hello();
+  await lab.site("s-1").report();
+  await lab.site("s-2").hello();
   await silence(10);
   expect(lab.run("pos-3").run.phase.kind).toBe("planned");
-  await lab.site("s-2").hello();
+  await lab.site("s-2").report();
   await silence(2);
   expect(lab.run("pos-3").run.phase.kind).toBe("rolling");
   await lab.kill();

@@ -1,66 +1,101 @@
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { wrongClockOf } from "../../../hub/fleet/wrong-clock.ts";
+import { operator } from "../../cli/daily-fleet.ts";
+import { BY_ADA, ShopLab } from "../views/shop-lab.ts";
 
-const YEAR_MS = 365 * 86_400_000;
-const BY = { who: "ada", reason: "test" };
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+/** The lab's day begins at 08:00 UTC, so this window opens seven hours later. */
+const AT_NIGHT = { windows: [{ cron: "0 15 * * *", for: "4h", zone: "UTC" }] };
 
-let lab: HubLab;
-beforeEach(async () => {
-  lab = await hubWithTwoSites();
-  await lab.pass(2);
-  lab.clock.step(YEAR_MS);
+const times = (count: number, minutes: number) => Array.from({ length: count }, () => minutes);
+
+test.each([
+  ["three sites that agree", [480, 481, 478], true],
+  ["a clock that is behind", times(3, -16), true],
+  ["nine of ten sites", [...times(9, 60), 0], true],
+  ["only two sites", times(2, 480), false],
+  ["eight of nine sites", [...times(8, 60), 0], false],
+  ["a difference of 15 minutes", times(5, 15), false],
+  ["sites that disagree with each other", [60, 120, 180], false],
+])("the suspicion of the hub's clock with %s", (_, minutes, isSuspected) => {
+  expect(wrongClockOf(minutes.map((each) => each * MINUTE)) !== null).toBe(isSuspected);
 });
-afterEach(() => lab.end());
 
-const updatedSites = (): number => [...lab.sites.values()].filter((site) => site.version("pos") !== undefined).length;
-
-async function restart(): Promise<void> {
-  await lab.kill();
-  await lab.start();
+/** Only the hub's clock jumps. No time passes, and no site has reported since. */
+function jump(lab: ShopLab, ms: number): void {
+  lab.clock.step(ms);
+  for (const site of lab.sites.values()) site.clockAheadMs -= ms;
 }
 
-describe.each(["runs", "is stopped"])("a clock that is a year ahead is corrected while the hub %s", (when) => {
-  async function correctClock(): Promise<void> {
-    lab.clock.step(-YEAR_MS);
-    if (when === "is stopped") await restart();
-  }
+const versionsOf = (lab: ShopLab) => [...new Set([...lab.sites.values()].map(({ set }) => set?.items[0]?.version))];
+const causesOf = (lab: ShopLab) => (lab.fleet().findings ?? []).map(({ cause }) => cause);
 
-  test("the pace lets the next site begin after a minute, and not before", async () => {
-    lab.deploy("kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\npace: { perMinute: 1 }\n");
-    await lab.pass(10);
-    await correctClock();
-    await lab.pass(40);
-    expect(updatedSites()).toBe(1);
-    await lab.pass(30);
-    expect(updatedSites()).toBe(2);
-  });
+async function waitingForTheNight(): Promise<ShopLab> {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", AT_NIGHT);
+  return lab;
+}
 
-  test("a later run stays the later one", async () => {
-    lab.deploy(rollout("1.0.0"));
-    await lab.pass(7);
-    await correctClock();
-    lab.publish(2);
-    lab.deploy(rollout("1.1.0"));
-    await lab.pass(7);
-    await restart();
-    expect(lab.hub.read().runs.map(({ run }) => run.id)).toEqual(["pos-1", "pos-2"]);
-    expect(lab.run("pos-1").run.startedAt).toBeLessThan(lab.run("pos-2").run.startedAt);
-    expect((await lab.notices()).filter((words) => words.includes("went back"))).toHaveLength(1);
-  });
+test("a jump of the hub's clock opens no window until a person overrules the hub", async () => {
+  const lab = await waitingForTheNight();
+  const { skerry, end } = await operator(lab);
+  onTestFinished(end);
+  const overrule = () => skerry("fleet", "resume", "--trust-hub-clock", "--reason", "it is right", "--who", "ada");
+  expect((await overrule()).err).toEqual([expect.stringContaining("the hub does not suspect its clock")]);
 
-  test("no time of a run or a silent site stays in the future", async () => {
-    lab.deploy(rollout("1.0.0"));
-    await lab.pass(7);
-    lab.sites.clear();
-    await correctClock();
-    await lab.hub.act({ run: "pos-1", verb: "pause", ...BY });
-    const { runs, sites, assignments } = await lab.store.load();
-    const stored = JSON.stringify([runs, sites, assignments.map(({ assigned }) => assigned)], (key, value: unknown) =>
-      key === "committedAt" ? undefined : value,
-    );
-    const times = [...stored.matchAll(/[:,[](\d{13})\b/g)].map(([, time]) => Number(time));
-    expect(times.length).toBeGreaterThan(5);
-    // Only the deadline of a site may be later than now.
-    expect(Math.max(...times)).toBeLessThanOrEqual(lab.clock.now() + 60_000);
-  });
+  jump(lab, 8 * HOUR);
+  lab.clock.advance(MINUTE);
+  await lab.settle();
+  await lab.pass(5);
+  expect(versionsOf(lab)).toEqual(["1.0.0"]);
+  expect((await skerry("fleet", "status")).out.join(" ")).toMatch(/hub's clock .* 8 h ahead of 4 of the 4 /);
+  expect(lab.view("pos-2")?.forecast).toMatchObject({ end: null, waitsFor: { kind: "person" } });
+
+  expect((await overrule()).code).toBe(0);
+  await lab.pass(5);
+  expect(versionsOf(lab)).toEqual(["1.1.0"]);
+  expect(causesOf(lab)).not.toContain("hub-clock");
+  expect(await lab.notices()).toContain("the hub's clock was declared right by ada (by the hub's token): it is right");
+
+  jump(lab, 3 * HOUR);
+  expect(causesOf(lab)).toContain("hub-clock");
+});
+
+test("the suspicion outlasts the sites' connections, and ends when the clock is corrected", async () => {
+  const lab = await waitingForTheNight();
+  jump(lab, 8 * HOUR);
+  await lab.pass(2);
+  for (const id of ["s-1", "s-2"]) await lab.disconnect(id);
+  await lab.pass(70);
+  expect([versionsOf(lab), causesOf(lab).includes("hub-clock")]).toEqual([["1.0.0"], true]);
+  jump(lab, -8 * HOUR);
+  await lab.pass(2);
+  expect([versionsOf(lab), causesOf(lab).includes("hub-clock")]).toEqual([["1.0.0"], false]);
+  lab.clock.advance(7 * HOUR);
+  await lab.pass(5);
+  expect(lab.site("s-3").set?.items[0]?.version).toBe("1.1.0");
+});
+
+test("a hub that starts with a wrong clock opens no window between the hellos and the reports", async () => {
+  const lab = await waitingForTheNight();
+  await lab.kill();
+  jump(lab, 8 * HOUR);
+  await lab.start();
+  for (const site of lab.sites.values()) await site.hello();
+  await lab.settle();
+  await lab.pass(5);
+  expect([versionsOf(lab), causesOf(lab).includes("hub-clock")]).toEqual([["1.0.0"], true]);
+});
+
+test("reverts and emergency runs go on", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", { windows: [{ cron: "0 * * * *", for: "1h", zone: "UTC" }] });
+  jump(lab, 8 * HOUR);
+  await lab.ask("revert", "pos-2");
+  expect(versionsOf(lab)).toEqual(["1.0.0"]);
+  await lab.release("1.2.0", { ...AT_NIGHT, lane: "emergency" });
+  for (const who of ["bob", "cem"]) await lab.hub.act({ run: "pos-3", verb: "approve", ...BY_ADA, who });
+  await lab.pass(5);
+  expect([versionsOf(lab), causesOf(lab).includes("hub-clock")]).toEqual([["1.2.0"], true]);
 });

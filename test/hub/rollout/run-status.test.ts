@@ -22,15 +22,15 @@ it.each<[string, RunStatus]>([
     { kind: "moving", ...progress, needed: 2, offline: sampleOf("offline", "a", "b", "c", "d", "e") },
   ],
   [
-    'Wave "canary" has soaked for 6 of 10 s. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
+    'Wave "canary" has soaked for 6 s of 10 s. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
     { kind: "soaking", ...progress, shortestSeconds: 6, soakSeconds: 10 },
   ],
   [
-    'Wave "canary" has soaked for 9 of 10 min. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
+    'Wave "canary" has soaked for 9 min of 10 min. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
     { kind: "soaking", ...progress, shortestSeconds: 599, soakSeconds: 600 },
   ],
   [
-    'Wave "canary" has soaked for 23 of 24 h. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
+    'Wave "canary" has soaked for 23 h of 24 h. 3 of 4 sites are updated and healthy. The run waits for s-2 (applying).',
     { kind: "soaking", ...progress, shortestSeconds: 86_399, soakSeconds: 86_400 },
   ],
   [

@@ -60,7 +60,7 @@ it.each<[string, RunStatus, RegExp, StatusDetails?]>([
   ["a wait for another update is named", { ...MOVING, deferred: one({ code: "busy" }) }, /another update/],
   ["a wait for a window is named", { ...QUORUM, deferred: sampleOf("deferred", "a") }, /wait for their window/],
   ["a signed delay is no window", { ...QUORUM, deferred: one({ outcome: "deferred", code: "rushed" }) }, /too few/],
-  ["an unhealthy site is not called healthy", MOVING, /is updated, .* a is unhealthy/, { unhealthy: ["a"] }],
+  ["an unhealthy site is not called healthy", MOVING, /is updated, and the gate/, { hasOtherTrouble: true }],
   [
     "a completed run without sites has lost none",
     { kind: "completed", healthy: 0, of: 0, behind: NONE },
@@ -83,14 +83,14 @@ it.each<[string, RunStatus, RegExp, StatusDetails?]>([
     /^The run waits for an approval\.$/,
   ],
   [
-    "a completed run does not wait for an excused site",
+    "a completed run does not call an excused site behind",
     { ...COMPLETED, behind: sampleOf("reverted", "a", "b"), excused: ["a"] },
-    /waits for b \(reverted\)\.$/,
+    /\. b \(reverted\) is behind\.$/,
   ],
   [
     "it names an excused site if it would otherwise name none",
     { ...COMPLETED, behind: { ...sampleOf("reverted", "a"), count: 3 }, excused: ["a"] },
-    /waits for a \(reverted\) and 2 more\.$/,
+    /a \(reverted\) and 2 more are behind\.$/,
   ],
   ["a site that is offline waits for no window", { ...QUORUM, deferred: sampleOf("offline", "a") }, /too few/],
   ["a rollback without a known version names none", REVERTED, /have rolled back\.$/],

@@ -87,11 +87,11 @@ test("a rollout file that is renamed during a run needs no person", async () => 
   expect([lab.site("s-4").version("pos"), lab.attention()]).toEqual(["1.1.0", []]);
 });
 
-test("a completed run does not call a site healthy that its first line counts as unhealthy", async () => {
+test("a completed run does not call a site healthy that is unhealthy for another reason", async () => {
   const lab = await ShopLab.running();
-  const words = "Completed: 4 of 4 sites are updated. s-1 is unhealthy for a reason outside this bundle.";
+  const words = "Completed: 4 of 4 sites are updated.";
   expect(fleetView(withFirstSite(lab.hub.read(), withFullDisk)).runs).toMatchObject([
-    { health: { unhealthy: 1 }, words },
+    { health: { unhealthy: 1 }, unhealthy: [{ bundle: null, first: ["s-1"] }], words },
   ]);
 });
 

@@ -2,12 +2,12 @@
 import type { Shown } from "./facts.ts";
 
 /**
- * The run and what has happened to it, from the head of `skerry rollout status`. Since 0.5.0 the
- * first line ends with the health of the sites, and the second line says what has happened.
+ * The run and what has happened to it, from the head of `skerry rollout status`. The first line
+ * ends with a headline about the sites, and the second line says what has happened.
  */
 export function statusLine({ rollouts }: Shown, rollout: string): string {
   const [first = "", second = ""] = rollouts[rollout]?.split("\n") ?? [];
-  const [, run] = /^(\S+ \S+ \S+ \w+:) .* unhealthy, .* (?:silent|offline)/.exec(first) ?? [];
+  const [, run] = /^(\S+ \S+ \S+ \w+:) /.exec(first) ?? [];
   return run === undefined ? first : `${run} ${second}`;
 }
 

@@ -1,0 +1,49 @@
+import { listFirst } from "../../../shared/list-first.ts";
+import type { RunView } from "../contract/fleet.ts";
+import { hasFailed, type Tone } from "./labels.ts";
+import { isOrAre, sitesOf } from "./site-health.ts";
+
+/** A run's headline is about its own bundle. What else is wrong at its sites is only a remark. */
+
+const MAX_NAMES = 3;
+
+/**
+ * For example: `51 of 400 sites are updated, and pos is unhealthy at 2 sites.` Returns null
+ * if the hub is too old to say which bundle is unhealthy, and for an archived run.
+ */
+export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
+  const { bundle, unhealthy, health, waves, because, removes } = run;
+  if (unhealthy === undefined || health === undefined) return null;
+  const own = unhealthy.find((each) => each.bundle === bundle);
+  const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}`;
+  const isTakenBack = because.kind === "reverting" || because.kind === "reverted";
+  const done = waves.reduce((sum, { counts }) => sum + (counts.succeeded ?? 0), 0);
+  const progress = removes
+    ? `${bundle} is removed from ${sitesOf(done, health.sites)}`
+    : `${sitesOf(done, health.sites)} ${isOrAre(done)} updated`;
+  const text = isTakenBack
+    ? (trouble ?? `No site reports that ${bundle} is unhealthy`)
+    : [progress, trouble ?? []].flat().join(", and ");
+  const isDoubtful = hasFailed(run) || isTakenBack || run.crashes !== undefined;
+  return { text: `${text}.`, tone: own ? "bad" : isDoubtful ? "warn" : done === 0 ? "none" : "good" };
+}
+
+/** For example: `Apart from this rollout, cameras is unhealthy at s-7.` */
+export function otherTrouble({ bundle: own, unhealthy, health }: RunView): string | null {
+  if (unhealthy === undefined || health === undefined) return null;
+  const { silent, unknown = 0 } = health;
+  const count = (sites: number) => `${sites.toLocaleString("en")} of its sites`;
+  const clauses = [
+    ...unhealthy
+      .filter(({ bundle }) => bundle !== own)
+      .map(({ bundle, sites, first }) => {
+        const names = listFirst(first, MAX_NAMES, sites);
+        return bundle === null
+          ? `${names} ${isOrAre(sites)} unhealthy for another reason`
+          : `${bundle} is unhealthy at ${names}`;
+      }),
+    ...(silent === unknown ? [] : [`${count(silent - unknown)} ${isOrAre(silent - unknown)} offline`]),
+    ...(unknown === 0 ? [] : [`the state of ${count(unknown)} is unknown`]),
+  ];
+  return clauses.length === 0 ? null : `Apart from this rollout, ${clauses.join("; ")}.`;
+}
