@@ -43,7 +43,7 @@ export function positionInHistory(
   const floor =
     source.floor === "previous" ? previousPair : source.floor === "this" ? own : pairOf(source.floor, "/floor");
   if (compareVersionOrder(floor, own) > 0) {
-    throw new AppError("floor", `floor ${floor.join(".")} is higher than this version, ${own.join(".")}`, {
+    throw new AppError("floor", `floor ${source.floor} is later than this version, ${source.version}`, {
       where: source.where("/floor"),
       fix: "name this version or an older one",
     });
@@ -52,7 +52,7 @@ export function positionInHistory(
   if (source.from === undefined) return position;
   const from = pairOf(source.from, "/from");
   if (compareVersionOrder(from, own) < 0) return { ...position, from };
-  throw new AppError("schema", `from ${from.join(".")} is not older than this version, ${own.join(".")}`, {
+  throw new AppError("schema", `from ${source.from} is not older than this version, ${source.version}`, {
     where: source.where("/from"),
     fix: "name the oldest version that a site may be upgraded from",
   });

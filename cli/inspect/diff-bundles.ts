@@ -4,6 +4,7 @@ import { jsonPointer } from "../../shared/documents/validate.ts";
 import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
 import { type Difference, formatValue } from "../../shared/kubernetes/json-differences.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import type { NumberedVersion } from "../../shared/version-order.ts";
 
 export type BundleVersion = VersionContent;
 
@@ -29,9 +30,13 @@ export function removalEffect(running: readonly BundleVersion[], removal: Bundle
  * Returns the objects that a site creates, changes or deletes when it goes from `before` to
  * `after`.
  */
-export function changesBetween(before: BundleVersion, after: BundleVersion): ObjectChange[] {
+export function changesBetween(
+  before: BundleVersion,
+  after: BundleVersion,
+  published?: readonly NumberedVersion[],
+): ObjectChange[] {
   const stays = (name: string) => after.manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
-  return compareVersions(before, after).changes.filter(({ name }) => !stays(name));
+  return compareVersions(before, after, published).changes.filter(({ name }) => !stays(name));
 }
 
 /**
@@ -41,9 +46,12 @@ export function changesBetween(before: BundleVersion, after: BundleVersion): Obj
 export function diffBundles(
   before: BundleVersion,
   after: BundleVersion,
-  notes: ReadonlyMap<string, string> = new Map(),
+  {
+    notes = new Map(),
+    published = [],
+  }: { notes?: ReadonlyMap<string, string>; published?: readonly NumberedVersion[] } = {},
 ): string[] {
-  return changesBetween(before, after).flatMap(({ name, action, fields }) => [
+  return changesBetween(before, after, published).flatMap(({ name, action, fields }) => [
     `${SIGNS[action]} ${name}${notes.has(name) ? ` (${notes.get(name)})` : ""}`,
     ...fields.map((field) => `    ${formatDifference(field)}`),
   ]);

@@ -33,13 +33,17 @@ export async function plannedChanges(
     const digest = runs.find((item) => item.bundle === bundle)?.digest;
     return digest && versions.find((each) => each.bundle === bundle && each.digest.startsWith(digest))?.version;
   });
+  const published = versions.filter((each) => each.bundle === bundle);
   const lines: string[] = [];
   const replaced: BundleVersion[] = [];
   for (const [from, { length }] of running) {
     const before = from === undefined || from === version ? null : await orNull(findVersion(repository, bundle, from));
     if (before === null) continue;
     replaced.push(before);
-    lines.push(`changes since ${from} (sites: ${length}):`, ...diffBundles(before, target).map((line) => `  ${line}`));
+    lines.push(
+      `changes since ${from} (sites: ${length}):`,
+      ...diffBundles(before, target, { published }).map((line) => `  ${line}`),
+    );
   }
   if (target.manifest.remove === true) lines.unshift(removalEffect(replaced, target));
   const { platforms, hub: isAtHub = true } = (await imageMirrorOf(repository.folder, target.manifest)) ?? {};

@@ -12,7 +12,7 @@ import { buildBundle } from "../build/build-bundle.ts";
 import { commitChanges } from "../build/content/locked-git.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
-import { readSignedHistory } from "../git/bundle-history.ts";
+import { allVersions, readHistory, readSignedHistory } from "../git/bundle-history.ts";
 import { lastChange } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
 import { verifyImageSignatures } from "../images/verify-signatures.ts";
@@ -140,7 +140,11 @@ function withRights(command: string, { delegates, secondKey }: ReleasePlan): str
   return `${command} --delegate${secondKey === undefined ? "" : ` --second-key ${keyPath(secondKey)}`}`;
 }
 
-async function printPlan({ context }: SigningContext, plan: ReleasePlan, { moves }: MoveReview): Promise<void> {
+async function printPlan(
+  { context, checkout }: SigningContext,
+  plan: ReleasePlan,
+  { moves }: MoveReview,
+): Promise<void> {
   const { name, version, built, before } = plan;
   const { manifest } = built;
   context.printNotes("warning", built.warnings);
@@ -154,7 +158,8 @@ async function printPlan({ context }: SigningContext, plan: ReleasePlan, { moves
   // The version's place in the history is not final here, so the diff leaves it out.
   const { epoch, seq, prev, floor } = manifest;
   const base = { manifest: { ...(before ?? built).manifest, epoch, seq, prev, floor }, files: before?.files ?? [] };
-  const lines = diffBundles(base, built, diffNotes(before, built, moves));
+  const published = manifest.from === undefined ? [] : allVersions(await readHistory(checkout.repository, name));
+  const lines = diffBundles(base, built, { notes: diffNotes(before, built, moves), published });
   context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
   if (manifest.remove !== true) return;
   const isHandedOver = moves.some(({ stage }) => stage === "handed-over");

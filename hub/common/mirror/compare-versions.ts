@@ -3,6 +3,7 @@ import { type Difference, differences } from "../../../shared/kubernetes/json-di
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { actionOfFile } from "../../../shared/render/action-jobs.ts";
 import { redactSecret } from "../../../shared/render/encrypted-secret.ts";
+import type { NumberedVersion } from "../../../shared/version-order.ts";
 import type { CompleteVersion } from "./deltas.ts";
 
 export type VersionContent = Pick<CompleteVersion, "manifest" | "files">;
@@ -36,13 +37,15 @@ const IGNORED_KEYS: ReadonlySet<string> = new Set([
 /**
  * Compares the objects of two versions by name. The manifest counts as the object `bundle.json`,
  * and a patch is named after its file. `before` is null for a bundle's first version.
+ * `published` gives `floor` and `from` the names of their versions.
  */
 export function compareVersions(
   before: VersionContent | null,
   after: VersionContent,
+  published: readonly NumberedVersion[] = [],
 ): { changes: ObjectChange[]; unchanged: number } {
-  const oldObjects = before === null ? new Map<string, JsonObject>() : objectsByName(before);
-  const newObjects = objectsByName(after);
+  const oldObjects = before === null ? new Map<string, JsonObject>() : objectsByName(before, published);
+  const newObjects = objectsByName(after, published);
   const names = [...new Set([...oldObjects.keys(), ...newObjects.keys()])].toSorted();
   const changes = names.flatMap((name): ObjectChange[] => {
     const [oldObject, newObject] = [oldObjects.get(name), newObjects.get(name)];
@@ -57,20 +60,27 @@ export function compareVersions(
 }
 
 /** The floor as bundle.yaml names it. The default one moves with each version, and is no change. */
-function floorText({ floor, epoch, seq, prev }: VersionContent["manifest"]): string {
+function floorText(
+  { floor, epoch, seq, prev }: VersionContent["manifest"],
+  published: readonly NumberedVersion[],
+): string {
   if (prev === null || (floor[0] === epoch && floor[1] === seq - 1)) return "previous";
-  return floor[0] === epoch && floor[1] === seq ? "this" : orderText(floor);
+  return floor[0] === epoch && floor[1] === seq ? "this" : orderText(floor, published);
 }
 
-function orderText([epoch, seq]: VersionOrder): string {
-  return `version number ${seq} of epoch ${epoch}`;
+function orderText([epoch, seq]: VersionOrder, published: readonly NumberedVersion[]): string {
+  const named = published.find(({ pair }) => pair[0] === epoch && pair[1] === seq);
+  return named?.version ?? `version number ${seq} of epoch ${epoch}`;
 }
 
-function objectsByName({ manifest, files }: VersionContent): Map<string, JsonObject> {
+function objectsByName(
+  { manifest, files }: VersionContent,
+  published: readonly NumberedVersion[],
+): Map<string, JsonObject> {
   const readable = {
     ...manifest,
-    floor: floorText(manifest),
-    ...(manifest.from && { from: orderText(manifest.from) }),
+    floor: floorText(manifest, published),
+    ...(manifest.from && { from: orderText(manifest.from, published) }),
   };
   const settings = Object.entries(readable).filter(([key]) => !IGNORED_KEYS.has(key));
   const patches = new Set(manifest.overlays?.map(({ patch }) => patch));

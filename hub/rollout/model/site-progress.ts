@@ -50,7 +50,7 @@ export interface EarlierTrouble {
 /** A site with this reason refuses the version until a person has changed one of the bundles. */
 export const CONFLICT = "another bundle has one of its objects";
 
-/** A site is deferred with this code while the version's Pods cannot run, because there are none. */
+/** A site is deferred with this code while the version has no Pod there that could run. */
 export const NO_PODS = "not-found" satisfies ErrorCode;
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);

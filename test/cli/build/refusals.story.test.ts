@@ -92,7 +92,7 @@ describe("bundle.yaml", () => {
     ["a check with a syntax error", "checks: [{ cel: 'object.', message: b }]", "schema: ", ":6 /checks/0/cel)"],
     ["a failed check", "checks: [{ cel: 'false', message: never }]", "policy: check 0", "till.yaml:1 "],
     ["an unpublished version in from", "from: 1.0.0", "not-found: version 1.0.0", ":6 /from)"],
-    ["its own version in from", "from: 1.4.2", "schema: from 1.1 is not older", ":6 /from)"],
+    ["its own version in from", "from: 1.4.2", "schema: from 1.4.2 is not older", ":6 /from)"],
     ["an unpublished version in floor", "floor: 1.0.0", "not-found: version 1.0.0", ":6 /floor)"],
   ])("%s", async (_, line, words, where) => {
     const error = await refusal(SOURCE, `${BUNDLE_YAML}${line}\n`);

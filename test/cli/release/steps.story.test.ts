@@ -37,10 +37,11 @@ test("release warns if a late site would skip a migration, and names its step on
   const hub = await operator(lab);
   onTestFinished(() => hub.end());
   const withHub = { SKERRY_HUB: hub.url, SKERRY_TOKEN_FILE: join(hub.folder, "token") };
+  const printed: string[] = [];
   const warnings = async (lines: string, env: Record<string, string> = withHub): Promise<string[]> => {
     await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + PHASES + lines);
     const err: string[] = [];
-    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    const output = { print: (line: string) => printed.push(line), printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
     expect(await runSkerry(["release", "pos", "--version", "1.2.0", "--dry-run"], environment), err.join("\n")).toBe(0);
     return err.filter((line) => line.includes("from"));
@@ -51,6 +52,7 @@ test("release warns if a late site would skip a migration, and names its step on
   ]);
   expect(await warnings("", {})).toEqual([expect.stringContaining("a site that has missed that version would never")]);
   expect(await warnings("from: 1.1.0\n")).toEqual([expect.stringContaining("s-4 will first get 1.1.0")]);
+  expect(printed.join("\n")).toContain('/from: (none) -> "1.1.0"');
   await lab.reconnect("s-4");
   expect([await warnings(""), await warnings("from: 1.1.0\n")]).toEqual([[], []]);
 });
