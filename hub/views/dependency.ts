@@ -9,8 +9,6 @@ export interface Dependency {
   untried?: true;
   /** The message can name any bundle, image or site, so it needs a role for the whole fleet. */
   isForWholeFleet?: true;
-  /** Says when the hub read `main`. */
-  readAt?: string;
   /** No alert is sent before this time. */
   alertAt?: number;
 }

@@ -74,12 +74,11 @@ export function fleetView(
 }
 
 export function dependencyViews({ dependencies = [] }: Snapshot): DependencyView[] {
-  return dependencies.map(({ name, state, message, untried, readAt }) => ({
+  return dependencies.map(({ name, state, message, untried }) => ({
     name,
     state,
     message,
     ...(untried && { untried }),
-    ...(readAt !== undefined && { readAt }),
   }));
 }
 

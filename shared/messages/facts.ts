@@ -68,6 +68,6 @@ export type NodeFacts = z.infer<typeof nodeFacts>;
 export type SiteFacts = z.infer<typeof siteFacts>;
 
 /** Returns a text such as `5 to 10 % free`. */
-export function describeDisk(free: number): string {
-  return `${free} to ${DISK_STEPS.find((step) => step > free) ?? 100} % free`;
+export function describeDisk(free: number, most = free): string {
+  return `${free} to ${DISK_STEPS.find((step) => step > most) ?? 100} % free`;
 }

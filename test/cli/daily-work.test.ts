@@ -325,7 +325,7 @@ test("what needs me, and is anything about to run out?", async () => {
     "ROLLOUT  VERSION  UPDATED  STATE",
     expect.stringMatching(/^pos {6}1\.1\.0 {4}2 of 5 {3}wave north \(2 of 3\); next wave at 09:1\d at the earliest$/),
     "",
-    "The hub works, and read main 40 s ago.",
+    "The hub works.",
   ]);
   const status = JSON.parse((await answer("fleet status -o json")).join("\n"));
   expect(status).toMatchObject({

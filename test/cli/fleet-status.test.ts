@@ -71,6 +71,17 @@ test("the sites whose failures have paused a run are listed under it, with the s
   expect(lab.attention()[0]?.steps[0]).toEqual({ kind: "run", verb: "revert", run: "pos-2" });
 });
 
+test("the count of a paused run includes the sites that have failed since the pause", async () => {
+  const lab = await pausedByFailure();
+  const fleet = lab.fleet();
+  const late = { site: "s-2", outcome: "timedOut", since: fleet.now, code: "unhealthy" } as const;
+  const runs = fleet.runs.map((run) => ({
+    ...run,
+    waves: run.waves.map((wave) => ({ ...wave, sites: [...wave.sites, late] })),
+  }));
+  expect(textOf({ ...fleet, runs })).toContain("failed at 2 of 2 sites in wave lab");
+});
+
 test("another cause at such a site has an entry of its own", async () => {
   const lab = await pausedByFailure();
   await lab.hub.actOnSite({ site: "s-1", verb: "hold", ...BY_ADA });

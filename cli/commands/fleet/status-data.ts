@@ -43,21 +43,12 @@ function cardData(card: Card): object {
 }
 
 export function attentionItem(card: Card, fleet: FleetView): { title: string; reason: string; next?: string } {
-  const { title, explains, next } = card;
+  const { title, explains } = card;
+  const { next } = cardOf(card.findings, { explains: [], fleet, now: null });
   const linesOf = ({ findings, sites }: Card): string[] =>
     sites.length > 0 ? detailLines(findings, null) : cardOf(findings, { explains: [], fleet, now: null }).lines;
   const reason = [card, ...explains.filter(({ sites }) => sites.length > 0)].flatMap(linesOf).join("\n");
   return { title, reason, ...(next !== undefined && { next }) };
-}
-
-/** Retired sites are not counted. */
-export function updatedSites(
-  run: RunView | undefined,
-  { sites }: Pick<FleetView, "sites">,
-): { done: number; of: number } {
-  const retired = new Set(sites.flatMap(({ id, condition }) => (condition === "retired" ? id : [])));
-  const ofRun = run?.waves.flatMap((wave) => wave.sites).filter(({ site }) => !retired.has(site)) ?? [];
-  return { done: ofRun.filter(({ outcome }) => outcome === "succeeded").length, of: ofRun.length };
 }
 
 /** These fields are read from the sites and runs themselves, and not from the findings. */
@@ -112,12 +103,14 @@ export function fleetStatus({ fleet, now, root, sites, runs, rollouts, paused, f
     ...(kept.length > 0 && { kept }),
     rollouts: rollouts.map(({ name, version, refused, deleted, stable, candidate, behind }) => {
       const run = runs.findLast((each) => each.rollout === name);
+      const ofRun = run?.waves.flatMap((wave) => wave.sites).filter(({ site }) => !retired.has(site)) ?? [];
       return {
         name,
         run: run?.id ?? null,
         version: run?.version ?? version,
         phase: run?.phase ?? null,
-        ...updatedSites(run, { sites }),
+        done: ofRun.filter(({ outcome }) => outcome === "succeeded").length,
+        of: ofRun.length,
         status: refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
         ...(stable !== undefined && { stable, candidate, behind }),
       };

@@ -1,17 +1,16 @@
 /** This file writes `skerry fleet status` for people. */
 
-import type { FleetView, RolloutView, RunView } from "../../../hub/common/contract/fleet.ts";
+import type { BundleView, FleetView, RolloutView, RunView, SiteView } from "../../../hub/common/contract/fleet.ts";
 import { type Card, MAX_NAMES } from "../../../hub/common/findings/cards.ts";
 import type { Severity } from "../../../hub/common/findings/cause.ts";
 import { headline, stateCountsText } from "../../../hub/common/findings/headline.ts";
 import { needsPerson, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { forecastClause } from "../../../hub/common/texts/forecast-text.ts";
-import { ago, failedFirst, phaseLabel, runVersion } from "../../../hub/common/texts/labels.ts";
+import { failedFirst, phaseLabel, runVersion } from "../../../hub/common/texts/labels.ts";
 import { formatTime } from "../../../hub/common/texts/time-text.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type Cell, formatParagraph, formatTable, type Terminal, type Tone } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
-import { updatedSites } from "./status-data.ts";
 
 const SIGNS: Readonly<Record<Severity, { mark: string; tone: Tone }>> = {
   critical: { mark: "✗", tone: "bad" },
@@ -20,6 +19,9 @@ const SIGNS: Readonly<Record<Severity, { mark: string; tone: Tone }>> = {
   notice: { mark: "·", tone: "quiet" },
   normal: { mark: "·", tone: "good" },
 };
+
+/** A list that is too long to be printed begins with this many names. */
+const FIRST_NAMES = 2;
 
 /** A paragraph is a prefix such as an indent, and a text that wraps behind it. */
 type Paragraph = readonly [prefix: string, Cell];
@@ -65,7 +67,10 @@ function paragraphsOf(card: Card, now: number): Paragraph[] {
 }
 
 function titleOf({ title, because, sites, linesNameSites }: Card, since: string): string {
-  const names = sites.length === 0 || linesNameSites ? "" : `: ${listFirst(sites, MAX_NAMES)}`;
+  const names =
+    sites.length === 0 || linesNameSites
+      ? ""
+      : `: ${listFirst(sites, sites.length > MAX_NAMES ? FIRST_NAMES : MAX_NAMES)}`;
   return `${title}${because === undefined ? "" : `, ${because}`}${since}${names}`;
 }
 
@@ -73,22 +78,15 @@ function listAdvice(cards: readonly Card[]): string | null {
   const causes = cards
     .flatMap((card) => [card, ...card.explains])
     .flatMap(({ cause, sites }) => (sites.length > MAX_NAMES ? cause : []));
-  return causes.length === 0
-    ? null
-    : `To list the sites, run \`skerry site ls --cause ${[...new Set(causes)].join(",")}\`.`;
+  return causes.length === 0 ? null : `For all names: \`skerry site ls --cause ${[...new Set(causes)].join(",")}\``;
 }
 
 /** Returns null if the hub has a fault, which has a card, or is too old to say how it is. */
 function hubText(fleet: FleetView): string | null {
   const used = usedDependencies(fleet);
   if (used.length === 0 || used.some(needsPerson)) return null;
-  const readAt = used.find((each) => each.readAt !== undefined)?.readAt;
-  const read = readAt && ago((Date.parse(fleet.now) - Date.parse(readAt)) / 1000).replace(/^now$/, "just now");
   const untried = used.filter((each) => each.untried === true).map(({ name }) => name);
-  return [
-    `The hub works${read ? `, and read main ${read}` : ""}.`,
-    ...(untried.length === 0 ? [] : [`Not tried yet: ${untried.join(", ")}.`]),
-  ].join(" ");
+  return ["The hub works.", ...(untried.length === 0 ? [] : [`Not tried yet: ${untried.join(", ")}.`])].join(" ");
 }
 
 function rolloutRows(fleet: FleetView): Cell[][] {
@@ -96,15 +94,31 @@ function rolloutRows(fleet: FleetView): Cell[][] {
   const rows = failedFirst(fleet.rollouts, runOf).map((rollout): Cell[] => {
     const run = runOf(rollout);
     if (run === undefined) return [rollout.name, rollout.version ?? "-", "-", "no run yet"];
-    const { done, of } = updatedSites(run, fleet);
     return [
       rollout.name,
       runVersion(run),
-      `${done} of ${of}`,
+      updatedText(run, fleet),
       toned(stateText(run, rollout, Date.parse(fleet.now)), phaseLabel(run).tone),
     ];
   });
   return [["ROLLOUT", "VERSION", "UPDATED", "STATE"], ...rows];
+}
+
+/** A site that has become unhealthy since its update is still updated. Retired sites are left out. */
+function updatedText({ id, waves }: RunView, { sites }: FleetView): string {
+  const outcomes = new Map(waves.flatMap((wave) => wave.sites.map(({ site, outcome }) => [site, outcome] as const)));
+  const isSettled = ({ state, digest, values, record, wanted }: BundleView): boolean =>
+    state === "committed" &&
+    wanted?.run === id &&
+    wanted.digest === digest &&
+    wanted.values === values &&
+    wanted.record === record;
+  const all = sites.filter((site) => site.condition !== "retired" && outcomes.has(site.id));
+  const isUpdated = (site: SiteView): boolean => {
+    const outcome = outcomes.get(site.id);
+    return outcome === "succeeded" || (outcome !== "reverted" && site.bundles.some(isSettled));
+  };
+  return `${all.filter(isUpdated).length} of ${all.length}`;
 }
 
 function stateText(run: RunView, { stable }: RolloutView, now: number): string {

@@ -1,5 +1,4 @@
 import * as z from "zod/mini";
-import { timestamp } from "../../../shared/documents/schema-types.ts";
 
 /** These names stand for everything that a hub depends on. */
 export const DEPENDENCIES = [
@@ -28,8 +27,6 @@ export const dependencyView = z.object({
   message: z.string(),
   /** This marks an `unused` dependency. Released programs would take a new state for a fault. */
   untried: z.optional(z.boolean()),
-  /** Says when the hub read `main`. Only the repository has it, and only from hubs of 0.8.0. */
-  readAt: z.optional(timestamp),
 });
 
 export const dependencyList = z.object({ dependencies: z.array(dependencyView) });

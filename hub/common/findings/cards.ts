@@ -88,12 +88,10 @@ type Text = Pick<Card, "title" | "because" | "lines" | "linesNameSites" | "next"
 
 function fleetText(findings: readonly Found<unknown>[], { explains, fleet, now }: CardContext): Text {
   const texts = findings.map((finding) => fleetRowOf(finding as FindingView).text(finding, fleet, now));
-  const { title = "", because, next, steps = [] } = texts[0] ?? {};
+  const { title = "", because, brief, next, steps = [] } = texts[0] ?? {};
   const listed = new Set(explains.flatMap(({ sites }) => sites));
-  const lines = texts.flatMap(({ lines: own = [], about }) =>
-    about === undefined || (listed.size > 0 && about.sites.every((site) => listed.has(site))) ? own : about.lines,
-  );
-  return { title, because, lines: lines.slice(0, 2 * MAX_LINES), next, steps };
+  if (brief?.sites.every((site) => listed.has(site))) return { title, because, lines: [], next: brief.next, steps };
+  return { title, because, lines: texts.flatMap(({ lines = [] }) => lines).slice(0, 2 * MAX_LINES), next, steps };
 }
 
 function siteText(findings: readonly (Found<unknown> & AnyFinding)[], count: number, now: ReaderNow): Text {

@@ -91,8 +91,8 @@ export interface FleetText {
   /** Continues the title after a comma. */
   because?: string | undefined;
   lines?: string[];
-  /** These lines are about some sites. They are left out if cards of all these sites follow. */
-  about?: { sites: readonly string[]; lines: string[] };
+  /** If the cards of all these sites follow, the lines are left out, and this advice is enough. */
+  brief?: { sites: readonly string[]; next: string | undefined };
   next?: string | undefined;
   steps?: Step[];
 }

@@ -49,8 +49,9 @@ export const REMARK_CAUSES = {
         )
         .join(", "),
     title: ({ sites, either, findings }) => {
-      const least = Math.min(...new Set(findings.flatMap(({ facts }) => facts.disks.map(({ free }) => free))));
-      return `The ${either("disk", "disks")} of ${sites} ${either("is", "are")} nearly full (${either("", "down to ")}${describeDisk(least)})`;
+      const steps = new Set(findings.flatMap(({ facts }) => facts.disks.map(({ free }) => free)));
+      const range = describeDisk(Math.min(...steps), Math.max(...steps));
+      return `The ${either("disk", "disks")} of ${sites} ${either("is", "are")} nearly full (${range})`;
     },
   }),
   clock: siteRow<{ seconds: number }>({

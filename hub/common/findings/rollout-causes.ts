@@ -1,10 +1,14 @@
 /** These causes are about a run, a rollout or a version. */
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
 import type { RunView } from "../contract/fleet.ts";
 import type { RolloutWarningCode } from "../contract/standing.ts";
+import { command } from "../texts/behind-reasons.ts";
 import { crashDetails } from "../texts/crash-text.ts";
 import { sitesOf } from "../texts/site-health.ts";
 import { type FleetRow, type FleetText, fleetRow, type Overview, type Step } from "./cause.ts";
+
+const FAILED_OUTCOMES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 
 /** `verbs` are in the order of their buttons, with the safe one first. */
 function stepsOf(run: RunView | undefined, ...verbs: Verb[]): Step[] {
@@ -39,10 +43,19 @@ function failureText(run: RunView): Partial<FleetText> {
   const steps = stepsOf(run, "revert", "retry", "resume");
   const why = run.because.kind === "paused" && run.because.also === undefined ? run.because.why : null;
   if (why?.kind !== "failures" && why?.kind !== "cannotPass") return { lines, steps };
-  const sites = sitesOf(why.failed.length, why.kind === "failures" ? why.ended : why.counted);
-  const where = "partial" in run.because ? "too many sites" : sites;
-  const about = { sites: why.failed.map(({ site }) => site), lines };
-  return { because: `because it failed at ${where} in wave ${why.wave}`, lines: [], about, steps };
+  // The reason has the counts from the moment of the pause, and more sites may have failed since.
+  const results = run.waves.find(({ name }) => name === why.wave)?.sites ?? [];
+  const failed = results.filter(({ outcome }) => FAILED_OUTCOMES.has(outcome));
+  if (failed.length === 0) return { lines, steps };
+  const ended = failed.length + results.filter(({ outcome }) => outcome === "succeeded").length;
+  const isVersionBad = run.verbs.includes("revert") && failed.every(({ code }) => code === "unhealthy");
+  const next = isVersionBad ? `Release a fix, or run ${command(`rollout revert ${run.rollout}`)}.` : run.next;
+  return {
+    because: `because it failed at ${sitesOf(failed.length, ended)} in wave ${why.wave}`,
+    lines,
+    brief: { sites: failed.map(({ site }) => site), next },
+    steps,
+  };
 }
 
 function warningRow(

@@ -79,13 +79,13 @@ test("an entry stays short if each of many sites has words of its own, and says 
   const fleet = fleetView(snapshotOf({ members }));
   const lines = statusLines(fleet, cardsOf(allFindings(fleet), fleet, NOW), undefined);
   expect(lines.slice(3)).toEqual([
-    "✗ pos is unhealthy at 50 sites: s-0, s-1, s-10, s-11 and 46 more",
+    "✗ pos is unhealthy at 50 sites: s-0, s-1 and 48 more",
     "    s-0: Pod 0",
     "    s-1: Pod 1",
     "    s-10: Pod 10",
     "    and 47 more sites with other details",
     "",
-    "To list the sites, run `skerry site ls --cause unhealthy`.",
+    "For all names: `skerry site ls --cause unhealthy`",
   ]);
 });
 
