@@ -23,7 +23,9 @@ const BATCH_MS = 60_000;
 /** Without crashes, only the watched time changes. A power cut loses at most this much of it. */
 const IDLE_SAVE_MS = 3_600_000;
 
-/** `own` are the crashes of the containers of a bundle's own workloads, and `further` all others. */
+/**
+ * `own` are the crashes of the containers of a bundle's own workloads, and `further` all others.
+ */
 const SERIES = ["own", "further"] as const;
 type Series = (typeof SERIES)[number];
 

@@ -7,11 +7,11 @@ import { eachObject } from "../kube/each-object.ts";
 import { KubeError } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import type { CronRun, PodFailure, SeenPod } from "../observe/pod-failure.ts";
-import { findOwningResource } from "../observe/pod-owners.ts";
 import { type CauseDeps, readCause } from "../observe/read-cause.ts";
 import type { FailureCause, Revision } from "../store/store.ts";
 import type { FoundCrash } from "./crash-counter.ts";
 import { crashReason, exceededLimit, type Kill, killOf } from "./crash-reason.ts";
+import { findOwningResource } from "./owning-resource.ts";
 
 /**
  * After this time, the kubelet's events have arrived. It has also made its first restart, which is

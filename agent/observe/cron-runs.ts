@@ -75,7 +75,9 @@ export class CronRuns {
     };
   }
 
-  /** A Job that has ended when it is first seen ran while no agent counted, or is counted already. */
+  /**
+   * A Job that has ended when it is first seen ran while no agent counted, or is counted already.
+   */
   private update(job: KubeObject): void {
     const owner = ownerRefOf(job);
     if (owner?.kind !== "CronJob") return;

@@ -60,7 +60,9 @@ export class LivePods {
     this.watchNamespace(namespace);
   }
 
-  /** Reports the failures of all Pods in the namespace, because a bundle may own them indirectly. */
+  /**
+   * Reports the failures of all Pods in the namespace, because a bundle may own them indirectly.
+   */
   examineAll(namespace: string): void {
     this.examined.add(namespace);
     this.watchNamespace(namespace);

@@ -18,7 +18,7 @@ import { KindWatch, type WatchHandlers } from "./kind-watch.ts";
 import { LivePods, type LivePodsDeps } from "./live-pods.ts";
 import { changedIgnoredFields, changedKinds, type ObservationRules, observeObject } from "./observe-object.ts";
 import { hasPods, isCronJob } from "./observe-pod.ts";
-import { indirectPodNamespaces } from "./pod-owners.ts";
+import { indirectPodNamespaces } from "./pod-namespaces.ts";
 import { isOlder } from "./watch-backoff.ts";
 
 /**

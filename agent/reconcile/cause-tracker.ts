@@ -77,7 +77,9 @@ export class CauseTracker {
   }
 }
 
-/** Names what has failed the version. The suspect of a failing check is only the workload behind it. */
+/**
+ * Names what has failed the version. The suspect of a failing check is only the workload behind it.
+ */
 function unhealthyObject({ plan, summary, health }: Evaluation, suspect: Suspect | undefined): string | undefined {
   const unapplied = plan.waiting.find(({ reason }) => reason !== "order" && reason !== "phase");
   if (unapplied !== undefined) return unapplied.object;

@@ -5,7 +5,7 @@ import type { CountedBundle } from "../crashes/crash-counter.ts";
 import type { PodOwner } from "../crashes/crash-finder.ts";
 import { hasCurrentTemplate, hasPods, isCronJob } from "../observe/observe-pod.ts";
 import type { CronRun, SeenPod } from "../observe/pod-failure.ts";
-import { indirectPodNamespaces } from "../observe/pod-owners.ts";
+import { indirectPodNamespaces } from "../observe/pod-namespaces.ts";
 import type { BundleState } from "../store/store.ts";
 import type { BundleView } from "./bundle-view.ts";
 

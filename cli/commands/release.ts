@@ -16,6 +16,7 @@ import type { ReleasePlan } from "../release/plan-release.ts";
 import { rolloutsOf } from "../release/rollout-files.ts";
 import { release } from "../release/run-release.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../release/signing-context.ts";
+import { differentValueWarnings } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { withHubAddress } from "./options.ts";
 import { parseDuration, watchRollout } from "./rollout/status.ts";
@@ -90,7 +91,7 @@ export function releaseCommand(context: CliContext): Command {
     // One broken bundle must not hold back the others.
     for (const folder of options.all ? await releasedFolders(signing, errors) : new Set(names)) {
       const request = { folder, images, charts: options.chart, refs: options.ref, version, delegate, secondKey };
-      const plan = await errors.attempt(() => release(signing, request, options), null);
+      const plan = await errors.attempt(() => release(signing, request, options, differentValueWarnings), null);
       if (plan !== null) plans.push(plan);
     }
     const faults = errors.sorted();

@@ -36,7 +36,7 @@ import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
 import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml } from "./first-files.ts";
 import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
 import { diffNotes } from "./moves/diff-notes.ts";
-import { confirmMoves, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
+import { type CompareValues, confirmMoves, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
 import { type MissingSigners, missingSigners, type SigningRule, signersOf, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import { printCommit } from "./print-commit.ts";
@@ -54,6 +54,7 @@ export async function release(
   signing: SigningContext,
   request: ReleaseRequest,
   mirror: MirrorOptions,
+  compareValues?: CompareValues,
 ): Promise<ReleasePlan> {
   const { context, checkout, keys } = signing;
   const roots = await readRootChain(checkout.repository.folder);
@@ -96,7 +97,7 @@ export async function release(
   }
   await warnOfLostEffects(signing, plan);
   if (!plan.isPublished) await checkImages(signing, plan, mirror);
-  const review = await reviewMoves(signing, plan);
+  const review = await reviewMoves(signing, plan, compareValues);
   await printPlan(signing, plan, review);
   await printRollouts(signing, plan, toSign, fleet);
   if (signing.dryRun) return plan;

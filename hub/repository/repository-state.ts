@@ -95,7 +95,9 @@ export type BundleVersion =
       requires?: BundleManifest["requires"];
       /** The images, each as `name:tag@digest`. */
       images?: readonly string[];
-      /** The objects, each as `kind-name`. The manifest has no more of them than their file names. */
+      /**
+       * The objects, each as `kind-name`. The manifest has no more of them than their file names.
+       */
       objects?: readonly string[];
       /** The version deletes the bundle. */
       removes?: boolean;

@@ -30,8 +30,8 @@ export function siteCrashesView(
 }
 
 /**
- * Describes the failed Jobs, evictions and crashes of an operator's Pods in the last day, or returns
- * null. `isNew` is true if the site counted none of them before its version.
+ * Describes the failed Jobs, evictions and crashes of an operator's Pods in the last day, or
+ * returns null. `isNew` is true if the site counted none of them before its version.
  */
 export function furtherFailures(site: Site, { crashes }: ReportItem, now: number): HiddenFailures | null {
   const { recent, past, last, lastAt } = presentCrashes(site, crashes?.further, now) ?? {};

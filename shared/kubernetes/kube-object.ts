@@ -132,7 +132,9 @@ export interface ObservedObject extends Fingerprint {
   bundle: string;
   /** Who owns the number of replicas: the agent, or somebody who used `/scale`. */
   replicas?: "ours" | "scaled";
-  /** The number that somebody has set through `/scale`, unless that is known to be an autoscaler. */
+  /**
+   * The number that somebody has set through `/scale`, unless that is known to be an autoscaler.
+   */
   scaledTo?: number;
   /**
    * For a k3s HelmChart, the Job that installs it, and the chart generation that the Job is for.

@@ -33,7 +33,9 @@ export function setsReplicas(object: KubeObject): boolean {
  */
 const AUTOSCALING_MANAGER = /^(?:kube-controller-manager|k3s|kubelite)$|keda|scaler/i;
 
-/** Whether an autoscaler has set the number. That cannot be told of a zero, which has no manager. */
+/**
+ * Whether an autoscaler has set the number. That cannot be told of a zero, which has no manager.
+ */
 export function isSetByAutoscaler(object: KubeObject): boolean {
   return managedFieldsEntries(object).some(
     ({ subresource, manager }) => subresource === "scale" && AUTOSCALING_MANAGER.test(manager),
@@ -50,7 +52,9 @@ export function scaleTargetOf(object: KubeObject): ObjectRef | undefined {
   return { apiVersion: String(apiVersion), kind: String(kind), namespace: refOf(object).namespace, name };
 }
 
-/** A HorizontalPodAutoscaler normally keeps one replica, and stops working if somebody sets zero. */
+/**
+ * A HorizontalPodAutoscaler normally keeps one replica, and stops working if somebody sets zero.
+ */
 export function mayScaleToZero(autoscaler: KubeObject): boolean {
   const isBuiltIn = groupKindOf(autoscaler) === "HorizontalPodAutoscaler.autoscaling";
   return !isBuiltIn || objectAt(autoscaler, "spec")["minReplicas"] === 0;

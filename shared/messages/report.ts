@@ -84,7 +84,9 @@ const reportItem = z.strictObject({
       isLate: z.optional(z.literal(true)),
     }),
   ),
-  /** Names the first object or check that is not healthy. Only hubs from 0.8.0 on get this field. */
+  /**
+   * Names the first object or check that is not healthy. Only hubs from 0.8.0 on get this field.
+   */
   unhealthy: z.optional(objectOrCheck),
   /** Only hubs from 0.8.0 on get this field. */
   scaled: z.optional(z.array(scaledWorkload).check(z.maxLength(MAX_SCALED_WORKLOADS))),

@@ -10,7 +10,6 @@ import { warnOfOldAgents, warnOfSites } from "../old-agents.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { rolloutsOf, withoutPartialRemovals } from "../rollout-files.ts";
 import type { SigningContext } from "../signing-context.ts";
-import { differentValueWarnings } from "./different-values.ts";
 import { copyIn, findMoves, type Move, objectChanges } from "./find-moves.ts";
 import { groupMoves, type MoveGroup, moveWarnings, nameObjects } from "./move-warnings.ts";
 import { findNeededCopies, neededCopyWarnings } from "./needed-copies.ts";
@@ -26,8 +25,24 @@ export interface MoveReview {
   mayLoseObjects: boolean;
 }
 
+export interface SharedVariables {
+  giver: string;
+  receiver: string;
+  /** The secret variables that the moving objects use. */
+  names: readonly string[];
+  /** The sites that get both bundles. */
+  records: readonly SiteRecord[];
+}
+
+/** Returns warnings. The caller provides it, because secret values belong to a later module. */
+export type CompareValues = (signing: SigningContext, variables: SharedVariables) => Promise<string[]>;
+
 /** Finds the objects that move to or from the released bundle, and warns of what can go wrong. */
-export async function reviewMoves(signing: SigningContext, plan: ReleasePlan): Promise<MoveReview> {
+export async function reviewMoves(
+  signing: SigningContext,
+  plan: ReleasePlan,
+  compareValues?: CompareValues,
+): Promise<MoveReview> {
   const { context, checkout } = signing;
   const { before, built } = plan;
   const changes = objectChanges(before, built);
@@ -61,7 +76,7 @@ export async function reviewMoves(signing: SigningContext, plan: ReleasePlan): P
       const records = [...(shared?.values() ?? [])];
       const text = JSON.stringify(group.objects);
       const names = (built.manifest.secretVariables ?? []).filter((name) => text.includes(`\${${name}}`));
-      context.printNotes("warning", await differentValueWarnings(signing, { giver, receiver, names, records }));
+      context.printNotes("warning", (await compareValues?.(signing, { giver, receiver, names, records })) ?? []);
       if (stage === "receives") context.printNotes("warning", await removedSiteWarnings(signing, plan, group));
     }
     const isNeeded = stage === "handed-over" && (await warnOfNeededCopies(signing, plan, group));

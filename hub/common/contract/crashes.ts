@@ -69,7 +69,9 @@ export const crashesView = z.object({
   ...crashCounts.shape,
   /** Is set for a person with a limited role. The counts then cover only the visible sites. */
   partial: z.optional(z.literal(true)),
-  /** Is set while late sites do not catch up to the version. Hubs before 0.8.0 say that in `words`. */
+  /**
+   * Is set while late sites do not catch up to the version. Hubs before 0.8.0 say that in `words`.
+   */
   holdsLateSites: z.optional(z.literal(true)),
   /** Names the version to which a revert leads. It is null without blame, or without a way back. */
   revertsTo: z.nullable(z.string()),

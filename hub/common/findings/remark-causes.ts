@@ -132,7 +132,9 @@ export const REMARK_CAUSES = {
     what: crashesText,
     title: ({ sites, first }) => `${first.bundle} has crashed at ${sites}`,
   }),
-  /** No object's health shows a failed Job of a CronJob, an eviction, or the Pods of an operator. */
+  /**
+   * No object's health shows a failed Job of a CronJob, an eviction, or the Pods of an operator.
+   */
   "hidden-failures": siteRow<HiddenFailures>({
     severity: "warning",
     label: "failed Jobs or Pods",

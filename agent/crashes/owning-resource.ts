@@ -7,23 +7,11 @@ import {
   type ObservedObject,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { Kube } from "../kube/kube.ts";
-import { hasPods, isCronJob, ownerRefOf } from "./observe-pod.ts";
-import type { SeenPod } from "./pod-failure.ts";
+import { hasPods, ownerRefOf } from "../observe/observe-pod.ts";
+import type { SeenPod } from "../observe/pod-failure.ts";
 
 /** Owner references can form a circle. A real chain has at most two built-in kinds above a Pod. */
 const MAX_OWNERS = 4;
-
-/**
- * Returns the namespaces in which the CronJobs and custom resources of one bundle may have Pods. An
- * owner is in the namespace of its Pods, unless it is cluster-scoped.
- */
-export function indirectPodNamespaces(objects: readonly { ref: ObjectRef }[]): Set<string> {
-  const refs = objects.map(({ ref }) => ref);
-  const owners = refs.filter((ref) => isCronJob(ref) || mayHaveOperator(apiGroupOf(ref)));
-  const places = owners.some(({ namespace }) => namespace === "") ? refs : owners;
-  const namespaces = places.map(({ kind, namespace, name }) => (kind === "Namespace" ? name : namespace));
-  return new Set(namespaces.filter((namespace) => namespace !== ""));
-}
 
 /**
  * Follows the owner references of a Pod through built-in workloads, up to a custom resource of a

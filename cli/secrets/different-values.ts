@@ -1,22 +1,14 @@
-import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import type { SiteRecord } from "../../../shared/documents/site-record.ts";
-import { AppError } from "../../../shared/errors.ts";
-import { listFirst } from "../../../shared/list-first.ts";
-import { type OpenEntry, valueAt } from "../../secrets/entry-content.ts";
-import { readValuesFile } from "../../secrets/read-values-file.ts";
-import { sealerOf } from "../../secrets/seal-records.ts";
-import { isOf, NAMED_SITES, selects } from "../../secrets/values-file.ts";
-import { readRootChain } from "../../sign/root-chain.ts";
-import type { SigningContext } from "../signing-context.ts";
-
-interface SharedVariables {
-  giver: string;
-  receiver: string;
-  /** The secret variables that the moving objects use. */
-  names: readonly string[];
-  /** The sites that get both bundles. */
-  records: readonly SiteRecord[];
-}
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import type { SharedVariables } from "../release/moves/review-moves.ts";
+import type { SigningContext } from "../release/signing-context.ts";
+import { readRootChain } from "../sign/root-chain.ts";
+import { type OpenEntry, valueAt } from "./entry-content.ts";
+import { readValuesFile } from "./read-values-file.ts";
+import { sealerOf } from "./seal-records.ts";
+import { isOf, NAMED_SITES, selects } from "./values-file.ts";
 
 /**
  * Warns of secret variables whose values change when the objects are handed over, while the data
