@@ -284,6 +284,10 @@
   assigned: v1 back
   site: { runs: nothing, highest: v3 }
   does: "stay, below-floor: refused, floor"
+- case: an old copy of the disk, whose assignment has expired
+  assigned: v2 expired
+  site: { runs: nothing, highest: v3 }
+  does: "stay, rollback: refused, rollback"
 - case: the version marks are unknown
   assigned: v3
   site: { runs: nothing, marks: unread }
