@@ -56,6 +56,7 @@ function timingOf(snapshot: Snapshot): NonNullable<FleetExport["timing"]> {
   const { paused, freezes = [] } = fleetPauseView(snapshot);
   return {
     isPaused: snapshot.restored !== undefined || paused?.by.some(({ isFreeze }) => isFreeze !== true) === true,
+    suspectsClock: snapshot.wrongClock !== undefined,
     freezes: freezes.map(({ from, until }) => ({ from, until })),
     completed: completions(snapshot).map(({ at, ...run }) => ({ ...run, at: formatTimestamp(at) })),
   };

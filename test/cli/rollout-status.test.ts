@@ -267,7 +267,16 @@ test("watch does not succeed with the last run if the file has changed and start
 test("the watch of a release takes a run of the same version only after the hub has read the push", async () => {
   const printed: string[] = [];
   const print = (line: string) => void printed.push(line);
-  const context = { folder, now: 0, env: { SKERRY_HUB: api.url }, print, setExitCode: () => {} };
+  const progress = { during: (_: string, work: () => unknown) => work() };
+  const context = {
+    folder,
+    progress,
+    now: 0,
+    env: { SKERRY_HUB: api.url },
+    repo: () => folder,
+    print,
+    setExitCode: () => {},
+  };
   const watch = () => watchRollout(context as unknown as CliContext, "pos", { version: "1.2.0", pushed: OURS, for: 1 });
   become({ kind: "completed", at: NOW });
   setRead([OLD], OLD, "1.2.0");

@@ -33,6 +33,8 @@ export const fleetExport = z.strictObject({
     z.object({
       /** Is true if runs wait for a person, because the fleet is paused or the hub was restored. */
       isPaused: z.boolean(),
+      /** Is true if no window opens, because the hub suspects its own clock. */
+      suspectsClock: z.boolean(),
       freezes: z.array(z.object({ from: timestamp, until: z.nullable(timestamp) })),
       /** Lists the runs that have completed, oldest first. */
       completed: z.array(z.object({ rollout: dnsLabel, digest: sha256, at: timestamp })),

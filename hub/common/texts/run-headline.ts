@@ -12,15 +12,17 @@ const MAX_NAMES = 3;
  * if the hub is too old to say which bundle is unhealthy, and for an archived run.
  */
 export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
-  const { bundle, unhealthy, health, waves, because, removes } = run;
-  if (unhealthy === undefined || health === undefined) return null;
+  const { bundle, unhealthy, waves, because, removes } = run;
+  if (unhealthy === undefined) return null;
   const own = unhealthy.find((each) => each.bundle === bundle);
   const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}`;
   const isTakenBack = because.kind === "reverting" || because.kind === "reverted";
   const done = waves.reduce((sum, { counts }) => sum + (counts.succeeded ?? 0), 0);
+  // Sites that are retired, or cannot run the version, were never meant to get it.
+  const all = waves.reduce((sum, { sites, counts }) => sum + sites.length - (counts.ineligible ?? 0), 0);
   const progress = removes
-    ? `${bundle} is removed from ${sitesOf(done, health.sites)}`
-    : `${sitesOf(done, health.sites)} ${isOrAre(done)} updated`;
+    ? `${bundle} is removed from ${sitesOf(done, all)}`
+    : `${sitesOf(done, all)} ${isOrAre(done)} updated`;
   const text = isTakenBack
     ? (trouble ?? `No site reports that ${bundle} is unhealthy`)
     : [progress, trouble ?? []].flat().join(", and ");

@@ -58,13 +58,14 @@ export function planForecast(spec: Rollout, target: Target, plan: Plan, fleet: F
 }
 
 function startOf(
-  { lane, after = [] }: Rollout,
+  { lane, windows, after = [] }: Rollout,
   { digest }: Target,
   { timing }: FleetExport,
   now: number,
 ): Course["from"] {
   if (timing?.isPaused) return "person";
   if (lane === "emergency") return "approval";
+  if (timing?.suspectsClock && windows !== undefined) return "person";
   const ends = after.map(({ rollout, soak = "0" }) => {
     const run = timing?.completed.find((each) => each.rollout === rollout && each.digest === digest);
     return run === undefined ? Number.NaN : Date.parse(run.at) + durationMs(soak);

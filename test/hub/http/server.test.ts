@@ -123,7 +123,7 @@ it.each(["limit=0", "limit=1001", "limit=x", "before=-1", "before=1.5", "site=No
   async (query) => {
     const api = await serve(new ScriptedHub());
     const { code, fix } = await problemOf(await fetch(`${api.url}/api/v1/events?${query}`));
-    expect([code, fix]).toEqual(["bad-request", "use site, since, who, before, limit"]);
+    expect([code, fix]).toEqual(["bad-request", "use site, since, until, who, before, limit"]);
   },
 );
 

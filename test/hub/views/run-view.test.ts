@@ -19,7 +19,7 @@ test.each([
 });
 
 test.each([
-  ["committed", "s-1 (unhealthy)"],
+  ["committed", "s-1 has become unhealthy"],
   ["verifying", "s-1 (verifying)"],
 ] as const)("a run names a site that is %s and not healthy as %s", (state, words) => {
   const members = [siteOf("s-1", { state, objects: { total: 3, healthy: 2, drifted: 0 } })];
