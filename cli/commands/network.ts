@@ -1,6 +1,5 @@
 import { Command } from "commander";
 import type { SiteView } from "../../hub/common/contract/fleet.ts";
-import { bypassedProxy } from "../../hub/common/texts/network-problems.ts";
 import { settingsText } from "../../hub/common/texts/network-text.ts";
 import {
   AS_INSTALLED,
@@ -113,11 +112,17 @@ async function printStatus(context: CliContext, options: StatusOptions): Promise
 /** Scripts get only the sites that have signed settings, because each entry has a `state`. */
 function statusOf(site: SiteView): object[] {
   if (site.networkSettings === undefined) return [];
-  const isBypassed = bypassedProxy(site).length > 0;
+  const isBypassed = bypassedProxy(site) !== null;
   return [{ site: site.id, ...site.networkSettings, ...(isBypassed && { failedProxy: site.network?.failedProxy }) }];
 }
 
 function statusText(site: SiteView): string {
   const settings = site.networkSettings === undefined ? [] : [settingsText(site.networkSettings)];
-  return [...bypassedProxy(site).map(({ reason }) => reason), ...settings].join("; signed settings ");
+  return [bypassedProxy(site) ?? [], settings].flat().join("; signed settings ");
+}
+
+/** What an offline site reported about its last connection is no longer true. */
+function bypassedProxy({ network, connection }: SiteView): string | null {
+  if (network?.failedProxy === undefined || connection !== "online") return null;
+  return `connected without its proxy: ${network.proxyProblem ?? `${network.failedProxy} failed`}`;
 }

@@ -21,7 +21,7 @@ import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
 import { connectionOf } from "../rollout/status/connection.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, CommitStatus, ExpiredRows, Notice, Store, Writer } from "../store/store.ts";
-import type { HubPort, Snapshot } from "../views/snapshot.ts";
+import type { HubPort, SitePreview, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, operationAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";
 import { ClockWatch } from "./clock-watch.ts";
@@ -39,7 +39,7 @@ import { ReconnectWait } from "./reconnect-wait.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { rewind } from "./rewind.ts";
 import { rolloutChanges } from "./rollout-changes.ts";
-import { afterCommandBy, planSiteCommand } from "./site-commands.ts";
+import { afterCommandBy, planSiteCommand, previewSiteCommands } from "./site-commands.ts";
 import { WakeTimer } from "./wake-timer.ts";
 
 /** After a task that changed something or failed, the next decision follows within this time. */
@@ -194,6 +194,10 @@ export class Engine implements HubPort, BusEvents {
     const runs = snapshot.runs.filter(({ run }) => !isFinal(run));
     const isOffline = member.retired || connectionOf(member, { ...snapshot, runs }) === "offline";
     return isOffline ? { ...site, presence: "offline" } : site;
+  }
+
+  previewSite(site: string, bundles: readonly string[]): SitePreview {
+    return previewSiteCommands(site, bundles, this.state, this.options.clock.now());
   }
 
   previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null {

@@ -1,5 +1,7 @@
 import { AppError } from "../../shared/errors.ts";
 import { describeSuspensions } from "../../shared/messages/suspension.ts";
+import { ownValue } from "../../shared/own-value.ts";
+import { SITE_VERBS } from "../../shared/run-verbs.ts";
 import { isRepeated } from "../fleet/requests.ts";
 import type { FleetMember, Site } from "../fleet/site.ts";
 import type { SiteCommand } from "../people/commands.ts";
@@ -9,6 +11,7 @@ import { rolloutOf } from "../rollout/model/run-id.ts";
 import { askAgain, revertSite } from "../rollout/requests/site-requests.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
+import type { SitePreview } from "../views/snapshot.ts";
 import { auditEntries } from "./audit-entries.ts";
 import type { EngineState } from "./engine-state.ts";
 
@@ -40,9 +43,7 @@ export function planSiteCommand(
   if (!isRepeatable && isRepeated(member.site.requests?.slice(-1), request)) {
     return { batch: {}, message: `${id}: this ${verb} was done before; to do it once more, give another reason` };
   }
-  const { site, message } = isHoldVerb
-    ? changeHold(command, member.site, now)
-    : changeBundles(command, member, state, now);
+  const { site, message } = changeSite(command, member, state, now);
   // The reason comes last, because long events are cut at the end.
   const news = `${id}: ${verb} by ${who}: ${isHoldVerb ? reason : `${message}; reason: ${reason}`}`;
   const audited = { action: verb, target: `site ${id}`, who, reason, origin, result: message };
@@ -54,6 +55,39 @@ export function planSiteCommand(
     },
     message: `${id}: ${message}`,
   };
+}
+
+/** The preview runs the code of the commands and discards the result, so it cannot differ. */
+export function previewSiteCommands(
+  id: string,
+  bundles: readonly string[],
+  state: EngineState,
+  now: number,
+): SitePreview {
+  const member = state.members.get(id);
+  const attempt = (verb: SiteCommand["verb"], concerned: readonly string[]): Site | null => {
+    if (member === undefined) return null;
+    try {
+      return changeSite({ site: id, verb, who: "", reason: "", bundles: concerned }, member, state, now).site;
+    } catch (error) {
+      if (error instanceof AppError) return null;
+      throw error;
+    }
+  };
+  const revertsTo = bundles.flatMap((bundle): [string, string][] => {
+    const pin = ownValue(attempt("revert", [bundle])?.asked ?? {}, bundle)?.pin;
+    return pin === undefined ? [] : [[bundle, pin.target.version]];
+  });
+  const isNew = (verb: SiteCommand["verb"]): boolean => verb !== "hold" || member?.site.hold === undefined;
+  return {
+    verbs: SITE_VERBS.filter((verb) => isNew(verb) && attempt(verb, bundles) !== null),
+    revertsTo: new Map(revertsTo),
+  };
+}
+
+function changeSite(command: SiteCommand, member: FleetMember, state: EngineState, now: number): Changed {
+  const isHoldVerb = command.verb === "hold" || command.verb === "release";
+  return isHoldVerb ? changeHold(command, member.site, now) : changeBundles(command, member, state, now);
 }
 
 /**

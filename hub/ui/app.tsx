@@ -12,6 +12,8 @@ import { VerbDialog } from "./parts/verb-dialog.tsx";
 import { RolloutPage } from "./rollouts/rollout-page.tsx";
 import { RolloutsPage } from "./rollouts/rollouts-page.tsx";
 import { SitePage } from "./site/site-page.tsx";
+import { SearchBox } from "./sites/search-box.tsx";
+import { SitesPage } from "./sites/sites-page.tsx";
 import { connect, connection, fleetView } from "./state/hub-stream.ts";
 import { watchJoins } from "./state/joining.ts";
 import { loadMe } from "./state/person.ts";
@@ -23,7 +25,9 @@ function App() {
       <a class="skip" href="#main">
         Skip to the content
       </a>
-      <Header />
+      <Header>
+        <SearchBox />
+      </Header>
       <main id="main" tabIndex={-1}>
         <Content />
       </main>
@@ -49,7 +53,7 @@ function Page({ fleet }: { fleet: FleetView }) {
     case "rollouts":
       return name === undefined ? <RolloutsPage fleet={fleet} /> : <RolloutPage fleet={fleet} name={name} id={id} />;
     case "sites":
-      return name === undefined ? <FleetPage fleet={fleet} /> : <SitePage id={name} />;
+      return name === undefined ? <SitesPage fleet={fleet} /> : <SitePage id={name} />;
     case "bundles":
       return name === undefined ? <BundlesPage /> : <BundlePage name={name} />;
     case "audit":

@@ -11,7 +11,7 @@ import type { ConnectionChange, StoredEvent } from "../store/store.ts";
 import { connectionSpans } from "./connection-spans.ts";
 import { siteChanges } from "./site-changes.ts";
 import { lastFailure, pastVersions } from "./site-history.ts";
-import type { RunSnapshot, Snapshot } from "./snapshot.ts";
+import type { RunSnapshot, SitePreview, Snapshot } from "./snapshot.ts";
 import { digestsWith, forbidsLogs } from "./version-traits.ts";
 
 interface SiteFacts {
@@ -25,6 +25,7 @@ interface SiteFacts {
   runs: readonly RunSnapshot[];
   /** Holds the most recent changes of the site's connection, oldest first. */
   changes: readonly ConnectionChange[];
+  preview: SitePreview;
   now: number;
 }
 
@@ -44,11 +45,13 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
       ...actionsOf(bundle, facts),
       ...(bundle.state === "committed" &&
         commitsOf(member.site, bundle.bundle).length === 1 && { isFirstVersion: true }),
+      revertsTo: facts.preview.revertsTo.get(bundle.bundle),
       history: pastVersions(events, bundle.bundle, versions),
       diff: preparedDiff(bundle.bundle, member, runs),
     })),
     changes: siteChanges(events, { versions, removals: digestsWith("removes", facts) }),
     connections: connectionSpans(changes, { connection: row.connection, heardAt: member.site.heardAt, now }),
+    verbs: facts.preview.verbs,
     actions: SITE_VERBS.map((verb) => ({
       verb,
       roles: USER_ROLES.filter((role) => isPermitted([role], verb)),

@@ -2,6 +2,7 @@ import type { RootDocument } from "../../shared/documents/root.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
 import type { SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
+import type { SiteVerb } from "../../shared/run-verbs.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
@@ -97,6 +98,13 @@ export interface RunSnapshot extends AvailableVerbs {
  */
 export type ObjectsAnswer = { objects: SiteObjects; at: number } | { missing: string };
 
+/** Says which commands for a site the hub would accept now. */
+export interface SitePreview {
+  verbs: SiteVerb[];
+  /** Maps each bundle that the site can roll back to the version that it would get. */
+  revertsTo: ReadonlyMap<string, string>;
+}
+
 /** The API uses the hub through this interface, which the engine implements. */
 export interface HubPort {
   read(): Snapshot;
@@ -111,6 +119,8 @@ export interface HubPort {
    * an archived run.
    */
   previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null;
+  /** Tries the commands for these bundles of a site, without carrying them out. */
+  previewSite(site: string, bundles: readonly string[]): SitePreview;
   /** Returns the newest events first. `before` is a row number for paging. */
   events(query: { site?: string; before?: number; limit: number }): Promise<StoredEvent[]>;
   /** Returns the owner of the token with this SHA-256 hash. */

@@ -1,4 +1,5 @@
-import { plainJson, plainText } from "../plain-text.ts";
+import { formatCsv } from "../format-csv.ts";
+import { plainJson } from "../plain-text.ts";
 
 /** Every `-o` takes these formats. `wide` is the output for people, with nothing cut off. */
 export const OUTPUT_FORMATS = ["wide", "json", "yaml", "csv"] as const;
@@ -42,18 +43,4 @@ function csvFormat(): DataFormat {
 
 function cellOf(value: unknown): string {
   return value == null ? "" : typeof value === "string" ? value : JSON.stringify(value);
-}
-
-/** A spreadsheet runs a cell that begins with one of these as a formula. */
-const FORMULA = /^\s*[=+\-@]/;
-
-/** RFC 4180, a line for each row. A cell that looks like a formula gets a `'`, and stays text. */
-export function formatCsv(rows: readonly (readonly string[])[]): string[] {
-  return rows.map((row) => row.map(formatCell).join(","));
-}
-
-function formatCell(cell: string): string {
-  const text = plainText(cell);
-  const safe = FORMULA.test(text) ? `'${text}` : text;
-  return /[",]|^\s|\s$/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

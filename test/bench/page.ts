@@ -9,7 +9,7 @@ const SITES = 10_000;
 /** Each changes what the page shows: all sites of a region, 1,000, 100 and 10 sites, and all again. */
 const FILTERS = ["region=south", "s-09", "s-012", "s-0199", ""];
 
-/** The page of a fleet in Chromium. The hub and the browser run on this machine. */
+/** The page of sites in Chromium. The hub and the browser run on this machine. */
 export async function pageBench(args: string[]): Promise<BenchResult> {
   const { values } = parseArgs({ args, options: { runs: { type: "string", default: "7" } } });
   const runs = Number(values.runs);
@@ -18,7 +18,7 @@ export async function pageBench(args: string[]): Promise<BenchResult> {
   const stage = new Stage(browser, crowd(SITES, Date.now()));
   try {
     await stage.startHub();
-    const address = (await stage.open()).url();
+    const address = (await stage.open({}, "sites")).url();
     await stage.closePages();
     const shown: number[] = [];
     const filtered: number[] = [];

@@ -51,11 +51,13 @@ export const BEHIND_CHECKS: readonly Check[] = [
       stage.hub.show(withLateShops({ "s-0010": "window", "s-0011": "window", "s-0012": "pinned" }));
       const page = await stage.open();
       await page.getByText("Rollout pos: stable 1.2.0, no candidate, 3 sites behind").waitFor();
-      await page.getByRole("link", { name: "3 sites behind" }).click();
+      await page.getByRole("link", { name: "Sites", exact: true }).click();
+      await page.getByLabel("Cause").selectOption({ label: "behind" });
       await counts(page.locator(".site-table tbody tr"), 3);
-      assert.match(await page.locator("#site-s-0010").innerText(), /1\.1\.0 instead of 1\.2\.0.*opens at \d{4}-/);
+      assert.match(await page.locator("#site-s-0010").innerText(), /1\.1\.0 instead of 1\.2\.0.*opens .*at 02:00/);
       await lookAt(stage, page, "behind-fleet");
-      await page.getByRole("link", { name: "pos 1.2.0" }).click();
+      await page.getByRole("link", { name: "Fleet", exact: true }).click();
+      await page.getByRole("link", { name: "pos 1.2.0", exact: true }).click();
       const list = page.getByRole("region", { name: "Sites that are behind" });
       assert.match(await list.innerText(), /s-0010, s-0011: .*window.*\ns-0012: .*pinned/);
       await lookAt(stage, page, "behind-rollout");
@@ -71,7 +73,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
       await page.getByText("This concerns s-0010, s-0011").waitFor();
       await lookAt(stage, page, "deleted-fleet");
       await page.getByRole("link", { name: "Rollout pos has no file, but still serves 2 sites" }).click();
-      await page.getByText("More actions", { exact: true }).click();
+      await page.getByRole("heading", { level: 1, name: "pos 1.2.0" }).waitFor();
       await page.getByRole("button", { name: "Abort" }).click();
       await page.getByRole("dialog").getByText("The rollout has no file, and ends").waitFor();
       await lookAt(stage, page, "deleted-rollout");
@@ -88,7 +90,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
       ] as const) {
         stage.hub.show(scene);
         const page = await stage.open({}, "rollouts/pos");
-        await page.getByText('choose "Resume"').first().waitFor();
+        await page.getByText("skerry rollout resume pos").filter({ visible: true }).first().waitFor();
         await lookAt(stage, page, `behind-${name}`);
         await page.getByRole("button", { name: "Resume" }).click();
         assert.match(await page.getByRole("dialog").innerText(), /1 site would get another version:\s+s-0010: /);

@@ -35,21 +35,22 @@ function withCrashes(what: string, check: (stage: Stage) => Promise<void>): Chec
 export const CRASH_CHECKS: readonly Check[] = [
   withCrashes("a version that crashes is told once, with its way back and its sites", async (stage) => {
     const page = await stage.open();
-    const item = page.locator(".need", { hasText: SENTENCE });
+    const item = page.locator(".card", { hasText: SENTENCE });
     await item.getByText("all 100 crashing sites have the label region=north").waitFor();
-    await item.getByText("To go back to 1.3.0").waitFor();
-    await counts(page.locator(".need"), 1);
-    await page.locator(".health.tone-warn", { hasText: "But pos crashes more than before." }).waitFor();
+    await counts(page.locator(".card"), 1);
+    assert.deepEqual(await item.getByRole("button").allInnerTexts(), ["Revert", "Resume"]);
+    await page.locator(".health.tone-bad", { hasText: "100 sites are crashing." }).waitFor();
     await stage.shot(page, "crashes-fleet", false);
-    await item.getByRole("link").click();
-    await page.getByText('To go back to 1.3.0, choose "Revert".').waitFor();
+    await page.getByRole("link", { name: "pos 1.4.0", exact: true }).click();
+    await page.getByRole("heading", { level: 1, name: "pos 1.4.0" }).waitFor();
     await counts(page.getByText(SENTENCE), 1);
+    assert.equal(await page.locator(".rollout > .verbs").getByRole("button").first().innerText(), "Revert");
     await stage.shot(page, "crashes-rollout", false);
     await page.getByRole("button", { name: "Resume" }).click();
     await page.getByRole("dialog").getByText("You accept the crashes so far").waitFor();
     await page.keyboard.press("Escape");
-    await page.getByRole("link", { name: "Sites that crash" }).click();
-    await page.getByRole("button", { name: "100 crashing", pressed: true }).waitFor();
+    await page.getByRole("link", { name: "pos crashes at 100 sites" }).click();
+    await page.getByRole("button", { name: "100 crashing" }).waitFor();
   }),
   withCrashes("a bundle's page has a bar for each version, and the one that crashes stands out", async (stage) => {
     const page = await stage.open({}, "bundles/pos");

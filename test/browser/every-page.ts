@@ -7,6 +7,7 @@ import { warnings } from "./warnings-scene.ts";
 
 const PAGES = [
   ["fleet", "", rolling],
+  ["sites", "sites", paused],
   ["rollouts", "rollouts", paused],
   ["rollout", "rollouts/pos", paused],
   ["site", "sites/s-0005", warnings],

@@ -51,25 +51,33 @@ export const FAILURE_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
       const jobs = [{ job: "shop/migrate-4 of 1.2.0: complete", sites: 3 }];
-      stage.hub.rollback = { sites: 4, migrated: 3, olderValues: 2, left: [], jobs };
+      stage.hub.rollback = {
+        sites: 4,
+        to: [{ version: "1.1.0", sites: 4 }],
+        migrated: 3,
+        olderValues: 2,
+        left: [],
+        jobs,
+      };
       const page = await stage.open({ viewport: DESKTOP }, "rollouts");
       await page.route("**/runs/*/changes", (route) => route.fulfill({ json: CHANGES }));
-      await page.getByRole("link", { name: "pos 1.2.0" }).click();
+      await page.getByRole("link", { name: "pos 1.2.0", exact: true }).click();
       await page.getByText("Released by ada with commit 2f81c04be7.").waitFor();
       const changes = page.getByRole("region", { name: "Changes since 1.1.0" });
       await changes.getByText("registry.example.com/shop/till 1.1.0 1.2.0").waitFor();
       await changes.getByText("shop/old-rates").waitFor();
       await page.getByText("1.2.0 (failed): 4 sites").waitFor();
-      await page.getByText("1 of 26 sites is unhealthy, 2 are offline, and the state of 1 is unknown.").waitFor();
+      await page.getByText("4 of 26 sites are updated, and pos is unhealthy at s-0021.").waitFor();
       await page.getByText("Both have rolled back to 1.1.0 and are healthy.").waitFor();
       await changes.getByText('till:1.2.0@sha256:bbbbbbbbbbbb"').waitFor();
       const logs = await page.getByRole("link", { name: "Logs of s-0005" }).getAttribute("href");
       assert.equal(logs, "/sites/s-0005#bundle-pos");
       await page.locator(".because").getByText(CRASH).waitFor();
-      await counts(page.getByText(CRASH), 1);
-      await page.getByText('Release a fix, or choose "Revert".').waitFor();
+      await page.getByText("Advice and commands").click();
+      await page.getByText("Release a fix, or run").waitFor();
       await lookAt(stage, page, "failed-rollout");
       await page.getByRole("button", { name: "Revert" }).click();
+      await page.getByRole("dialog").getByText("4 sites would roll back to 1.1.0.").waitFor();
       await page.getByRole("dialog").getByText("old programs run on migrated data").waitFor();
       await page.getByRole("dialog").getByText("the old password comes back").waitFor();
       await lookAt(stage, page, "failed-revert");
@@ -98,7 +106,7 @@ export const FAILURE_CHECKS: readonly Check[] = [
     },
   },
   {
-    what: "with a failed rollout, the list of sites begins on the first screen, and lines up on a phone",
+    what: "with a failed rollout, its button, its waves and the map are on the first screen",
     run: async (stage) => {
       const scene = paused(Date.now());
       const members = scene.members
@@ -107,17 +115,11 @@ export const FAILURE_CHECKS: readonly Check[] = [
       stage.hub.show({ ...scene, members, rollouts: scene.rollouts.slice(0, 2) });
       const page = await stage.open({ viewport: DESKTOP });
       await page.locator(".map-land").waitFor();
-      const row = await page.locator("#site-s-0006").boundingBox();
+      for (const part of [page.getByRole("button", { name: "Revert" }), page.locator(".track"), page.locator(".map")]) {
+        const box = await part.boundingBox();
+        assert.ok(box !== null && box.y + box.height <= DESKTOP.height, `${part} begins at ${box?.y}`);
+      }
       await lookAt(stage, page, "failed-fleet", true);
-      assert.ok(row !== null && row.y + row.height <= DESKTOP.height, `the second row begins at ${row?.y}`);
-      const lefts = await page
-        .locator(".site-table tbody :is(td.state, td:has(time))")
-        .evaluateAll((cells) => cells.map((cell) => cell.getBoundingClientRect().left));
-      assert.equal(new Set(lefts).size, 1);
-      const titles = await page
-        .locator("#site-s-0006 td")
-        .evaluateAll((cells) => cells.map((cell) => getComputedStyle(cell, "::before").content));
-      assert.deepEqual(titles, ['"State"', '"Versions"', '"Connection"', '"Why"']);
     },
   },
   {
@@ -125,10 +127,10 @@ export const FAILURE_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
       const page = await stage.open();
-      await page.locator(".need").first().getByText(CRASH).waitFor();
+      await page.locator(".card").first().getByText(CRASH).waitFor();
       await counts(page.getByText(CRASH), 1);
-      await counts(page.getByText("Paused because"), 1);
-      await page.getByRole("button", { name: "2 rolled back" }).click();
+      await counts(page.getByText(/because.* failed at 2 of 4 sites/), 1);
+      await page.getByRole("link", { name: "2 rolled back" }).click();
       await counts(page.locator(".site-table").getByText(CRASH), 2);
     },
   },
@@ -136,7 +138,7 @@ export const FAILURE_CHECKS: readonly Check[] = [
     what: "a site's page says how to get logs that its version forbids, and where its rollback ended",
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
-      const page = await stage.open();
+      const page = await stage.open({}, "rollouts/pos");
       await page.route("**/api/v1/sites/s-0005", async (route) => {
         const details = (await (await route.fetch()).json()) as SiteDetails;
         const bundles = details.bundles.map((bundle) => ({ ...bundle, withoutLogs: [short(2)] }));
@@ -153,9 +155,9 @@ export const FAILURE_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
       const page = await stage.open({ viewport: PHONE });
-      await page.getByRole("searchbox").fill("s-0019");
-      await counts(page.locator(".site-table tbody tr"), 1);
-      const bottom = await page.locator("#site-s-0019").evaluate((row) => row.getBoundingClientRect().bottom + scrollY);
+      await page.getByRole("combobox", { name: "Search" }).fill("s-0019");
+      await counts(page.getByRole("listbox").getByRole("option"), 1);
+      const bottom = await page.getByRole("listbox").evaluate((list) => list.getBoundingClientRect().bottom + scrollY);
       await stage.shot(page, "search-390", false);
       assert.ok(bottom <= PHONE.height, `the result ends at ${bottom}`);
     },
@@ -165,14 +167,14 @@ export const FAILURE_CHECKS: readonly Check[] = [
     run: async (stage) => {
       const until = formatTimestamp(Date.now() + 7_200_000);
       stage.hub.show(withSuspension(rolling(Date.now()), until));
-      const words = `pos is suspended until ${until} by the hub: another printer (ada)`;
-      const page = await stage.open({ viewport: DESKTOP });
+      const words = /pos is suspended until (tomorrow )?\d\d:\d\d by the hub: another printer \(ada\)/;
+      const page = await stage.open({ viewport: DESKTOP }, "sites");
       const rows = page.locator(".site-table tbody tr");
       await page.getByLabel("Find").fill("suspended");
       await counts(rows, 1);
       await page.getByLabel("Find").fill("");
       await counts(rows, 26);
-      await page.getByRole("button", { name: "1 suspended" }).click();
+      await page.getByLabel("Cause").selectOption("suspended");
       await counts(rows, 1);
       await rows.getByText(words).waitFor();
       await lookAt(stage, page, "suspended-fleet", true);

@@ -20,22 +20,20 @@ export const FLEET_CHECKS: readonly Check[] = [
       stage.hub.show(paused(Date.now()));
       const page = await stage.open();
       const attention = await page.getByRole("region", { name: "Needs attention" }).innerText();
-      assert.match(
-        attention,
-        /pos 1\.2\.0 is paused[\s\S]*failed at 2 of 4 sites in wave "canary", which is more than 2%/,
-      );
+      assert.match(attention, /pos 1\.2\.0 is paused[\s\S]*failed at 2 of 4 sites in wave canary/);
       assert.match(attention, /rollouts\/kiosk\.yaml starts no run/);
       await counts(page.locator(".cell"), SHOPS.length);
+      assert.match(await page.locator(".track-gate").first().innerText(), /The gate needs \d+% healthy/);
+      await page.getByRole("link", { name: "List all 26 sites" }).click();
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
       assert.match(
         await page.locator("#site-s-0005").innerText(),
-        /rolled back\s+pos 1\.1\.0\s[^→]*failed with 1\.2\.0 \(see above\) Logs$/,
+        /rolled back\s+1\.1\.0\s[^→]*has rolled back from pos 1\.2\.0 to 1\.1\.0: CrashLoopBackOff/,
       );
-      assert.match(await page.locator(".track-gate").first().innerText(), /The gate needs \d+% healthy/);
     },
   },
   {
-    what: "a site that has stopped a run has its other problems in the entry of that run",
+    what: "a site with two problems is on two cards, and each card has its own buttons",
     run: async (stage) => {
       const scene = paused(Date.now());
       const hold = { who: "ada", reason: "stock-taking", at: Date.now() - 60_000 };
@@ -44,9 +42,15 @@ export const FLEET_CHECKS: readonly Check[] = [
       );
       stage.hub.show({ ...scene, members });
       const page = await stage.open();
-      const entries = page.getByRole("region", { name: "Needs attention" }).locator(".need", { hasText: "s-0005" });
-      await counts(entries, 1);
-      assert.match(await entries.innerText(), /pos 1\.2\.0 is paused[\s\S]*Also at s-0005: .*held: stock-taking/);
+      const cards = page.locator(".card", { hasText: "s-0005" });
+      await counts(cards, 2);
+      assert.match(await cards.first().innerText(), /^pos 1\.2\.0 is paused/);
+      assert.deepEqual(await cards.first().getByRole("button").allInnerTexts(), ["Revert", "Retry failed", "Resume"]);
+      assert.match(await cards.last().innerText(), /^1 site is held from the hub[\s\S]*stock-taking/);
+      assert.deepEqual(await cards.last().getByRole("button").allInnerTexts(), ["Release s-0005"]);
+      await counts(page.getByText("skerry site release s-0005").filter({ visible: true }), 0);
+      await cards.last().getByText("Advice and commands").click();
+      await page.getByText("skerry site release s-0005").waitFor();
       await stage.shot(page, "other-problems");
     },
   },
@@ -57,6 +61,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       const description = { displayName: "Köln Süd", address: "Ring 1, Köln", hostname: "box-3", serial: "004711" };
       const members = scene.members.map((member) => (member.id === "s-0003" ? { ...member, description } : member));
       stage.hub.show({ ...scene, members });
+      // This is the address that the list had before it got a page of its own.
       const page = await stage.open({}, "?find=süd");
       await counts(page.locator(".site-table tbody tr"), 1);
       assert.match(await page.locator("#site-s-0003").innerText(), /Köln Süd/);
@@ -72,9 +77,10 @@ export const FLEET_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(calm(Date.now()));
       const page = await stage.open();
-      await page.getByText("Nothing. 1 site offline").waitFor();
-      assert.match(await page.locator("#site-s-0019").innerText(), /offline since \d+ \w+, \d\d:\d\d/);
-      assert.match(await page.locator("#site-s-0001").innerText(), /\sonline\s*$/);
+      await page.getByText("Nothing needs you.").waitFor();
+      await page.getByRole("link", { name: "1 offline" }).click();
+      await counts(page.locator(".site-table tbody tr"), 1);
+      assert.match(await page.locator("#site-s-0019").innerText(), /offline\s+2 h\s/);
     },
   },
   {
@@ -85,9 +91,9 @@ export const FLEET_CHECKS: readonly Check[] = [
       const attention = await page.getByRole("region", { name: "Needs attention" }).innerText();
       for (const text of ATTENTION_TEXTS) assert.match(attention, text);
       assert.ok(!attention.includes("s-0014"), "a retired site is not a problem");
-      await page.getByText("2 sites running a version that").click();
+      await page.getByText("2 sites run a version of pos that").click();
       await counts(page.locator(".site-table tbody tr"), 2);
-      assert.match(page.url(), /\?is=flagged/);
+      assert.match(page.url(), /\/sites\?cause=flagged/);
       for (const [site, text] of SITE_TEXTS) {
         await page.goto(new URL(`/sites/${site}`, page.url()).href);
         await page.getByRole("heading", { name: site }).waitFor();
@@ -114,16 +120,17 @@ export const FLEET_CHECKS: readonly Check[] = [
       const page = await stage.open();
       assert.match(
         await page.getByRole("region", { name: "Needs attention" }).innerText(),
-        /cannot read the fleet repository, or a part of it\s*the server answers 401.*s-0003: cannot write to its disk/s,
+        /cannot read the fleet repository, or a part of it\s*the server answers 401.*1 site cannot write to its disk.*s-0003/s,
       );
       await stage.shot(page, "problems");
       await page.getByText("A standby hub is not ready to take over").click();
+      await page.getByText("the hub's last write has succeeded").waitFor();
       assert.match(
         await page.getByRole("region", { name: "Hub", exact: true }).innerText(),
         /database\s+ok.*repository\s+failed.*standby\s+warning\s+hub-1 lacks pos 1.2.0.*receivers\s+not tried yet/s,
       );
       await stage.shot(page, "dependencies");
-      await page.getByText("1 site with a disk that cannot be written").click();
+      await page.getByText("1 site cannot write to its disk").click();
       await page.getByRole("region", { name: "What is wrong here" }).getByText(message).waitFor();
     },
   },
@@ -132,15 +139,17 @@ export const FLEET_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
       const page = await stage.open();
+      await page.getByLabel("Show the sites").selectOption("ring");
+      await page.getByRole("heading", { name: /^canary 6 sites/ }).waitFor();
+      assert.match(page.url(), /\?by=ring$/);
+      await page.getByRole("link", { name: "Sites", exact: true }).click();
       const rows = page.locator(".site-table tbody tr");
       await page.getByLabel("Find").fill("region=north");
       await counts(rows, 9);
       await page.getByRole("button", { name: "2 offline", exact: true }).click();
       await counts(rows, 2);
-      await page.getByLabel("Group by").selectOption("ring");
-      await page.getByRole("heading", { name: /^canary 1 site/ }).waitFor();
       await page.getByRole("link", { name: "Site", exact: true }).click();
-      assert.match(page.url(), /\?find=region%3Dnorth&is=offline&by=ring&sort=site$/);
+      assert.match(page.url(), /\?find=region%3Dnorth&is=offline&sort=site$/);
       await page.reload();
       await counts(rows, 2);
       await page.getByRole("link", { name: "s-0007", exact: true }).click();
@@ -157,7 +166,8 @@ export const FLEET_CHECKS: readonly Check[] = [
     run: async (stage) => {
       const scene = paused(Date.now());
       const members = scene.members.map((member, index) => {
-        const [lat, lon] = [54 + (index % 5) * 0.4, 9 + Math.floor(index / 5) * 0.3];
+        // The last shop is next door to the first.
+        const [lat, lon] = [54 + (index % 5) * 0.4, 9 + (Math.floor(index / 5) % 5) * 0.7];
         return { ...member, labels: { ...member.labels, lat: lat.toFixed(2), lon: `${lon.toFixed(2)}E` } };
       });
       stage.hub.show({ ...scene, members });
@@ -175,7 +185,8 @@ export const FLEET_CHECKS: readonly Check[] = [
         .locator(".map a", { has: page.locator(".map-count") })
         .first()
         .click();
-      await page.waitForURL(/area=/);
+      await page.waitForURL(/\/sites\?area=/);
+      await counts(page.locator(".site-table tbody tr"), 2);
       await page.getByRole("link", { name: "Show all" }).click();
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
     },
@@ -187,7 +198,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       stage.connections.set("s-0003", null).set("s-0004", { proxy: "O=Shops, CN=Shops Web Filter" });
       stage.hub.show(calm(Date.now()));
       const page = await stage.open({ viewport: { width: 390, height: 800 } });
-      await page.getByRole("link", { name: "5 machines waiting to join" }).click();
+      await page.getByRole("link", { name: "5 machines wait to join" }).click();
       const waiting = page.getByRole("region", { name: "Waiting to join" });
       await counts(waiting.locator(".machine"), 5);
       const words = await waiting.innerText();
@@ -195,7 +206,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       assert.match(words, /s-0005\s*exists already: a replacement\s*nuc-32\s*serial number GEKN0320/);
       assert.match(words, /any site\s*<b>localhost<\/b>[\s\S]*without a join file/);
       await stage.shot(page, "waiting-narrow");
-      await page.getByRole("button", { name: "1 without proof", exact: true }).click();
+      await page.getByRole("link", { name: "1 site without proof of identity" }).click();
       await counts(page.locator(".site-table tbody tr"), 1);
       await page.getByRole("link", { name: "s-0003", exact: true }).last().click();
       await page.getByText("connects without proof of its identity").waitFor();
@@ -216,7 +227,7 @@ export const FLEET_CHECKS: readonly Check[] = [
         await stage.startHub();
         await page.getByText("Live", { exact: true }).waitFor();
       });
-      await page.getByText("pos 1.2.0 is paused").waitFor();
+      await page.getByRole("link", { name: "pos 1.2.0 is paused" }).waitFor();
       assert.equal(await page.locator("body").getAttribute("data-same"), "yes");
     },
   },
@@ -226,12 +237,18 @@ export const FLEET_CHECKS: readonly Check[] = [
       stage.hub.show(crowd(10_000, Date.now()));
       const page = await stage.open();
       await counts(page.locator(".group"), 3);
-      await page.getByText("1 to 30 of 10,000 sites").waitFor();
-      const elements = await page.locator("*").count();
-      assert.ok(elements <= 3_000, `${elements} elements`);
+      const hasFewElements = async () => {
+        const elements = await page.locator("*").count();
+        assert.ok(elements <= 3_000, `${elements} elements`);
+      };
+      await hasFewElements();
       await stage.shot(page, "crowd-light", false);
+      await page.getByRole("link", { name: "Sites", exact: true }).click();
+      await page.getByText("1 to 50 of 10,000 sites").waitFor();
+      await hasFewElements();
+      await page.goBack();
       await page.getByRole("link", { name: "35 rolled back region=south" }).click();
-      await counts(page.locator(".cell"), 35);
+      await counts(page.locator(".site-table tbody tr"), 35);
       await page.getByLabel("Find").fill("s-01999");
       await page.getByRole("button", { name: "rolled back", pressed: true }).click();
       await counts(page.locator(".site-table tbody tr"), 1);

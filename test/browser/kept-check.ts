@@ -20,14 +20,12 @@ export const KEPT_CHECK: Check = {
   what: "the page lists what sites keep after a removal",
   run: async (stage) => {
     stage.hub.show(afterRemoval(Date.now()));
-    for (const [path, name, start] of [
-      ["", "kept-fleet", "signage at 2 sites"],
-      ["sites/s-0001", "kept-site", "signage"],
-    ] as const) {
-      const page = await stage.open({}, path);
-      const text = await page.getByRole("region", { name: "Kept after a removal" }).innerText();
-      assert.ok(text.includes(`${start}: ${CLAIM} is kept`), text);
-      await stage.shot(page, name);
-    }
+    const page = await stage.open();
+    const card = page.locator(".card", { hasText: "2 sites keep objects that signage no longer has" });
+    await card.getByText(`${CLAIM} is kept`).waitFor();
+    await stage.shot(page, "kept-fleet");
+    await card.getByRole("link", { name: "s-0001" }).click();
+    await page.getByRole("region", { name: "Good to know" }).getByText(`${CLAIM} is kept`).waitFor();
+    await stage.shot(page, "kept-site");
   },
 };

@@ -14,7 +14,7 @@ export const KEYBOARD_CHECKS: readonly Check[] = [
         const at = await page.evaluate(() => {
           const element = document.activeElement;
           if (!(element instanceof HTMLElement) || element === document.body) return null;
-          const name = element.closest("label")?.firstChild?.textContent ?? element.innerText;
+          const name = element.getAttribute("aria-label") ?? element.innerText;
           return { name: name.replaceAll(/\s+/g, " ").trim(), outline: getComputedStyle(element).outlineStyle };
         });
         if (at === null) break;
@@ -25,11 +25,12 @@ export const KEYBOARD_CHECKS: readonly Check[] = [
         "Skip to the content",
         "Fleet",
         "Events",
+        "Search sites, bundles and rollouts",
         "pos 1.2.0 is paused",
+        "Revert",
         "pos 1.2.0",
-        "Find",
-        "Group by",
-        "s-0001",
+        "Show the sites",
+        "s-0001 healthy",
       ];
       const places = order.map((name) => reached.indexOf(name));
       assert.ok(

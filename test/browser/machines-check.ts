@@ -48,8 +48,9 @@ export const MACHINES_CHECK: Check = {
     stage.hub.show(machines(Date.now()));
     const page = await stage.open();
     const attention = await page.getByRole("region", { name: "Needs attention" }).innerText();
-    assert.match(attention, /s-0006: node box-2 is not ready since.*; also: the disk of node box-1 is nearly full/);
+    assert.match(attention, /s-0006: node box-2 is not ready since.*The disk of 1 site is nearly full/s);
     await stage.shot(page, "machines-fleet");
+    await page.getByRole("link", { name: "Sites", exact: true }).click();
     for (const [text, sites] of [
       ["kernel=5.15", 5],
       ["registry.example.com/till:1.2.0", 21],

@@ -28,14 +28,14 @@ export const NETWORK_CHECK: Check = {
     const page = await stage.open();
     const attention = await page.getByRole("region", { name: "Needs attention" }).innerText();
     assert.match(attention, /s-0001: reconnects about every 75 s/);
-    assert.match(attention, /s-0002: connected without its proxy: .*within 10 s/);
+    assert.match(attention, /The proxy has failed at 1 site.*within 10 s\s+s-0002/s);
     await stage.shot(page, "network-fleet");
     const site = await stage.open({}, "sites/s-0001");
     const network = await site.getByRole("region", { name: "Network" }).innerText();
     assert.match(network, /HTTPS requests[\s\S]*proxy.shop.example:3128[\s\S]*every 28 s instead of 45 s/);
     await stage.shot(site, "network-site");
     const bypassing = await stage.open({}, "sites/s-0002");
-    assert.match(await bypassing.getByRole("region", { name: "Network" }).innerText(), /repair the proxy/);
+    assert.match(await bypassing.getByRole("region", { name: "What is wrong here" }).innerText(), /repair the proxy/);
     await stage.shot(bypassing, "network-failed-proxy");
   },
 };

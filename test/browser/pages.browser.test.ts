@@ -14,11 +14,11 @@ import { IMAGES_CHECK } from "./images-check.ts";
 import { KEYBOARD_CHECKS } from "./keyboard-checks.ts";
 import { LOGS_CHECKS } from "./logs-check.ts";
 import { OBJECTS_CHECKS } from "./objects-check.ts";
-import { PICTURE_CHECKS } from "./picture.ts";
 import { rollOutByClicking } from "./real-rollout.ts";
 import { REPAIR_CHECKS } from "./repair-check.ts";
 import { ROLLOUT_CHECKS } from "./rollout-checks.ts";
 import { calm } from "./scenes.ts";
+import { SEARCH_CHECKS } from "./search-checks.ts";
 import { SITE_CHECKS, SiteStage } from "./site-page.ts";
 import { Stage } from "./stage.ts";
 
@@ -27,6 +27,7 @@ const CHECKS: readonly Check[] = [
   ...FAILURE_CHECKS,
   ...BEHIND_CHECKS,
   ...CRASH_CHECKS,
+  ...SEARCH_CHECKS,
   ...FLEET_CHECKS,
   ...ROLLOUT_CHECKS,
   ...OBJECTS_CHECKS,
@@ -36,7 +37,6 @@ const CHECKS: readonly Check[] = [
   ...KEYBOARD_CHECKS,
   ...ACCESS_CHECKS,
   ...EVERY_PAGE_CHECKS,
-  ...PICTURE_CHECKS,
 ];
 
 let browser: Browser;

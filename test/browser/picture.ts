@@ -1,22 +1,27 @@
+/** `node build.ts && node test/browser/picture.ts` takes the picture of the README. */
 import { join } from "node:path";
-import type { Check } from "./check.ts";
-import { onItsWay } from "./picture-scene.ts";
+import { simulatedFleet } from "../lab/demo/simulated-fleet.ts";
+import { badVersion, playPast } from "../lab/demo/trouble.ts";
+import { Undo } from "../lab/demo/undo.ts";
+import { startChromium } from "./chromium.ts";
+import { openPage } from "./open-page.ts";
 
 const README_PICTURE = join(import.meta.dirname, "../../docs/fleet.png");
 
-/** `SKERRY_PICTURE=1 npm run test:browser -- -t picture` writes the picture of the README again. */
-export const PICTURE_CHECKS: readonly Check[] = [
-  {
-    what: "the picture for the README shows a rollout on a map",
-    run: async (stage) => {
-      stage.hub.show(onItsWay(Date.now()));
-      const page = await stage.open({ viewport: { width: 1280, height: 1016 } });
-      await page.locator(".map-land").waitFor();
-      await stage.shot(page, "readme", false);
-      if (process.env["SKERRY_PICTURE"] === "1")
-        await page.screenshot({ path: README_PICTURE, animations: "disabled" });
-      await page.emulateMedia({ colorScheme: "dark" });
-      await stage.shot(page, "readme-dark", false);
-    },
-  },
-];
+const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const undo = new Undo();
+try {
+  const fleet = await simulatedFleet(400, undo);
+  await playPast(fleet, say);
+  await badVersion.play(fleet, say);
+  const browser = await startChromium();
+  undo.add(() => browser.close());
+  const page = await openPage(browser, fleet.hub.url, { complaints: [], viewport: { width: 1280, height: 900 } });
+  await page.locator(".map-land").waitFor();
+  // The picture ends below the last run that is under way.
+  const { y = 0, height = 0 } = (await page.locator(".run").last().boundingBox()) ?? {};
+  const clip = { x: 0, y: 0, width: 1280, height: y + height + 8 };
+  await page.screenshot({ path: README_PICTURE, animations: "disabled", fullPage: true, clip });
+} finally {
+  await undo.all();
+}

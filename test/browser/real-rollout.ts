@@ -36,6 +36,7 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByRole("link", { name: "pos 1.0.0", exact: true }).click(STEP);
     await act(page, "Approve", "the lab looks good");
     await runIs(fleet, "1.0.0", "completed");
+    const firstColour = await colourOf(page, "1.0.0");
 
     await fleet.fleet.release({ version: "1.1.0", greeting: "hello" });
     await fleet.fleet.deploy("1.1.0");
@@ -59,16 +60,18 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await everySiteRuns(fleet, "1.1.0", fleet.sites);
 
     await signIn(page, tokens.ada);
-    await act(page, "Revert", "the receipts are wrong", "3 sites would roll back");
+    await act(page, "Revert", "the receipts are wrong", "3 sites would roll back to 1.0.0");
     await everySiteRuns(fleet, "1.0.0", fleet.sites);
     await page.getByText(/^Reverted by /).waitFor(STEP);
     // The chart keeps the version that was reverted, and no site is on it any more.
     await page.getByText("1.1.0 (failed): 0 sites").waitFor(STEP);
+    assert.equal(await colourOf(page, "1.0.0"), firstColour, "a newer version and its revert change no colour");
+    assert.notEqual(await colourOf(page, "1.1.0"), firstColour);
     const { history } = await page.evaluate(async () => (await fetch("/api/v1/bundles/pos")).json());
     assert.equal(Math.max(...history.versions[1].sites), 3);
     await page.getByText("stable 1.0.0, candidate 1.1.0 (stopped)").waitFor(STEP);
     await startOnlyRecords(page);
-    await page.getByRole("link", { name: "Fleet", exact: true }).click();
+    await page.getByRole("link", { name: "Sites", exact: true }).click();
     await page.getByRole("link", { name: "s-2", exact: true }).first().click();
     await page.getByRole("heading", { name: "s-2" }).waitFor(STEP);
     await page.locator(".site-bundle", { hasText: "1.0.0" }).waitFor(STEP);
@@ -83,6 +86,11 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
   } finally {
     await undo.all();
   }
+}
+
+function colourOf(page: Page, version: string): Promise<string> {
+  const swatch = page.locator(".plot-key", { hasText: version }).locator("i");
+  return swatch.evaluate((element) => getComputedStyle(element).backgroundColor, undefined, STEP);
 }
 
 /** A stopped version needs consent to start again, and site records can go out without it. */

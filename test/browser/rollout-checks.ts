@@ -82,11 +82,11 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       };
       const page = await stage.open({}, RUN);
       const verbs = page.locator(".rollout > .verbs").getByRole("button");
-      assert.deepEqual(await verbs.allInnerTexts(), ["Revert", "Retry failed"]);
+      assert.deepEqual(await verbs.allInnerTexts(), ["Revert", "Retry failed", "Resume"]);
       await page.getByText("More actions").click();
       const more = page.locator(".more-actions").getByRole("button");
-      await counts(more, 5);
-      assert.deepEqual(await more.allInnerTexts(), ["Keep paused", "Resume", "Promote", "Skip a site", "Abort"]);
+      await counts(more, 4);
+      assert.deepEqual(await more.allInnerTexts(), ["Keep paused", "Promote", "Skip a site", "Abort"]);
       await stage.shot(page, "more-actions", false);
       const dialog = page.getByRole("dialog");
       for (const [verb, effect] of [
@@ -133,8 +133,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const paused = { at: Date.now() - 60_000, by: [{ who: "ada", reason: "a bad certificate" }] };
       stage.hub.show({ ...rolling(Date.now()), paused });
       await page.getByText("by ada: a bad certificate").waitFor();
-      await page.getByRole("region", { name: "Needs attention" }).getByText('choose "Resume all"').waitFor();
-      await page.getByRole("button", { name: "Resume all" }).click();
+      await page.getByRole("region", { name: "Needs attention" }).getByRole("button", { name: "Resume all" }).click();
       await dialog.getByText("All runs that this pause stopped continue").waitFor();
       stage.hub.show({ paused: undefined } as object);
     },
@@ -230,6 +229,18 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "a viewer has no buttons, and gets the commands instead",
+    run: async (stage) => {
+      stage.hub.show(paused(Date.now()));
+      const page = await stage.open();
+      const json = { name: "tom", roles: ["viewer"], grants: [{ roles: ["viewer"] }], session: null };
+      await page.route("**/api/v1/me", (route) => route.fulfill({ json }));
+      await page.reload();
+      await page.getByText("skerry rollout revert pos").waitFor();
+      await counts(page.locator("main").getByRole("button"), 0);
+    },
+  },
+  {
     what: "a gate that also counts sites of others is shown without figures",
     run: async (stage) => {
       const { runs = [], ...scene } = rolling(Date.now());
@@ -271,9 +282,11 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     what: "one site is sent back from its page",
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
+      stage.hub.sitePreview.revertsTo = new Map([["pos", "1.1.0"]]);
       const page = await stage.open({}, "sites/s-0001");
       const dialog = page.getByRole("dialog");
       await page.getByRole("button", { name: "Revert pos here" }).click();
+      await dialog.getByText("This site returns to pos 1.1.0").waitFor();
       await dialog.getByLabel("Your name").fill("Ann");
       await dialog.getByLabel("Reason").fill("its printer fails");
       await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
@@ -284,10 +297,10 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
-    what: "a site that runs its first version of a bundle cannot be sent back",
+    what: "a site has no button for a revert that the hub would refuse",
     run: async (stage) => {
       const { members = [], ...scene } = paused(Date.now());
-      for (const item of members[0]?.site.report?.body.items ?? []) delete item.previous;
+      stage.hub.sitePreview.revertsTo = new Map();
       stage.hub.show({ ...scene, members: members.map((each) => ({ ...each, description: { hostname: "box" } })) });
       const page = await stage.open({}, "sites/s-0001");
       // This text comes with the same answer of the hub as the button would.

@@ -78,23 +78,23 @@ function withHead7(member: FleetMember): FleetMember {
 
 /** Titles of the section "Needs attention". */
 export const ATTENTION_TEXTS = [
-  /1 site refused an update\s*s-0020/,
-  /1 site blocked, because the root does not accept the site record\s*s-0017/,
-  /1 site may not see the newest versions\s*s-0005/,
-  /1 site held from the hub\s*s-0007: updates are held: stock-taking \(ada, at the hub\)/,
-  /2 sites running a version that the root no longer accepts\s*s-0008, s-0009/,
-  /1 site with a newer version than the rollout\s*s-0012/,
+  /1 site has refused kiosk \w+\n[^\n]*\s*1 of 2 required signatures.*\s*s-0020/,
+  /1 site gets no new versions\s*its site record is not valid.*\s*s-0017/,
+  /1 site may not see the newest versions\s*2 d ago\s*s-0005/,
+  /1 site is held from the hub\s*.* ago\s*stock-taking \(ada, at the hub\)\s*s-0007/,
+  /2 sites run a version of pos that the root no longer accepts\s*s-0008: .*\s*s-0009: /,
+  /1 site keeps a newer version of pos than 1\.2\.0\s*s-0012/,
 ];
 
 /** Texts on the pages of the sites. */
 export const SITE_TEXTS: readonly [site: string, words: RegExp][] = [
   ["s-0003", /up to date \(head 7\)/],
-  ["s-0005", /updates may be withheld since \d{4}-\d\d-\d\d \d\d:\d\d UTC/],
-  ["s-0007", /Release\s[\s\S]*updates are held: stock-taking \(ada, at the hub\)/],
+  ["s-0005", /updates may be withheld since \d+ \w+ \d\d:\d\d/],
+  ["s-0007", /updates are held\s[^]*stock-taking \(ada, at the hub\)/],
   ["s-0008", /signed by a key that the root no longer has; keeps running/],
   ["s-0009", /below epoch 2 of its delegation; keeps running/],
-  ["s-0012", /newer than 1\.2\.0 of run pos-2f81c0: not changed/],
+  ["s-0012", /newer than 1\.2\.0 of run pos-2f81c0/],
   ["s-0014", /s-0014\s+retired/],
-  ["s-0017", /gets no new versions: its site record is not valid under root 3/],
-  ["s-0020", /refused \w+: 1 of 2 required signatures by bundles kiosk/],
+  ["s-0017", /gets no new versions\s+its site record is not valid under root 3/],
+  ["s-0020", /refused kiosk \w+\s+1 of 2 required signatures by bundles kiosk/],
 ];

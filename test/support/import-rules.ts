@@ -20,7 +20,7 @@ export const WHY = {
   layers: "a module imports only modules before it, so that it can be read without the later ones",
   "adapters-at-the-edge": "only the wiring chooses adapters, so that tests can replace them",
   "pure-is-pure": "a decision without clock, randomness and I/O can be replayed and simulated",
-  "ui-is-light": "the page runs in a browser and uses only the API contract and the texts",
+  "ui-is-light": "the page runs in a browser and uses only the API contract, the findings and the texts",
   "no-default-exports": "a thing has one name everywhere",
   "no-barrels": "an import says where a thing lives",
   "no-cycles": "files in a cycle cannot be read one after the other",
@@ -97,7 +97,7 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     if (other.program === "cli" && program !== "cli") say("hub-never-signs", to);
     if ((program === "cli" || program === "hub/common") && other.program === "hub") say("common-only", to);
     if (BROWSER_SAFE.test(path) && !BROWSER_SAFE.test(to)) say("browser-safe", to);
-    if ((module === "ui" || path.startsWith("hub/common/texts/")) && !isForPage(to)) say("ui-is-light", to);
+    if ((module === "ui" || /^hub\/common\/(?:findings|texts)\//.test(path)) && !isForPage(to)) say("ui-is-light", to);
     if (ADAPTER.test(to) && !WIRING.test(path) && folderOf(path) !== folderOf(to)) say("adapters-at-the-edge", to);
     if (program === other.program && module !== "" && other.module !== module) {
       if (other.module === "" ? to.endsWith("/main.ts") : layers.indexOf(other.module) > layers.indexOf(module))
@@ -122,7 +122,7 @@ function placeOf(path: string): { program: string; module: string } {
 }
 
 function isForPage(to: string): boolean {
-  return /^hub\/(?:ui|common\/(?:contract|texts))\//.test(to) || BROWSER_SAFE.test(to);
+  return /^hub\/(?:ui|common\/(?:contract|findings|texts))\//.test(to) || BROWSER_SAFE.test(to);
 }
 
 function folderOf(path: string): string {

@@ -1,5 +1,5 @@
 import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
-import { crashDetails } from "../../../hub/common/texts/crash-items.ts";
+import { crashDetails } from "../../../hub/common/texts/crash-text.ts";
 import { forecastClause, forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
 import { formatCount, runVersion, standingText } from "../../../hub/common/texts/labels.ts";

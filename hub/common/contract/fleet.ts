@@ -420,6 +420,11 @@ export const runView = z.object({
 export const revertView = z.object({
   /** Counts the sites that would roll back to the version that they ran before. */
   sites: count,
+  /**
+   * Counts these sites by the version to which they would return, with the most sites first. It is
+   * left out if there are none, and by hubs before 0.8.0.
+   */
+  to: z.optional(z.array(z.object({ version, sites: count }))),
   /** Counts further sites that had the version and have already rolled back, if there are any. */
   alreadyBack: z.optional(count),
   /**

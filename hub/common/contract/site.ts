@@ -136,6 +136,11 @@ export const siteDetails = z.extend(siteView, {
        * 0.5.0 leave it out.
        */
       isFirstVersion: z.optional(z.literal(true)),
+      /**
+       * Names the version to which `site revert` would send the site. It is left out if the hub
+       * would refuse that command, and by hubs before 0.8.0.
+       */
+      revertsTo: z.optional(version),
       /** Lists the running version's actions for this site. It is left out if there are none. */
       actions: z.optional(z.array(actionView)),
       /** Says why none of these actions can start now. Hubs before 0.7.0 leave it out. */
@@ -158,6 +163,8 @@ export const siteDetails = z.extend(siteView, {
   connections: z.array(
     z.object({ state: z.enum(["online", "offline"]), from: timestamp, until: z.nullable(timestamp) }),
   ),
+  /** Lists the verbs that the hub would accept now. Hubs before 0.8.0 leave it out. */
+  verbs: z.optional(z.array(z.enum(SITE_VERBS))),
   /** Lists the verbs for the site, with the roles that may use each verb. */
   actions: z.array(
     z.object({

@@ -19,10 +19,3 @@ export function behindGroups(sites: readonly Pick<SiteView, "id" | "behind">[]):
   }
   return [...groups.values()].toSorted((a, b) => b.sites.length - a.sites.length);
 }
-
-/** Returns the sites that are behind in the rollout `name` for this reason. */
-export function sitesBehind(sites: readonly SiteView[], name: string, cause: string | undefined): string[] {
-  return sites.flatMap(({ id, behind = [] }) =>
-    behind.some(({ rollout, reason }) => rollout === name && reason === cause) ? id : [],
-  );
-}

@@ -1,7 +1,7 @@
 import type { Crash, CrashCounts, CrashesView } from "../contract/crashes.ts";
 import type { BundleView } from "../contract/fleet.ts";
 import type { SiteObjectList } from "../contract/site.ts";
-import { formatCount, formatMinute, type Label } from "./labels.ts";
+import { formatCount, type Label } from "./labels.ts";
 import { sitesOf } from "./site-health.ts";
 import { formatTime, type ReaderNow } from "./time-text.ts";
 
@@ -65,14 +65,6 @@ export function crashText({ workload, reason, exitCode, detail }: Crash): string
   };
   const more = [detail, reason === "JobFailed" && exitCode !== 0 && `exit code ${exitCode}`].filter(Boolean).join(", ");
   return `${texts[reason] ?? reason} in ${workload.split(" ").at(-1)}${more && ` (${more})`}`;
-}
-
-/** Returns null if the bundle has not crashed at the site in the last day. */
-export function siteCrashText({ bundle, crashes }: Pick<BundleView, "bundle" | "crashes">): string | null {
-  if (crashes === undefined || crashes.lastDay === 0) return null;
-  const [{ lastDay }, last] = [crashes, recentCrash(crashes)];
-  const latest = last ? `, ${lastDay === 1 ? "" : "last "}${crashText(last)} at ${formatMinute(last.at)}` : "";
-  return `${bundle} has crashed ${timesText(lastDay)} in the last day${latest}`;
 }
 
 /** Returns the last crash of the running version, if that is less than a day old. */

@@ -1,5 +1,4 @@
 import type { SiteView } from "../contract/fleet.ts";
-import { formatCount } from "./labels.ts";
 
 /** An object that its bundle no longer has, with the sites that keep it for the same reason. */
 export interface KeptGroup {
@@ -20,13 +19,4 @@ export function keptGroups(sites: readonly SiteView[]): KeptGroup[] {
     }
   }
   return [...groups].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => group);
-}
-
-export function keptText({ bundle, object, message }: Omit<KeptGroup, "sites">): string {
-  return `${bundle}: ${object} ${message}`;
-}
-
-/** Counts the sites instead of naming them, because most removals concern the whole fleet. */
-export function keptGroupText({ bundle, object, message, sites }: KeptGroup): string {
-  return `${bundle} at ${formatCount(sites.length, "site")}: ${object} ${message}`;
 }

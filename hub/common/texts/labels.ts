@@ -5,7 +5,6 @@ import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type {
   BundleState,
   BundleView,
-  Condition,
   Connection,
   EventView,
   RolloutView,
@@ -45,49 +44,7 @@ export interface Label {
   tone: Tone;
 }
 
-/** The conditions are ordered by urgency, with the most urgent first. */
-export const CONDITION = {
-  unhealthy: { text: "unhealthy", icon: "bang", tone: "bad" },
-  failed: { text: "failed", icon: "cross", tone: "bad" },
-  rolledBack: { text: "rolled back", icon: "undo", tone: "warn" },
-  refused: { text: "refused an update", icon: "dash", tone: "warn" },
-  unknown: { text: "unknown", icon: "question", tone: "unknown" },
-  offline: { text: "offline", icon: "away", tone: "away" },
-  moving: { text: "updating", icon: "arrow", tone: "moving" },
-  waiting: { text: "waiting", icon: "clock", tone: "moving" },
-  healthy: { text: "healthy", icon: "check", tone: "good" },
-  empty: { text: "empty", icon: "ring", tone: "none" },
-  retired: { text: "retired", icon: "dash", tone: "none" },
-} as const satisfies Record<Condition | "rolledBack" | "refused" | "waiting", Label>;
-
-/**
- * Adds `rolledBack` and `refused` to the API's conditions, because the API calls such a site
- * `failed` even if its applications work. A `waiting` site is `moving`, but installs nothing yet.
- */
-export type ShownCondition = keyof typeof CONDITION;
-
-export const WARNING = {
-  barred: { text: "blocked", icon: "cross", tone: "bad" },
-  crashing: { text: "crashing", icon: "bang", tone: "warn" },
-  withheld: { text: "updates withheld", icon: "clock", tone: "warn" },
-  held: { text: "held from the hub", icon: "pause", tone: "away" },
-  suspended: { text: "suspended", icon: "pause", tone: "warn" },
-  flagged: { text: "no longer accepted", icon: "bang", tone: "warn" },
-  ahead: { text: "ahead", icon: "ahead", tone: "away" },
-  behind: { text: "behind", icon: "clock", tone: "warn" },
-  unproven: { text: "without proof", icon: "question", tone: "away" },
-  reconnecting: { text: "reconnecting often", icon: "bang", tone: "warn" },
-  network: { text: "network problem", icon: "bang", tone: "warn" },
-  node: { text: "node problem", icon: "cross", tone: "bad" },
-  disk: { text: "disk nearly full", icon: "bang", tone: "warn" },
-  clock: { text: "wrong clock", icon: "clock", tone: "warn" },
-  kubeCertificate: { text: "certificate ends", icon: "clock", tone: "warn" },
-} as const satisfies Record<string, Label>;
-
-export type SiteWarning = keyof typeof WARNING;
-export type SiteState = ShownCondition | SiteWarning;
-
-export const SITE_STATE: Readonly<Record<SiteState, Label>> = { ...CONDITION, ...WARNING };
+const FAILED: Label = { text: "failed", icon: "cross", tone: "bad" };
 
 export const CONNECTION: Readonly<Record<Connection, string>> = {
   online: "online",
@@ -98,9 +55,9 @@ export const CONNECTION: Readonly<Record<Connection, string>> = {
 
 const NOTE: ReadonlyMap<string | undefined, Label> = new Map<SiteNote, Label>([
   ["node-down", { text: "waits for a node", icon: "away", tone: "away" }],
-  ["suspended", WARNING.suspended],
+  ["suspended", { text: "suspended", icon: "pause", tone: "warn" }],
   ["disconnected", { text: "not connected", icon: "away", tone: "away" }],
-  ["unhealthy", CONDITION.unhealthy],
+  ["unhealthy", { text: "unhealthy", icon: "bang", tone: "bad" }],
 ]);
 
 export function outcomeLabel(site: Omit<Failure, "site">): Label {
@@ -117,8 +74,8 @@ const OUTCOME: Readonly<Record<SiteOutcome, Label>> = {
   applying: { text: "applying", icon: "arrow", tone: "moving" },
   verifying: { text: "verifying", icon: "eye", tone: "moving" },
   succeeded: { text: "succeeded", icon: "check", tone: "good" },
-  failed: { text: "failed", icon: "cross", tone: "bad" },
-  reverted: CONDITION.rolledBack,
+  failed: FAILED,
+  reverted: { text: "rolled back", icon: "undo", tone: "warn" },
   timedOut: { text: "timed out", icon: "clock", tone: "bad" },
   offline: { text: "offline", icon: "away", tone: "away" },
   held: { text: "held", icon: "pause", tone: "away" },
@@ -147,7 +104,7 @@ export function phaseLabel(run: Pick<RunView, "phase" | "because" | "verdict">):
 
 /** Every old run is superseded in the end, so lists show how the run had ended before that. */
 export function resultLabel({ phase, result }: Pick<RunSummary, "phase" | "result">): Label {
-  return result === "failed" ? CONDITION.failed : PHASE[result ?? phase];
+  return result === "failed" ? FAILED : PHASE[result ?? phase];
 }
 
 /** Whether the run has failed, and still waits for a person to decide what happens next. */

@@ -1,5 +1,5 @@
+import type { SiteState } from "../contract/finding.ts";
 import type { RunView } from "../contract/fleet.ts";
-import type { SiteState } from "./labels.ts";
 
 /** These functions return paths in the web UI. Names are DNS labels, so they need no encoding. */
 
@@ -8,8 +8,16 @@ export const bundleHref = (bundle: string) => `/bundles/${bundle}`;
 export const rolloutHref = (rollout: string) => `/rollouts/${rollout}`;
 export const runHref = ({ rollout, id }: Pick<RunView, "rollout" | "id">) => `/rollouts/${rollout}/${id}`;
 
-/** Links to the sites that have the state `is`, and `find` in their id, labels or versions. */
-export function sitesHref({ is, find }: { is?: SiteState; find?: string }): string {
-  const query = new URLSearchParams({ ...(find !== undefined && { find }), ...(is !== undefined && { is }) });
-  return `/?${query}#sites`;
+interface SiteQuery {
+  is?: SiteState;
+  /** Selects the sites that have this cause, in `bundle` if one is given. */
+  cause?: string;
+  bundle?: string | undefined;
+  /** This is the text of a search. */
+  find?: string | undefined;
+  area?: string;
+}
+
+export function sitesHref(query: SiteQuery): string {
+  return `/sites?${new URLSearchParams(Object.entries(query).filter(([, value]) => value !== undefined))}`;
 }

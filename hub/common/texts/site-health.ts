@@ -1,5 +1,5 @@
 import { isHealthy } from "../../../shared/messages/report.ts";
-import type { BundleState, BundleView, HealthCounts, SiteCause, SiteView } from "../contract/fleet.ts";
+import type { BundleState, BundleView, HealthCounts } from "../contract/fleet.ts";
 
 /**
  * Health answers the first question in an incident: do the site's applications work right now? It
@@ -7,41 +7,9 @@ import type { BundleState, BundleView, HealthCounts, SiteCause, SiteView } from 
  */
 export type Health = "healthy" | "updating" | "unhealthy" | "offline" | "unknown";
 
-type SiteFacts = Pick<SiteView, "condition" | "cause" | "causes" | "connection" | "stale">;
-
-interface RunningBundle extends Partial<Pick<BundleView, "healthyFor" | "wanted">> {
+interface RunningBundle extends Partial<Pick<BundleView, "healthyFor">> {
   state: BundleState;
   objects?: BundleView["objects"] | undefined;
-}
-
-/** With these causes, the reports of a site do not prove that anything works there. */
-const AGENT_PROBLEMS: ReadonlySet<string> = new Set<SiteCause>(["cloned", "storage", "cycle"]);
-const CLUSTER_PROBLEMS: ReadonlySet<string> = new Set<SiteCause>(["objects", "missing", "node"]);
-
-/** Hubs before 0.6.0 send only the first cause. */
-export function causesOf({ cause, causes }: Pick<SiteView, "cause" | "causes">): NonNullable<SiteView["causes"]> {
-  return causes ?? (cause == null ? [] : [cause]);
-}
-
-/** Returns null for a retired site, which is not counted. A dry run is not an assignment. */
-export function healthOf(
-  site: SiteFacts,
-  bundles: readonly RunningBundle[],
-  assignments: readonly unknown[] = bundles.filter(({ wanted }) => wanted != null),
-): Health | null {
-  const { condition, connection, stale } = site;
-  if (condition === "retired") return null;
-  if (connection === "offline") return "offline";
-  if (stale || connection === "never" || condition === "unknown") return "unknown";
-  const causes = causesOf(site);
-  if (causes.some(({ code }) => AGENT_PROBLEMS.has(code))) return "unhealthy";
-  if (causes.some(({ code }) => code === "no-report")) return "unknown";
-  if (condition === "unhealthy" || causes.some(({ code }) => CLUSTER_PROBLEMS.has(code))) return "unhealthy";
-  if (bundles.some(isBroken)) return "unhealthy";
-  // The site has refused its first version, so no application runs there.
-  if (condition === "failed" && assignments.length > 0 && bundles.every(({ state }) => state === "none"))
-    return "unhealthy";
-  return bundles.some(isUpdating) ? "updating" : "healthy";
 }
 
 function isUpdating({ state }: RunningBundle): boolean {

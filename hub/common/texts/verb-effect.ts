@@ -30,17 +30,22 @@ export function fleetVerbEffect({ runs, paused }: Pick<FleetView, "runs" | "paus
     : "All runs that this pause stopped continue. Runs that are paused for another reason stay paused.";
 }
 
-/** Says how many sites a revert would move. A site that has rolled back does not move again. */
+/** Says which sites a revert would move, and where. A site that is back does not move again. */
 export function revertEffect({
   sites,
+  to = [],
   alreadyBack = 0,
   left,
-}: Pick<RevertView, "sites" | "alreadyBack" | "left">): string {
+}: Pick<RevertView, "sites" | "to" | "alreadyBack" | "left">): string {
   const back = `${formatCount(alreadyBack, "site")} ${alreadyBack === 1 ? "has" : "have"} rolled back already.`;
+  const destinations =
+    to.length > 1
+      ? `: ${to.map((each) => `${each.sites.toLocaleString("en")} to ${each.version}`).join(", ")}`
+      : to.map(({ version }) => ` to ${version}`).join("");
   const moving =
     sites + left.length === 0
       ? "No site has to roll back, so a revert only closes the run."
-      : `${formatCount(sites, "site")} would roll back.`;
+      : `${formatCount(sites, "site")} would roll back${destinations}.`;
   return alreadyBack === 0 ? moving : `${back} ${moving}`;
 }
 

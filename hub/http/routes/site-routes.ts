@@ -116,7 +116,20 @@ export function addSiteRoutes(app: Hono): void {
     const changes = await hub.connectionChanges(id);
     const runs = snapshot.runs.filter(({ run }) => !isFinal(run));
     const { bundles, now } = snapshot;
-    return siteDetails(row, { member, events, versions: knownVersions(snapshot), bundles, runs, changes, now });
+    const preview = hub.previewSite(
+      id,
+      row.bundles.map(({ bundle }) => bundle),
+    );
+    return siteDetails(row, {
+      preview,
+      member,
+      events,
+      versions: knownVersions(snapshot),
+      bundles,
+      runs,
+      changes,
+      now,
+    });
   });
   addReadRoute(app, OBJECTS, async ({ seen: { hub }, parameters: { id = "" } }) => {
     const isKnown = hub.read().members.some((site) => site.id === id);

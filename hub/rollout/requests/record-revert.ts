@@ -15,6 +15,8 @@ import { type OrphanedObject, orphanedObjects, type VersionObjects } from "./orp
 export interface RollbackPreview {
   /** Counts the sites that would roll back. */
   sites: number;
+  /** Counts these sites by the version to which they would return, with the most sites first. */
+  to?: { version: string; sites: number }[];
   /**
    * Counts further sites that have already rolled back, for example on their own after a failure.
    */
@@ -93,6 +95,7 @@ function preview(
   const covered: FleetMember[] = [];
   const rollbacks: { member: FleetMember; to: string }[] = [];
   const left: ExcludedSite[] = [];
+  const destinations: string[] = [];
   let [migrated, olderValues, alreadyBack] = [0, 0, 0];
   for (const member of members) {
     const site = siteState(member, bundle);
@@ -107,10 +110,13 @@ function preview(
     if (rollback.isMigrated) migrated += 1;
     if (takesValuesBack(rollback.record, site)) olderValues += 1;
     if (hasRolledBack(site.item, rollback)) alreadyBack += 1;
+    else destinations.push(rollback.target.version);
   }
   const deletes = versions.length === 0 ? [] : orphanedObjects(bundle, rollbacks, versions);
+  const to = Array.from(Map.groupBy(destinations, String), ([version, same]) => ({ version, sites: same.length }));
   return {
-    sites: covered.length - alreadyBack,
+    sites: destinations.length,
+    ...(to.length > 0 && { to: to.toSorted((a, b) => b.sites - a.sites) }),
     ...(alreadyBack > 0 && { alreadyBack }),
     ...(deletes.length > 0 && { deletes }),
     ...(migrated > 0 && { migrated }),

@@ -1,13 +1,14 @@
 import type { BundleDetails, BundleVersionView } from "../../common/contract/bundle.ts";
-import { crashItems } from "../../common/texts/crash-items.ts";
 import { formatCount, phaseLabel, resultLabel } from "../../common/texts/labels.ts";
 import { runHref, sitesHref } from "../../common/texts/links.ts";
-import { AttentionRows } from "../parts/attention-row.tsx";
+import { Cards } from "../parts/cards.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
+import { colourOf } from "../parts/plot-colour.ts";
 import { Loading, Refused } from "../parts/states.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
+import { cards } from "../state/cards.ts";
 import { useHub } from "../state/hub-answer.ts";
 import { fleetView, hubMessages } from "../state/hub-stream.ts";
 import { CrashBars } from "./crash-bars.tsx";
@@ -21,7 +22,7 @@ export function BundlePage({ name }: { name: string }) {
     <>
       <PageTitle title={name} above={<a href="/bundles">Bundles</a>} />
       {refusal !== null && <Refused refusal={refusal} />}
-      {fleet && crashes.length > 0 && <AttentionRows items={crashItems({ crashes })} fleet={fleet} />}
+      <Cards cards={cards.value.filter(({ bundle }) => bundle === name)} />
       {data === null && refusal === null && <Loading what="the versions" />}
       {data !== null && (
         <>
@@ -29,14 +30,14 @@ export function BundlePage({ name }: { name: string }) {
           {data.history.times.length > 0 && (
             <section aria-labelledby="history">
               <h2 id="history">Sites on each version</h2>
-              <VersionPlot history={data.history} />
+              <VersionPlot bundle={data} />
             </section>
           )}
           <section aria-labelledby="versions">
             <h2 id="versions">Versions</h2>
             <ul class="version-list">
               {data.versions.map((version) => (
-                <Version key={`${version.version} ${version.digest}`} bundle={name} version={version} />
+                <Version key={`${version.version} ${version.digest}`} details={data} version={version} />
               ))}
             </ul>
           </section>
@@ -46,7 +47,7 @@ export function BundlePage({ name }: { name: string }) {
   );
 }
 
-function Version({ bundle, version: entry }: { bundle: string; version: BundleVersionView }) {
+function Version({ details, version: entry }: { details: BundleDetails; version: BundleVersionView }) {
   const { version, digest, published, refused, runs, sites, waiting } = entry;
   const name = version ?? digest?.slice(0, 8) ?? "unknown";
   const [run] = runs;
@@ -54,9 +55,12 @@ function Version({ bundle, version: entry }: { bundle: string; version: BundleVe
   return (
     <li>
       <div class="run-head">
-        <h3>{name}</h3>
+        <h3 class={`plot-key plot-${colourOf(details, digest)}`}>
+          <i aria-hidden="true" />
+          {name}
+        </h3>
         {sites.count > 0 ? (
-          <a href={sitesHref({ find: `${bundle}@${name}` })}>runs at {formatCount(sites.count, "site")}</a>
+          <a href={sitesHref({ find: `${details.bundle}@${name}` })}>runs at {formatCount(sites.count, "site")}</a>
         ) : (
           <span class="quiet">runs nowhere</span>
         )}

@@ -24,12 +24,13 @@ export function EventsPage() {
   const kind = queryValue("kind");
   // A search loads more events than the list shows.
   const hours = queryValue("since");
-  const limit = text !== "" || kind !== null || hours !== null ? MOST : PAGE_ROWS;
+  const day = queryValue("day");
+  const limit = text !== "" || kind !== null || hours !== null || day !== null ? MOST : PAGE_ROWS;
   const before = Number(queryValue("before")) || null;
-  const since = useMemo(() => sinceText(hours), [hours]);
+  const period = useMemo(() => (day === null ? sinceText(hours) : dayText(day)), [hours, day]);
   const isSite = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(site);
   const { data, refusal } = useHub<Events>(
-    `/api/v1/events?limit=${limit}${isSite ? `&site=${site}` : ""}${since}${before === null ? "" : `&before=${before}`}`,
+    `/api/v1/events?limit=${limit}${isSite ? `&site=${site}` : ""}${period}${before === null ? "" : `&before=${before}`}`,
     hubMessages.value,
   );
   const found = (data?.events ?? []).filter((event) => matches(event, text));
@@ -49,7 +50,9 @@ export function EventsPage() {
           Show
           <select
             value={hours ?? ""}
-            onChange={({ currentTarget: { value } }) => setQuery({ before: null, since: value === "" ? null : value })}
+            onChange={({ currentTarget: { value } }) =>
+              setQuery({ before: null, day: null, since: value === "" ? null : value })
+            }
           >
             <option value="">the newest</option>
             {Object.entries(SINCE).map(([value, title]) => (
@@ -58,6 +61,14 @@ export function EventsPage() {
               </option>
             ))}
           </select>
+        </label>
+        <label>
+          Day
+          <input
+            type="date"
+            value={day ?? ""}
+            onChange={({ currentTarget: { value } }) => setQuery({ before: null, since: null, day: value || null })}
+          />
         </label>
         <label>
           Site
@@ -86,7 +97,9 @@ export function EventsPage() {
       {data === null && refusal === null && <Loading what="the events" />}
       {data !== null && shown.length === 0 && (
         <p class="empty-state">
-          {data.events.length === 0 ? "No events yet." : `None of the last ${data.events.length} events matches.`}
+          {data.events.length === 0
+            ? `No events ${period === "" ? "yet" : "in this time"}.`
+            : `None of the last ${data.events.length} events matches.`}
         </p>
       )}
       <EventList events={shown} />
@@ -105,6 +118,14 @@ function sinceText(hours: string | null): string {
   if (hours === null || !Object.hasOwn(SINCE, hours)) return "";
   const start = new Date(Date.now() - Number(hours) * 3_600_000);
   return `&since=${start.toISOString().slice(0, 19)}Z`;
+}
+
+/** Returns the parameters for a day such as `2026-12-30`, in the browser's time zone. */
+function dayText(day: string): string {
+  const start = new Date(`${day}T00:00`);
+  if (Number.isNaN(start.getTime())) return "";
+  const end = new Date(start.getFullYear(), start.getMonth(), start.getDate() + 1);
+  return `&since=${start.toISOString().slice(0, 19)}Z&until=${end.toISOString().slice(0, 19)}Z`;
 }
 
 function KindChip({ name, count, kind }: { name: EventKind; count: number; kind: string | null }) {

@@ -1,25 +1,29 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { stateText, usedDependencies } from "../../common/texts/dependency-text.ts";
-import { ListTable } from "../parts/list-table.tsx";
+import { needsPerson, stateText, usedDependencies } from "../../common/texts/dependency-text.ts";
+import { Fold } from "../parts/fold.tsx";
 import { WithCode } from "../parts/summary.tsx";
 
+/** A fault of the hub has a card. What the hub has seen of each of its parts is behind a fold. */
 export function DependencyList({ fleet }: { fleet: FleetView }) {
   const dependencies = usedDependencies(fleet);
   if (dependencies.length === 0) return null;
+  const faulty = dependencies.filter(needsPerson).map(({ name }) => name);
+  const summary = faulty.length === 0 ? "The hub works" : `The hub has a problem with its ${faulty.join(" and its ")}`;
   return (
     <section id="hub" aria-labelledby="hub-title">
       <h2 id="hub-title">Hub</h2>
-      <ListTable columns={["Dependency", "State", "Details"]}>
-        {dependencies.map((dependency) => (
-          <tr key={dependency.name}>
-            <th scope="row">{dependency.name}</th>
-            <td>{stateText(dependency)}</td>
-            <td class="why">
-              <WithCode text={dependency.message} />
-            </td>
-          </tr>
-        ))}
-      </ListTable>
+      <Fold name="hub" summary={summary}>
+        <ul class="dependencies">
+          {dependencies.map((dependency) => (
+            <li key={dependency.name}>
+              <b>{dependency.name}</b> {stateText(dependency)}
+              <p class="facts">
+                <WithCode text={dependency.message} />
+              </p>
+            </li>
+          ))}
+        </ul>
+      </Fold>
     </section>
   );
 }

@@ -19,6 +19,8 @@ export interface Projection {
 }
 
 const MARGIN_PX = 36;
+/** This is the least distance between two cells, as a share of their size. */
+const MIN_DISTANCE = 0.8;
 const MIN_DEGREES = 0.02;
 
 /**
@@ -57,7 +59,11 @@ export function areaAround(sites: readonly SiteView[]): Area | null {
   return area;
 }
 
-/** Sites in the same square of `size` pixels form one cell, which is centred on those sites. */
+/**
+ * Sites in the same square of `size` pixels form one cell, which is centred on those sites. Cells
+ * are merged if their circles would overlap. So are cells whose areas overlap, because the link to
+ * an area must list only the sites of its cell.
+ */
 export function mapCells(sites: readonly SiteView[], { x, y }: Projection, size: number): MapCell[] {
   const bySquare = new Map<string, SiteView[]>();
   for (const site of sites) {
@@ -68,10 +74,25 @@ export function mapCells(sites: readonly SiteView[], { x, y }: Projection, size:
     if (cell === undefined) bySquare.set(square, [site]);
     else cell.push(site);
   }
-  return [...bySquare.values()].map((members) => {
+  const cellOf = (members: SiteView[]): MapCell => {
     const area = areaAround(members) as Area;
     return { x: x((area.west + area.east) / 2), y: y((area.south + area.north) / 2), sites: members, area };
-  });
+  };
+  let cells: MapCell[] = [];
+  const add = (cell: MapCell): void => {
+    const other = cells.find(
+      (each) => Math.hypot(each.x - cell.x, each.y - cell.y) < MIN_DISTANCE * size || overlap(each.area, cell.area),
+    );
+    if (other === undefined) return void cells.push(cell);
+    cells = cells.filter((each) => each !== other);
+    add(cellOf(other.sites.concat(cell.sites)));
+  };
+  for (const members of bySquare.values()) add(cellOf(members));
+  return cells;
+}
+
+function overlap(a: Area, b: Area): boolean {
+  return a.west <= b.east && b.west <= a.east && a.south <= b.north && b.south <= a.north;
 }
 
 /** Returns round values in degrees for about `count` grid lines, none of them beyond ±`limit`. */

@@ -1,14 +1,13 @@
 import type { SiteView } from "../../common/contract/fleet.ts";
-import { CONDITION, formatCount } from "../../common/texts/labels.ts";
-import { siteHref } from "../../common/texts/links.ts";
-import { shownCondition } from "../../common/texts/site-warnings.ts";
+import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
+import { formatCount } from "../../common/texts/labels.ts";
+import { siteHref, sitesHref } from "../../common/texts/links.ts";
 import { Icon } from "../parts/icon.tsx";
-import { hrefWith } from "../state/router.ts";
 import { groupSites } from "./grouping.ts";
 import { StateBar } from "./state-bar.tsx";
 
 /** With more sites than this, the cells show no names. */
-const MAX_NAMED = 120;
+const MAX_NAMED = 40;
 /** With more sites than this, each group is drawn as a bar, because thousands of cells are slow. */
 const MAX_CELLS = 300;
 const MAX_GROUPS = 40;
@@ -21,12 +20,12 @@ export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label
   return (
     <ul class={asBars ? "group-bars" : "cell-groups"}>
       {groups.slice(0, MAX_GROUPS).map(([value, members]) => {
-        const find = value === "" ? "" : `${label}=${value}`;
+        const find = value === "" ? undefined : `${label}=${value}`;
         const title = label === "" ? "All" : value === "" ? `without ${label}` : value;
         return (
           <li key={value} class="group">
             <h3>
-              {find === "" ? title : <a href={hrefWith({ find, from: null })}>{title}</a>}{" "}
+              {find === undefined ? title : <a href={sitesHref({ find })}>{title}</a>}{" "}
               <span class="count">{formatCount(members.length, "site")}</span>
             </h3>
             {asBars ? (
@@ -37,7 +36,7 @@ export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label
           </li>
         );
       })}
-      {more > 0 && <li class="quiet">and {formatCount(more, "group")} more: use the filter</li>}
+      {more > 0 && <li class="quiet">and {formatCount(more, "more group")}</li>}
     </ul>
   );
 }
@@ -47,7 +46,7 @@ function Cells({ sites, showsNames }: { sites: readonly SiteView[]; showsNames: 
     <div class={showsNames ? "cells cells-named" : "cells"}>
       {sites.map((site) => {
         const { id } = site;
-        const { tone, icon, text } = CONDITION[shownCondition(site)];
+        const { tone, icon, text } = STATE_LABELS[shownState(site)];
         const title = `${id} ${text}`;
         return (
           <a key={id} class={`cell tone-${tone}`} href={siteHref(id)} title={title} aria-label={title}>

@@ -1,9 +1,8 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { SiteView } from "../../common/contract/fleet.ts";
-import { CONDITION, formatCount, type Tone } from "../../common/texts/labels.ts";
+import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
+import { formatCount, type Tone } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
-import { shownCondition } from "../../common/texts/site-warnings.ts";
-import { hrefWith } from "../state/router.ts";
 import { areaAround, gridLines, type MapCell, mapCells, type Projection, projectionFor } from "./map-cells.ts";
 import { landPath, type Outline } from "./outlines.ts";
 import { areaText } from "./position.ts";
@@ -11,13 +10,18 @@ import { areaText } from "./position.ts";
 const CELL_PX = 46;
 const TONES: readonly Tone[] = ["bad", "warn", "unknown", "away", "moving", "good", "none"];
 
-/**
- * Shows sites at their coordinates. Nearby sites share one circle, which zooms in on their area.
- */
-export function SiteMap({ sites }: { sites: readonly SiteView[] }) {
+interface Props {
+  sites: readonly SiteView[];
+  /** In pixels. */
+  maxHeight: number;
+  hrefOfArea(area: string): string;
+}
+
+/** Shows sites at their coordinates. Nearby sites share one circle, which links to their area. */
+export function SiteMap({ sites, maxHeight, hrefOfArea }: Props) {
   const [box, width] = useWidth();
   const around = areaAround(sites);
-  const height = Math.round(Math.min(460, Math.max(240, width * 1.1)));
+  const height = Math.round(Math.min(maxHeight, Math.max(240, width * 1.25)));
   const projection = around && projectionFor(around, width, height);
   return (
     <div class="map" ref={box}>
@@ -43,7 +47,7 @@ export function SiteMap({ sites }: { sites: readonly SiteView[] }) {
             ))}
           </g>
           {mapCells(sites, projection, CELL_PX).map((cell) => (
-            <Cell key={cell.sites[0]?.id} cell={cell} />
+            <Cell key={cell.sites[0]?.id} cell={cell} hrefOfArea={hrefOfArea} />
           ))}
         </svg>
       )}
@@ -78,19 +82,19 @@ function Land({ projection }: { projection: Projection }) {
 }
 
 /** Draws a ring with the share of each state, around the number of sites. */
-function Cell({ cell: { x, y, sites, area } }: { cell: MapCell }) {
+function Cell({ cell: { x, y, sites, area }, hrefOfArea }: { cell: MapCell } & Pick<Props, "hrefOfArea">) {
   const [first] = sites;
   const isOne = sites.length === 1 && first !== undefined;
   const radius = isOne ? 6 : Math.min(20, 9 + 3.5 * Math.log10(sites.length));
   const shares = TONES.map((tone) => ({
     tone,
-    count: sites.filter((site) => CONDITION[shownCondition(site)].tone === tone).length,
+    count: sites.filter((site) => STATE_LABELS[shownState(site)].tone === tone).length,
   }));
   const states = shares.filter(({ count }) => count > 0);
-  const name = isOne ? `${first.id} ${CONDITION[shownCondition(first)].text}` : formatCount(sites.length, "site");
+  const name = isOne ? `${first.id} ${STATE_LABELS[shownState(first)].text}` : formatCount(sites.length, "site");
   let before = 0;
   return (
-    <a href={isOne ? siteHref(first.id) : hrefWith({ area: areaText(area), from: null })} aria-label={name}>
+    <a href={isOne ? siteHref(first.id) : hrefOfArea(areaText(area))} aria-label={name}>
       <title>
         {isOne
           ? name
@@ -99,7 +103,7 @@ function Cell({ cell: { x, y, sites, area } }: { cell: MapCell }) {
               .map(({ id }) => id)
               .join(", ")}`}
       </title>
-      <circle class="map-ground" cx={x} cy={y} r={radius} />
+      <circle class={`map-ground tone-${states[0]?.tone}`} cx={x} cy={y} r={radius} />
       {states.map(({ tone, count }) => {
         // The minimum share keeps a single failure among thousands of sites visible.
         const share = Math.max(6, (100 * count) / sites.length);

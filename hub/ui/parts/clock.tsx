@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { ago } from "../../common/texts/labels.ts";
+import { ago, formatDuration } from "../../common/texts/labels.ts";
 
 /** Follows the hub's clock, because the browser's clock may be wrong. */
 const now = signal(Date.now());
@@ -13,6 +13,11 @@ setInterval(() => {
 export function setHubTime(text: string): void {
   offset = Date.parse(text) + 500 - Date.now();
   now.value = Date.now() + offset;
+}
+
+/** Returns the hub's time in ms. A component that calls this is not drawn again every second. */
+export function hubNow(): number {
+  return now.peek();
 }
 
 const MINUTE = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
@@ -31,6 +36,15 @@ export function TimeAgo({ at }: { at: string }) {
   return (
     <time dateTime={at} title={at}>
       {ago((now.value - Date.parse(at)) / 1000)}
+    </time>
+  );
+}
+
+/** Shows a text such as `3 h` that keeps counting, and the beginning on hover. */
+export function Elapsed({ since }: { since: string }) {
+  return (
+    <time dateTime={since} title={`since ${MINUTE.format(Date.parse(since))}`}>
+      {formatDuration(Math.max(0, now.value - Date.parse(since)) / 1000)}
     </time>
   );
 }

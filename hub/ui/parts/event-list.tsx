@@ -27,13 +27,18 @@ export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>>
   disk: ["warn", "bang"],
 };
 
-/** The page calls a site's rollback by that name, because *revert* is the command of a person. */
+/** People know *revert* as their command and *commit* from Git, so the page uses other words. */
 export function kindText(kind: EventKind): string {
+  if (kind === "committed") return "updated";
   return kind === "reverting" || kind === "reverted" ? STATE[kind] : kind;
 }
 
 /** The first event of a rollback names the failed version, and the last one names the good one. */
-const DIRECTION: Readonly<Partial<Record<EventKind, string>>> = { reverting: "from ", reverted: "to " };
+const DIRECTION: Readonly<Partial<Record<EventKind, string>>> = {
+  committed: "to ",
+  reverting: "from ",
+  reverted: "to ",
+};
 
 /** Lists events in the given order. With `ofSite`, the rows leave out the name of the site. */
 export function EventList({ events, ofSite = false }: { events: readonly EventView[]; ofSite?: boolean }) {

@@ -1,21 +1,15 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
 import { freezeText, isRestored } from "../../common/texts/freeze-text.ts";
-import { isLimitedFor } from "../state/person.ts";
+import { cards } from "../state/cards.ts";
+import { isLimitedFor, mayResumeFleet, mayUse } from "../state/person.ts";
 import { openFleetVerb, openFreeze } from "./verb-dialog.tsx";
 
-const RESUME_ALL = "Resume all";
+export const RESUME_ALL = "Resume all";
 
-/** Maps the command of the button to the words that point at it, if the page shows the button. */
-export function resumeButtonName(fleet: FleetView): Map<string, string> {
-  return new Map(offersResume(fleet) ? [["fleet resume", `"${RESUME_ALL}"`]] : []);
-}
-
-function offersResume(fleet: FleetView): boolean {
-  return (fleet.paused != null || isRestored(fleet)) && !isLimitedFor("resume");
-}
-
+/** Sites can wait for a resume although no card offers one, for example after an upgrade. */
 export function ResumeButton({ fleet }: { fleet: FleetView }) {
-  if (!offersResume(fleet)) return null;
+  const isOnCard = cards.value.some(({ steps }) => steps.some(({ kind }) => kind === "resume-fleet"));
+  if (!isRestored(fleet) || isOnCard || !mayResumeFleet()) return null;
   return (
     <button type="button" class="verb small" onClick={() => openFleetVerb("resume")}>
       {RESUME_ALL}
@@ -25,7 +19,7 @@ export function ResumeButton({ fleet }: { fleet: FleetView }) {
 
 /** An incident can happen during a freeze, so only a pause without dates hides "Pause all". */
 export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) {
-  if (isLimitedFor("pause") || runs.length === 0) return null;
+  if (!mayUse("pause") || isLimitedFor("pause") || runs.length === 0) return null;
   return (
     <>
       {(paused?.by ?? []).every(({ isFreeze }) => isFreeze) && (
@@ -42,7 +36,7 @@ export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) 
 
 /** Shows the freezes that have not begun. */
 export function PlannedFreezes({ fleet: { freezes = [] } }: { fleet: FleetView }) {
-  const mayResume = !isLimitedFor("resume");
+  const mayResume = mayResumeFleet();
   return (
     <>
       {freezes

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { type ConnectionState, connection } from "../state/hub-stream.ts";
 import { me, signInHref, signOut } from "../state/person.ts";
 import { path } from "../state/router.ts";
@@ -5,13 +6,14 @@ import { Icon } from "./icon.tsx";
 
 const PAGES = [
   ["", "Fleet"],
+  ["sites", "Sites"],
   ["rollouts", "Rollouts"],
   ["bundles", "Bundles"],
   ["events", "Events"],
   ["audit", "Audit"],
 ] as const;
 
-export function Header() {
+export function Header({ children }: { children: ComponentChildren }) {
   const [current = ""] = path.value;
   return (
     <header class="masthead">
@@ -24,15 +26,12 @@ export function Header() {
       </a>
       <nav aria-label="Pages">
         {PAGES.map(([name, title]) => (
-          <a
-            key={name}
-            href={`/${name}`}
-            aria-current={name === (current === "sites" ? "" : current) ? "page" : undefined}
-          >
+          <a key={name} href={`/${name}`} aria-current={name === current ? "page" : undefined}>
             {title}
           </a>
         ))}
       </nav>
+      {children}
       <ConnectionStatus state={connection.value} />
       <Account />
     </header>

@@ -1,13 +1,17 @@
 import uPlot from "uplot";
 import type { BundleDetails } from "../../common/contract/bundle.ts";
-import { colourOf } from "./plot-colour.ts";
+
+export interface PlottedHistory {
+  times: string[];
+  versions: (BundleDetails["history"]["versions"][number] & { colour: number | "unknown" })[];
+}
 
 const HEIGHT_PX = 200;
 const DAY_SECONDS = 86_400;
 
 /** `onPoint` receives the index of the time under the pointer, or null when the pointer leaves. */
 export function drawPlot(box: HTMLElement, onPoint: (index: number | null) => void) {
-  let shown: BundleDetails["history"] = { times: [], versions: [] };
+  let shown: PlottedHistory = { times: [], versions: [] };
   let plot: uPlot | null = null;
   const draw = () => {
     plot?.destroy();
@@ -19,7 +23,7 @@ export function drawPlot(box: HTMLElement, onPoint: (index: number | null) => vo
   const dark = matchMedia("(prefers-color-scheme: dark)");
   dark.addEventListener("change", draw);
   return {
-    show: (history: BundleDetails["history"]) => {
+    show: (history: PlottedHistory) => {
       shown = history;
       draw();
     },
@@ -35,7 +39,7 @@ export function drawPlot(box: HTMLElement, onPoint: (index: number | null) => vo
  * Stacks the versions. Each series is the sum of its own version and all later versions, whose
  * areas are then drawn over it.
  */
-function stacked({ times, versions }: BundleDetails["history"]): uPlot.AlignedData {
+function stacked({ times, versions }: PlottedHistory): uPlot.AlignedData {
   const sums = versions.map((_, first) =>
     times.map((_time, index) => versions.slice(first).reduce((sum, { sites }) => sum + (sites[index] ?? 0), 0)),
   );
@@ -44,7 +48,7 @@ function stacked({ times, versions }: BundleDetails["history"]): uPlot.AlignedDa
 
 function optionsFor(
   box: HTMLElement,
-  { versions }: BundleDetails["history"],
+  { versions }: PlottedHistory,
   onPoint: (index: number | null) => void,
 ): uPlot.Options {
   const colour = (name: string) => getComputedStyle(box).getPropertyValue(name);
@@ -62,8 +66,8 @@ function optionsFor(
     ],
     series: [
       {},
-      ...versions.map((_, index) => {
-        const fill = colour(`--plot-${colourOf(versions, index)}`);
+      ...versions.map((version) => {
+        const fill = colour(`--plot-${version.colour}`);
         return { fill, stroke: fill, width: 0, points: { show: false }, ...(steps && { paths: steps }) };
       }),
     ],

@@ -1,11 +1,12 @@
 import type { FleetView, RolloutView, RunView } from "../../common/contract/fleet.ts";
+import { forecastSentence } from "../../common/texts/forecast-text.ts";
 import { stepText } from "../../common/texts/gate-text.ts";
 import { failedFirst, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
-import { TimeAgo } from "./clock.tsx";
-import { PauseButtons, PlannedFreezes, ResumeButton, resumeButtonName } from "./fleet-pause.tsx";
-import { Badge } from "./icon.tsx";
-import { withButtonNames } from "./page-words.ts";
+import { cards, withExplained } from "../state/cards.ts";
+import { hubNow, TimeAgo } from "./clock.tsx";
+import { PauseButtons, PlannedFreezes, ResumeButton } from "./fleet-pause.tsx";
+import { Badge, Icon } from "./icon.tsx";
 import { Standing, WithCode } from "./summary.tsx";
 import { WaveTrack } from "./wave-track.tsx";
 
@@ -16,15 +17,9 @@ const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
   "reverted",
 ]);
 
-interface Props {
-  fleet: FleetView;
-  /** The top of the page already says what has happened in these runs. */
-  told?: readonly RunView[];
-  isHeading?: boolean;
-}
-
 /** Shows the runs in progress with their waves, followed by the latest runs that have ended. */
-export function RunList({ fleet, told = [], isHeading = true }: Props) {
+export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeading?: boolean }) {
+  const onCards = new Set(withExplained(cards.value).map(({ run }) => run));
   const runs = failedFirst(fleet.runs.toReversed(), (run) => run);
   const open = runs.filter(({ phase }) => !ENDED.has(phase));
   const ended = runs.filter(({ phase }) => ENDED.has(phase));
@@ -51,15 +46,16 @@ export function RunList({ fleet, told = [], isHeading = true }: Props) {
             <RunTitle run={run} />
             <Badge sign={phaseLabel(run)} detail={stepText(run)} />
             <span class="quiet">
-              <TimeAgo at={run.since} />
+              started <TimeAgo at={run.startedAt} />
             </span>
             <Standing file={fileOfNewest(run, fleet)} />
           </div>
-          {!told.includes(run) && (
+          {!onCards.has(run.id) && (
             <p class="because">
-              <WithCode text={withButtonNames(run.words, resumeButtonName(fleet))} />
+              <WithCode text={run.words} />
             </p>
           )}
+          <Forecast run={run} />
           <WaveTrack run={run} />
         </article>
       ))}
@@ -79,6 +75,16 @@ export function RunList({ fleet, told = [], isHeading = true }: Props) {
         </ul>
       )}
     </section>
+  );
+}
+
+/** Says when the next wave can open, and when the run can end. */
+export function Forecast({ run }: { run: RunView }) {
+  const text = forecastSentence(run, hubNow());
+  return text === null ? null : (
+    <p class="forecast">
+      <Icon name="clock" /> {text}
+    </p>
   );
 }
 

@@ -46,3 +46,11 @@ export function SignedOut() {
     </Notice>
   );
 }
+
+export function NoSites() {
+  return (
+    <p class="empty-state">
+      The fleet has no sites yet. To add one, run <code>skerry join create NAME</code>.
+    </p>
+  );
+}

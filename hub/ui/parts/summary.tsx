@@ -1,34 +1,13 @@
-import type { CrashesView } from "../../common/contract/crashes.ts";
-import type { HealthCounts, RolloutView } from "../../common/contract/fleet.ts";
-import { crashCaveat } from "../../common/texts/crash-items.ts";
-import { standingText } from "../../common/texts/labels.ts";
-import { describeHealth } from "../../common/texts/site-health.ts";
+import type { RolloutView } from "../../common/contract/fleet.ts";
+import { type Label, standingText } from "../../common/texts/labels.ts";
 import { Icon } from "./icon.tsx";
 
-/**
- * People read this line first in an incident. Its colour reflects the health of the sites, and not
- * the state of any rollout.
- */
-export function HealthLine({
-  health,
-  crashes = [],
-}: {
-  health: HealthCounts;
-  crashes: readonly CrashesView[] | undefined;
-}) {
-  const isBad = health.unhealthy > 0 || health.failed !== undefined;
-  const caveat = crashCaveat(health, crashes);
-  const [tone, icon] =
-    isBad || caveat !== null
-      ? ([isBad ? "bad" : "warn", "bang"] as const)
-      : health.silent > 0
-        ? (["away", "away"] as const)
-        : (["good", "check"] as const);
+/** People read this line first in an incident. */
+export function Headline({ sign: { tone, icon, text } }: { sign: Label }) {
   return (
     <p class={`health tone-${tone}`}>
       <Icon name={icon} />
-      {describeHealth(health)}
-      {caveat !== null && ` ${caveat}`}
+      {text}
     </p>
   );
 }

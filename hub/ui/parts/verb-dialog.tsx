@@ -29,7 +29,7 @@ type VerbRequest =
   | { run: RunView; verb: Verb }
   | { recordsOf: RunView }
   | { site: string; siteVerb: SiteVerb }
-  | { revertAt: string; bundle: string }
+  | { revertAt: string; bundle: string; to: string }
   | RepairRequest
   | ActionRequest
   | { fleetVerb: FleetVerb }
@@ -51,8 +51,8 @@ export function openRecordsOnly(run: RunView): void {
   open({ recordsOf: run });
 }
 
-export function openSiteRevert(site: string, bundle: string): void {
-  open({ revertAt: site, bundle });
+export function openSiteRevert(site: string, bundle: string, to: string): void {
+  open({ revertAt: site, bundle, to });
 }
 
 export function openSiteVerb(site: string, siteVerb: SiteVerb): void {
@@ -241,7 +241,7 @@ function SiteForm({ site, siteVerb }: Extract<VerbRequest, { siteVerb: SiteVerb 
   );
 }
 
-function SiteRevertForm({ revertAt: site, bundle }: Extract<VerbRequest, { revertAt: string }>) {
+function SiteRevertForm({ revertAt: site, bundle, to }: Extract<VerbRequest, { revertAt: string }>) {
   const request = () => ({ path: `/api/v1/sites/${site}/revert`, body: { bundle } });
   return (
     <VerbForm
@@ -252,8 +252,12 @@ function SiteRevertForm({ revertAt: site, bundle }: Extract<VerbRequest, { rever
       title={`Revert ${bundle} at ${site}`}
     >
       <p>
-        This site goes back to its previous version, and stays there until you retry it or a run gives it another
-        version. Data does not go back, also after a phase with <code>noReturn</code>.
+        This site returns to{" "}
+        <b>
+          {bundle} {to}
+        </b>
+        , and stays there until you retry it or a run gives it another version. Data does not go back, also after a
+        phase with <code>noReturn</code>.
       </p>
     </VerbForm>
   );

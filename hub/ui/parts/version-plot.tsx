@@ -2,21 +2,16 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { BundleDetails } from "../../common/contract/bundle.ts";
 import { formatCount } from "../../common/texts/labels.ts";
 import { fleetView } from "../state/hub-stream.ts";
-import type { drawPlot } from "./plot.ts";
-import { colourOf } from "./plot-colour.ts";
+import type { drawPlot, PlottedHistory } from "./plot.ts";
+import { colourOf, VERSION_COLOURS } from "./plot-colour.ts";
 
-type History = BundleDetails["history"];
-
-/** There are only this many colours, so more versions could not be told apart. */
-const MAX_VERSIONS = 6;
-
-/** Shows as a stacked area chart how many sites ran each version over time. */
-export function VersionPlot({ history }: { history: History }) {
-  const now = fleetView.value?.now ?? history.times.at(-1) ?? "";
+/** Shows in a stacked chart how many sites ran each version, beginning at `since`. */
+export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; since?: string }) {
+  const now = fleetView.value?.now ?? bundle.history.times.at(-1) ?? "";
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<ReturnType<typeof drawPlot> | null>(null);
   const [at, setAt] = useState<number | null>(null);
-  const shown = lastVersions(history, now);
+  const shown = lastVersions(bundle, since, now);
   const latest = useRef(shown);
   latest.current = shown;
   useEffect(() => {
@@ -33,6 +28,7 @@ export function VersionPlot({ history }: { history: History }) {
     };
   }, []);
   const key = JSON.stringify([
+    since,
     shown.times.length,
     shown.versions.map(({ sites, ...version }) => [version, sites.at(-1)]),
   ]);
@@ -42,10 +38,13 @@ export function VersionPlot({ history }: { history: History }) {
     <figure class="plot">
       <div ref={box} class="plot-box" aria-hidden="true" />
       <figcaption>
-        {shown.versions.map(({ version, sites, hasFailed }, order) => (
-          <span key={version} class={`plot-key plot-${colourOf(shown.versions, order)}`}>
-            <i aria-hidden="true" /> {version}
-            {hasFailed && " (failed)"}: {formatCount(sites[index] ?? 0, "site")}
+        {shown.versions.map(({ version, sites, hasFailed, colour }) => (
+          <span key={version} class={`plot-key plot-${colour}`}>
+            <i aria-hidden="true" />
+            <span>
+              {version}
+              {hasFailed && <b class="plot-failed"> (failed)</b>}: {formatCount(sites[index] ?? 0, "site")}
+            </span>
           </span>
         ))}
         <span class="quiet">
@@ -56,12 +55,19 @@ export function VersionPlot({ history }: { history: History }) {
   );
 }
 
-/** Keeps only the newest versions, and extends their last counts to the present. */
-function lastVersions({ times, versions }: History, now: string): History {
+/** Keeps as many versions as there are colours, and extends their last counts to the present. */
+function lastVersions(bundle: BundleDetails, since: string, now: string): PlottedHistory {
+  const { times, versions } = bundle.history;
+  const first = Math.max(
+    0,
+    times.findLastIndex((time) => time <= since),
+  );
   return {
-    times: [...times, now],
-    versions: versions
-      .slice(-MAX_VERSIONS)
-      .map((version) => ({ ...version, sites: [...version.sites, version.sites.at(-1) ?? 0] })),
+    times: [...times.slice(first).map((time) => (time < since ? since : time)), now],
+    versions: versions.slice(-VERSION_COLOURS).map((version) => ({
+      ...version,
+      colour: colourOf(bundle, version.digest),
+      sites: [...version.sites.slice(first), version.sites.at(-1) ?? 0],
+    })),
   };
 }

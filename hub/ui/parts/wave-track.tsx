@@ -1,12 +1,16 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { formatExactDuration } from "../../../shared/format-duration.ts";
 import type { RunView, WaveView } from "../../common/contract/fleet.ts";
+import { STATE_LABELS } from "../../common/findings/site-state.ts";
 import { waveState } from "../../common/texts/gate-text.ts";
-import { CONDITION, formatCount, formatDuration, type Tone } from "../../common/texts/labels.ts";
+import { formatCount, type Tone } from "../../common/texts/labels.ts";
+
+const UPDATING: readonly SiteOutcome[] = ["notified", "applying", "verifying"];
 
 /** These parts fill a wave's bar from left to right. The rest of the bar is the pending sites. */
 const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [
   { tone: "good", text: "succeeded", outcomes: ["succeeded"] },
-  { tone: "moving", text: "updating", outcomes: ["notified", "applying", "verifying"] },
+  { tone: "moving", text: "updating", outcomes: UPDATING },
   { tone: "bad", text: "failed", outcomes: ["failed", "timedOut"] },
   { tone: "warn", text: "rolled back", outcomes: ["reverted"] },
   { tone: "away", text: "not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
@@ -25,16 +29,19 @@ export function WaveTrack({ run }: { run: RunView }) {
 
 function TrackWave({ run, wave }: { run: RunView; wave: WaveView }) {
   const { name, state, success, soakSeconds, sites } = wave;
-  const unhealthy = sites.filter(({ note }) => note === "unhealthy").length;
+  const noted = (wanted: string) =>
+    sites.filter(({ note, outcome }) => note === wanted && UPDATING.includes(outcome)).length;
   const parts = PARTS.flatMap(({ tone, text, outcomes }): { tone: Tone; text: string; count: number }[] => {
     const count = countOf(wave, outcomes);
     if (tone !== "moving") return [{ tone, text, count }];
+    const [unhealthy, offline] = [noted("unhealthy"), noted("disconnected")];
     return [
-      { tone, text, count: count - unhealthy },
-      { ...CONDITION.unhealthy, count: unhealthy },
+      { tone, text, count: count - unhealthy - offline },
+      { ...STATE_LABELS.unhealthy, count: unhealthy },
+      { ...STATE_LABELS.offline, count: offline },
     ];
   }).filter(({ count }) => count > 0);
-  const soak = soakSeconds === 0 ? "" : ` for ${formatDuration(soakSeconds)}`;
+  const soak = soakSeconds === 0 ? "" : ` for ${formatExactDuration(soakSeconds)}`;
   return (
     // A wave of 5,000 sites is drawn wider than a wave of 5, but not a thousand times as wide.
     <li class={`track-wave track-${state}`} style={{ flexGrow: 2 + Math.log10(Math.max(1, sites.length)) }}>

@@ -1,28 +1,28 @@
 import type { BundleDetails } from "../../common/contract/bundle.ts";
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
+import type { Card } from "../../common/findings/cards.ts";
 import { behindGroups } from "../../common/texts/behind-groups.ts";
-import { crashDetails } from "../../common/texts/crash-items.ts";
-import { forecastSentence } from "../../common/texts/forecast-text.ts";
 import { gateSentences, stepText } from "../../common/texts/gate-text.ts";
 import { formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
-import { bundleHref, rolloutHref, sitesHref } from "../../common/texts/links.ts";
+import { bundleHref, rolloutHref } from "../../common/texts/links.ts";
 import { otherTrouble, runHeadline } from "../../common/texts/run-headline.ts";
 import { BehindList } from "../parts/behind.tsx";
+import { Advice, Cards } from "../parts/cards.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
-import { Badge, Icon } from "../parts/icon.tsx";
+import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
-import { withButtonNames } from "../parts/page-words.ts";
-import { fileOfNewest } from "../parts/run-list.tsx";
+import { Forecast, fileOfNewest } from "../parts/run-list.tsx";
 import { Loading, Notice, Refused } from "../parts/states.tsx";
-import { Standing, WithCode } from "../parts/summary.tsx";
+import { Headline, Standing, WithCode } from "../parts/summary.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { WaveTrack } from "../parts/wave-track.tsx";
+import { cards } from "../state/cards.ts";
 import { useHub } from "../state/hub-answer.ts";
 import { Changes } from "./changes.tsx";
 import { Preview } from "./preview.tsx";
-import { buttonNames, RunButtons } from "./run-buttons.tsx";
+import { RunButtons } from "./run-buttons.tsx";
 import { RunSites } from "./run-sites.tsx";
 import { RunTable } from "./run-table.tsx";
 
@@ -52,8 +52,8 @@ export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: strin
 
 function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
   const file = fileOfNewest(run, fleet);
-  const buttons = buttonNames({ run, file });
-  const [times, remark] = [forecastSentence(run, Date.parse(fleet.now)), otherTrouble(run)];
+  const remark = otherTrouble(run);
+  const ownCards = file === undefined ? [] : cards.value.filter((card) => isAbout(card, run));
   const sites = run.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
   const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
   const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
@@ -83,44 +83,22 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
         <Origin run={run} bundle={bundle} rollout={rollout} />
         <Standing file={file} />
       </PageTitle>
-      <Headline run={run} />
+      <RunHeadline run={run} />
       <div class="because">
-        <WithCode text={withButtonNames(run.words, buttons)} />
+        <WithCode text={run.words} />
         <Reasons reasons={run.reasons} />
       </div>
-      {times !== null && <p class="forecast">{times}</p>}
-      {run.crashes?.map((each) => (
-        <p
-          key={`${each.digest} ${each.values}`}
-          class={`site-reason run-crashes tone-${each.verdict === "watched" ? "warn" : "bad"}`}
-        >
-          <span>
-            {crashDetails(each)}{" "}
-            {!run.next?.includes(each.next) && <WithCode text={withButtonNames(each.next, buttons)} />}
-          </span>
-          {each.sites > 0 && (
-            <a href={sitesHref({ is: "crashing", find: `${each.bundle}@${each.version}` })}>Sites that crash</a>
-          )}
-        </p>
-      ))}
+      <Forecast run={run} />
+      <Cards cards={ownCards} hasButtons={false} />
       {run.inCommon?.map(({ trait, words }) => (
         <p key={trait} class="in-common">
           <b>In common:</b> {words}
         </p>
       ))}
-      {run.next !== undefined && (
-        <p class="next-step">
-          <WithCode text={withButtonNames(run.next, buttons)} />
-        </p>
-      )}
-      {file?.warnings?.map(({ code, title, message, next }) => (
-        <Notice key={code} title={title}>
-          <WithCode text={withButtonNames(`${message} ${next}`, buttons)} />
-        </Notice>
-      ))}
-      {remark !== null && <p class="quiet in-common">{remark}</p>}
       <RunButtons run={run} file={file} />
-      {file && <SitesBehind sites={fleet.sites} rollout={run.rollout} buttons={buttons} />}
+      <Advice text={run.next} hasButtons />
+      {remark !== null && <p class="quiet in-common">{remark}</p>}
+      {file && <SitesBehind sites={fleet.sites} rollout={run.rollout} />}
       {run.recordsOnly !== true && <Changes key={run.id} run={run} />}
       <section aria-labelledby="waves-title">
         <h2 id="waves-title">Waves</h2>
@@ -147,35 +125,30 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
   );
 }
 
-function Headline({ run }: { run: RunView }) {
+function RunHeadline({ run }: { run: RunView }) {
   const headline = runHeadline(run);
   if (headline === null) return null;
-  const { text, tone } = headline;
-  return (
-    <p class={`health tone-${tone}`}>
-      <Icon name={tone === "good" ? "check" : tone === "none" ? "ring" : "bang"} />
-      {text}
-    </p>
-  );
+  const icon = headline.tone === "good" ? "check" : headline.tone === "none" ? "ring" : "bang";
+  return <Headline sign={{ ...headline, icon }} />;
 }
 
-interface BehindProps extends Pick<FleetView, "sites"> {
-  rollout: string;
-  buttons: ReadonlyMap<string, string>;
+/** The page tells the run's own state, so it needs only the cards of its file and its crashes. */
+function isAbout(card: Card, run: RunView): boolean {
+  if (card.run !== undefined || card.sites.length > 0) return false;
+  return card.rollout === undefined
+    ? card.bundle === run.bundle && run.crashes !== undefined
+    : card.rollout === run.rollout;
 }
 
-function SitesBehind({ sites, rollout, buttons }: BehindProps) {
+function SitesBehind({ sites, rollout }: Pick<FleetView, "sites"> & { rollout: string }) {
   const groups = behindGroups(sites)
     .filter((group) => group.rollout === rollout)
-    .map((group) =>
-      group.next === null ? group : { ...group, message: `${group.message}. ${withButtonNames(group.next, buttons)}` },
-    );
+    .map((group) => (group.next === null ? group : { ...group, message: `${group.message}. ${group.next}` }));
   if (groups.length === 0) return null;
   return (
     <section aria-labelledby="behind">
       <div class="section-head">
         <h2 id="behind">Sites that are behind</h2>
-        <a href={sitesHref({ is: "behind" })}>In the whole fleet</a>
       </div>
       <BehindList groups={groups} />
     </section>
@@ -224,7 +197,7 @@ function History({ run, bundle, rollout }: Surroundings) {
       {bundle !== null && bundle.history.times.length > 0 && (
         <section aria-labelledby="history">
           <h2 id="history">Sites on each version</h2>
-          <VersionPlot history={bundle.history} />
+          <VersionPlot bundle={bundle} since={run.startedAt} />
         </section>
       )}
       {others.length > 0 && (

@@ -1,20 +1,24 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import { pausedFleet, refusedRollouts, rolloutWarnings } from "../../common/texts/attention.ts";
-import { fleetHealth } from "../../common/texts/fleet-health.ts";
-import { AttentionRows } from "../parts/attention-row.tsx";
+import type { Card } from "../../common/findings/cards.ts";
+import { Cards } from "../parts/cards.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
-import { HealthLine } from "../parts/summary.tsx";
+import { cards } from "../state/cards.ts";
 
-/** Shows the last run of each rollout, below what keeps whole rollouts from going on. */
+/** Shows the last run of each rollout, below what keeps rollouts from going on. */
 export function RolloutsPage({ fleet }: { fleet: FleetView }) {
-  const items = [...rolloutWarnings(fleet), ...pausedFleet(fleet), ...refusedRollouts(fleet)];
   return (
     <>
       <PageTitle title="Rollouts" />
-      {fleet.sites.length > 0 && <HealthLine health={fleetHealth(fleet.sites)} crashes={fleet.crashes} />}
-      {items.length > 0 && <AttentionRows items={items} fleet={fleet} />}
+      <Cards cards={cards.value.filter(isAboutRollouts)} />
       <RunList fleet={fleet} isHeading={false} />
     </>
+  );
+}
+
+/** A critical fault of the hub, and a pause of the fleet, hold all rollouts back. */
+function isAboutRollouts({ sites, rollout, bundle, severity, cause }: Card): boolean {
+  return (
+    sites.length === 0 && ((rollout ?? bundle) !== undefined || severity === "critical" || cause === "fleet-paused")
   );
 }

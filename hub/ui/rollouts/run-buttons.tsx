@@ -1,12 +1,12 @@
 import type { Verb } from "../../../shared/run-verbs.ts";
 import type { RolloutView, RunView } from "../../common/contract/fleet.ts";
-import { VERB } from "../../common/texts/labels.ts";
+import { hasFailed, VERB } from "../../common/texts/labels.ts";
 import { resumesLateSites, verbEffect } from "../../common/texts/verb-effect.ts";
 import { verdictOf } from "../../common/texts/verdict.ts";
 import { Fold } from "../parts/fold.tsx";
 import { openRecordsOnly, openRunVerb, RECORDS_ONLY } from "../parts/verb-dialog.tsx";
-
-const MORE = "More actions";
+import { cards, withExplained } from "../state/cards.ts";
+import { mayUse, mayUseOnRun } from "../state/person.ts";
 
 interface Props {
   run: RunView;
@@ -16,8 +16,8 @@ interface Props {
 
 /** Shows buttons for the usual next steps. The other verbs are folded away. */
 export function RunButtons({ run, file }: Props) {
-  const usual = usualVerbs(run);
-  const others = run.verbs.filter((verb) => !usual.includes(verb));
+  const usual = usualVerbs(run).filter((verb) => mayUseOnRun(run, verb));
+  const others = run.verbs.filter((verb) => !usual.includes(verb) && mayUseOnRun(run, verb));
   const button = (verb: Verb, look: string) => (
     <button key={verb} type="button" class={`verb ${look}`} onClick={() => openRunVerb(run, verb)}>
       {buttonText(run, verb)}
@@ -26,17 +26,15 @@ export function RunButtons({ run, file }: Props) {
   return (
     <>
       <div class="verbs">
-        {usual.map((verb) =>
-          button(verb, verb === "revert" && verdictOf(run).hasFailed ? "verb-first" : `verb-${verb}`),
-        )}
-        {offersRecords({ run, file }) && (
+        {usual.map((verb) => button(verb, verb === usual[0] && hasFailed(run) ? "verb-sure" : `verb-${verb}`))}
+        {offersRecords({ run, file }) && mayUse("start") && (
           <button type="button" class="verb" onClick={() => openRecordsOnly(run)}>
             {RECORDS_ONLY}
           </button>
         )}
       </div>
       {others.length + run.notNow.length > 0 && (
-        <Fold name="actions" class="more-actions" summary={MORE}>
+        <Fold name="actions" class="more-actions" summary="More actions">
           <ul>
             {others.map((verb) => (
               <li key={verb}>
@@ -55,25 +53,16 @@ export function RunButtons({ run, file }: Props) {
   );
 }
 
-/** Maps each command that has a button on the run's page to the words that point at the button. */
-export function buttonNames({ run, file }: Props): Map<string, string> {
-  const usual = usualVerbs(run);
-  const names = new Map<string, string>();
-  for (const verb of run.verbs) {
-    const place = usual.includes(verb) ? "" : ` under "${MORE}"`;
-    names.set(`rollout ${verb} ${run.rollout}`, `"${buttonText(run, verb)}"${place}`);
-  }
-  if (offersRecords({ run, file })) names.set(`rollout start ${run.rollout} --records-only`, `"${RECORDS_ONLY}"`);
-  return names;
-}
-
+/** The steps of the run's cards come first, so that each page offers the same safe step first. */
 function usualVerbs(run: RunView): Verb[] {
-  const wanted: Verb[] = verdictOf(run).hasFailed
+  const ofCards = withExplained(cards.value)
+    .flatMap(({ steps }) => steps)
+    .flatMap((step) => (step.kind === "run" && step.run === run.id ? step.verb : []));
+  const others: Verb[] = verdictOf(run).hasFailed
     ? ["revert", "retry", "start"]
     : ["approve", run.phase === "paused" ? "resume" : "pause", "retry", "revert", "start"];
-  if (resumesLateSites(run)) wanted.unshift("resume");
-  else if (run.crashes !== undefined && !wanted.includes("resume")) wanted.push("resume");
-  return wanted.filter((verb) => run.verbs.includes(verb));
+  if (resumesLateSites(run)) others.unshift("resume");
+  return [...new Set([...ofCards, ...others])].filter((verb) => run.verbs.includes(verb));
 }
 
 function offersRecords({ run, file }: Props): boolean {

@@ -1,14 +1,14 @@
 import { awaitsApproval, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { RunView } from "../../common/contract/fleet.ts";
+import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
+import { worstFirst } from "../../common/findings/site-state.ts";
 import { resultText, UNAPPROVED_TEXT } from "../../common/texts/code-text.ts";
 import { formatCount, outcomeLabel } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
-import { reasonsOf } from "../../common/texts/site-reason.ts";
-import { TimeAgo } from "../parts/clock.tsx";
+import { hubNow, TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { ListTable } from "../parts/list-table.tsx";
-import { withoutTold } from "../parts/page-words.ts";
 import { WithCode } from "../parts/summary.tsx";
 import { siteById } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
@@ -40,8 +40,6 @@ export function RunSites({ run }: { run: RunView }) {
     .filter(({ rank, outcome }) => rank >= 0 && !(isRollback && outcome === "reverted"))
     .toSorted((a, b) => a.rank - b.rank || (a.site < b.site ? -1 : 1));
   if (waiting.length === 0) return null;
-  // With several causes, a row has to say which of them is its own.
-  const told = run.reasons.length === 1 ? run.reasons.map(({ words }) => words) : [];
   const maxRows = queryValue("waiting") === "all" ? ALL_ROWS : MAX_ROWS;
   return (
     <section aria-labelledby="waiting-sites">
@@ -60,7 +58,7 @@ export function RunSites({ run }: { run: RunView }) {
               <TimeAgo at={since} />
             </td>
             <td class="reason">
-              <WithCode text={withoutTold(whyOf(run, site, { outcome, code }), told)} />{" "}
+              <WithCode text={whyOf(run, site, { outcome, code })} />{" "}
               {FAILED.has(outcome) && (
                 <a href={`${siteHref(site)}#bundle-${run.bundle}`} aria-label={`Logs of ${site}`}>
                   Logs
@@ -86,10 +84,11 @@ function whyOf(run: RunView, id: string, progress: { outcome: SiteOutcome; code:
   return reasonOfSite(run, id) ?? resultText(progress) ?? "";
 }
 
-/** Returns the site's reason for this bundle, or else its most important other reason. */
-function reasonOfSite(run: RunView, id: string): string | null {
-  const site = siteById.value.get(id);
-  if (site === undefined) return null;
-  const reasons = reasonsOf(site).map(({ text }) => text);
-  return reasons.find((text) => text.startsWith(`${run.bundle}: `))?.slice(run.bundle.length + 2) ?? reasons[0] ?? null;
+/** Trouble with another bundle is left out, because it does not keep the site from this run. */
+function reasonOfSite({ bundle }: RunView, id: string): string | null {
+  const findings = worstFirst(siteById.value.get(id)?.findings);
+  const finding =
+    findings.find((each) => each.bundle === bundle) ??
+    findings.find((each) => each.bundle === undefined && (siteRowOf(each).state ?? siteRowOf(each).delaysBundles));
+  return finding === undefined ? null : detailOf(finding, hubNow());
 }

@@ -2,15 +2,14 @@ import { describeImages } from "../../../shared/messages/report.ts";
 import { suspensionsOf } from "../../../shared/messages/suspension.ts";
 import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
+import { siteRowOf } from "../../common/findings/causes.ts";
 import { recentCrash } from "../../common/texts/crash-text.ts";
 import { hasWantedFailed, isPresentFailure, STATE } from "../../common/texts/labels.ts";
 import { bundleHref } from "../../common/texts/links.ts";
 import { isMoving } from "../../common/texts/site-health.ts";
-import { reasonsOf } from "../../common/texts/site-reason.ts";
-import { TimeAgo } from "../parts/clock.tsx";
+import { Elapsed, TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
-import { withButtonNames } from "../parts/page-words.ts";
 import { WithCode } from "../parts/summary.tsx";
 import { SiteAction } from "./site-actions.tsx";
 import { CrashCounts, LastCrash } from "./site-crashes.tsx";
@@ -18,6 +17,9 @@ import { LastFailure, VersionHistory } from "./site-history.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 import { SiteObjects } from "./site-objects.tsx";
 import { RepairButtons } from "./site-repair.tsx";
+
+/** These states last, while the others name something that has happened. */
+const LASTING: ReadonlySet<BundleView["state"]> = new Set(["applying", "verifying", "committed", "reverting", "stuck"]);
 
 interface Props {
   site: SiteView;
@@ -35,6 +37,9 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const allowsLogs = (of = "") => details?.withoutLogs?.includes(of) !== true;
   const crash = recentCrash(crashes);
   const isUnwell = crash !== undefined || hasWantedFailed(bundle) || (objects?.healthy ?? 0) < (objects?.total ?? 0);
+  const isExplained = view.findings?.some(
+    (finding) => finding.bundle === name && siteRowOf(finding).state !== undefined,
+  );
   const failure = details?.lastFailure;
   // A failure still matters while its version is tried again, and after its rollback.
   const isLatest = state === "reverted" ? crash === undefined : state !== "committed" && failure?.digest === digest;
@@ -62,7 +67,15 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         <div>
           <dt>State</dt>
           <dd>
-            {STATE[state]} {since !== null && <TimeAgo at={since} />}
+            {STATE[state]}{" "}
+            {since !== null &&
+              (LASTING.has(state) ? (
+                <>
+                  for <Elapsed since={since} />
+                </>
+              ) : (
+                <TimeAgo at={since} />
+              ))}
           </dd>
         </div>
         {objects !== null && (
@@ -77,13 +90,12 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
       </dl>
       {details !== null && (
         <>
-          {details.why !== null && !isSaidAbove(details.why, view, bundle) && (
+          {details.why !== null && !isExplained && (
             <p class="site-why">
-              <b>Why not:</b>{" "}
-              <WithCode text={withButtonNames(details.why, new Map([[`site retry ${site}`, '"Retry"']]))} />
+              This site <WithCode text={`${details.why}.`} />
             </p>
           )}
-          {images !== undefined && !details.why?.includes(images.message) && (
+          {images !== undefined && (images.state !== "downloading" || details.why === null) && (
             <p class="site-why">
               <b>Images</b> {describeImages(images)}
             </p>
@@ -111,7 +123,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
           bundle={name}
           isSuspended={suspensionsOf(view, name).length > 0}
           canSuspend={!isMoving(bundle)}
-          canRevert={isSame && details !== null && details.isFirstVersion !== true}
+          revertsTo={details?.revertsTo}
         />
       )}
       {details?.actionsRefused !== undefined && (
@@ -156,7 +168,7 @@ function Failure({
       <LastFailure
         failure={failure}
         isPast={!isPresentFailure(bundle, failure.digest)}
-        isSaidAbove={isSaidAbove(failure.message ?? "", site, bundle)}
+        isQuoted={site.findings?.some(({ words }) => words === failure.message) === true}
       />
       {withoutLogs?.includes(bundle.failed?.digest ?? "") ? (
         <p class="site-why">
@@ -173,14 +185,6 @@ function Failure({
       )}
     </>
   );
-}
-
-/** Whether the text ends with a message from the site that the top of the page already shows. */
-function isSaidAbove(text: string, site: SiteView, { failed, refused, blocked, waitingOn }: BundleView): boolean {
-  const quotes = [failed?.words, blocked?.message, waitingOn, ...refused.map(({ words }) => words)];
-  const said = reasonsOf(site).map((reason) => reason.text);
-  if (said.includes(text)) return true;
-  return quotes.some((quote) => quote && text.endsWith(quote) && said.some((reason) => reason.includes(quote)));
 }
 
 function Version({ version, digest }: { version: string | null; digest: string }) {

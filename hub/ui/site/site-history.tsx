@@ -65,12 +65,12 @@ export function SiteChanges({ changes = [] }: Pick<SiteDetails, "changes">) {
 interface FailureProps {
   failure: NonNullable<Bundle["lastFailure"]>;
   isPast: boolean;
-  /** Is true if the top of the page already shows the failure's message. */
-  isSaidAbove: boolean;
+  /** Is true if a finding of the site quotes the failure's message. */
+  isQuoted: boolean;
 }
 
 /** The message is quoted exactly as its source, such as the API server, wrote it. */
-export function LastFailure({ failure, isPast, isSaidAbove }: FailureProps) {
+export function LastFailure({ failure, isPast, isQuoted }: FailureProps) {
   const { at, version, digest, code, object, message } = failure;
   return (
     <div class={isPast ? "last-failure past" : "last-failure"}>
@@ -78,7 +78,7 @@ export function LastFailure({ failure, isPast, isSaidAbove }: FailureProps) {
         Last failure <TimeAgo at={at} />: <b>{version ?? digest?.slice(0, 8)}</b>{" "}
         {message === null && code !== null && CODE_TEXT[code]} {object !== null && <code>{object}</code>}
       </p>
-      {message !== null && !isSaidAbove && <blockquote>{message}</blockquote>}
+      {message !== null && !isQuoted && <blockquote>{message}</blockquote>}
     </div>
   );
 }

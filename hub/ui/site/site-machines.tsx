@@ -1,6 +1,7 @@
 import type { FactsView } from "../../common/contract/facts.ts";
 import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../common/texts/facts-text.ts";
 import { sitesHref } from "../../common/texts/links.ts";
+import { hubNow } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 
 /** Each fact of a node links to all sites that have the same fact. */
@@ -10,7 +11,7 @@ export function SiteMachines({ facts }: { facts: FactsView }) {
       <h2 id="machines">Machines</h2>
       <ul class="machines">
         {facts.nodes.map((node) => {
-          const text = nodeState(node);
+          const text = nodeState(node, hubNow());
           return (
             <li key={node.name}>
               <b>{node.name}</b>

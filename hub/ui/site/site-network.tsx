@@ -1,7 +1,5 @@
 import type { SiteView } from "../../common/contract/fleet.ts";
-import { connectionProblems } from "../../common/texts/network-problems.ts";
 import { networkRows } from "../../common/texts/network-text.ts";
-import { WithCode } from "../parts/summary.tsx";
 
 export function SiteNetwork({ site }: { site: SiteView }) {
   const rows = networkRows(site);
@@ -12,11 +10,6 @@ export function SiteNetwork({ site }: { site: SiteView }) {
       {rows.map(([title, text]) => (
         <p key={title} class="facts">
           {title}: {text}
-        </p>
-      ))}
-      {connectionProblems(site).map(({ key, next }) => (
-        <p key={key}>
-          <WithCode text={next} />
         </p>
       ))}
     </section>

@@ -1,23 +1,22 @@
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
 import type { EventList as Events, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
-import { keptText } from "../../common/texts/kept-objects.ts";
-import { CONDITION, headText, SITE_VERB, WARNING } from "../../common/texts/labels.ts";
+import { needsPerson } from "../../common/findings/cause.ts";
+import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
+import { STATE_LABELS, shownState, worstFirst } from "../../common/findings/site-state.ts";
+import { headText, SITE_VERB } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
-import { type Reason, reasonsOf } from "../../common/texts/site-reason.ts";
-import { hasCrashes, shownCondition, warningsOf } from "../../common/texts/site-warnings.ts";
+import { SiteFinding } from "../parts/cards.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Badge } from "../parts/icon.tsx";
-import { KeptList } from "../parts/kept-list.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { SiteConnection } from "../parts/site-connection.tsx";
 import { Notice } from "../parts/states.tsx";
-import { WithCode } from "../parts/summary.tsx";
 import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { fleetView, siteById } from "../state/hub-stream.ts";
-import { isLimitedFor } from "../state/person.ts";
+import { isLimitedFor, mayUse } from "../state/person.ts";
 import { ConnectionStrip } from "./connection-strip.tsx";
 import { SiteBundle } from "./site-bundle.tsx";
 import { SiteChanges } from "./site-history.tsx";
@@ -25,7 +24,6 @@ import { SiteMachines } from "./site-machines.tsx";
 import { SiteNetwork } from "./site-network.tsx";
 
 const EVENTS = 30;
-const PROBLEMS: ReadonlySet<SiteView["condition"]> = new Set<SiteView["condition"]>(["failed", "unhealthy", "unknown"]);
 
 /** The page shows what is wrong first, then what runs, and then what has happened. */
 export function SitePage({ id }: { id: string }) {
@@ -35,7 +33,7 @@ export function SitePage({ id }: { id: string }) {
   if (site === undefined) {
     return (
       <>
-        <PageTitle title={id} above={<a href="/">Fleet</a>} />
+        <PageTitle title={id} above={<a href="/sites">Sites</a>} />
         <Notice title="There is no such site">No signed site record has this id, or you may not see it.</Notice>
       </>
     );
@@ -44,22 +42,17 @@ export function SitePage({ id }: { id: string }) {
     <>
       <PageTitle
         title={site.displayName === undefined ? id : `${id}: ${site.displayName}`}
-        above={<a href="/">Fleet</a>}
+        above={<a href="/sites">Sites</a>}
       >
-        <Badge sign={CONDITION[shownCondition(site)]} />
-        {hasCrashes(site) && <Badge sign={WARNING.crashing} />}
-        {site.heldSince != null && <Badge sign={WARNING.held} />}
-        {site.suspended !== undefined && <Badge sign={WARNING.suspended} />}
-        {site.reconnectSeconds !== undefined && <Badge sign={WARNING.reconnecting} />}
-        {warningsOf(site).includes("network") && <Badge sign={WARNING.network} />}
+        <Badge sign={STATE_LABELS[shownState(site)]} />
         <Facts site={site} record={details?.record} />
       </PageTitle>
-      <SiteActions site={site} />
-      <Reasons site={site} />
+      <SiteActions id={id} verbs={details?.verbs ?? []} />
+      <Findings site={site} />
       <section aria-labelledby="bundles">
         <h2 id="bundles">Bundles</h2>
         {site.bundles.length === 0 && <p class="empty-state">This site runs no bundle, and should run none.</p>}
-        {site.bundles.map((bundle) => (
+        {troubledFirst(site).map((bundle) => (
           <SiteBundle
             key={bundle.bundle}
             site={site}
@@ -70,7 +63,6 @@ export function SitePage({ id }: { id: string }) {
         ))}
       </section>
       <SiteChanges changes={details?.changes} />
-      <KeptList texts={(site.kept ?? []).map(keptText)} />
       {site.facts !== undefined && <SiteMachines facts={site.facts} />}
       <SiteNetwork site={site} />
       {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}
@@ -86,6 +78,11 @@ export function SitePage({ id }: { id: string }) {
   );
 }
 
+function troubledFirst({ bundles, findings = [] }: SiteView): SiteView["bundles"] {
+  const troubled = new Set(findings.filter((finding) => needsPerson(siteRowOf(finding))).map(({ bundle }) => bundle));
+  return bundles.toSorted((a, b) => Number(troubled.has(b.bundle)) - Number(troubled.has(a.bundle)));
+}
+
 function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"] | undefined }) {
   const place = [
     site.address,
@@ -93,7 +90,7 @@ function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"]
     record?.serial && `serial number ${record.serial}`,
   ].filter(Boolean);
   const { labels, lastHeard, agent } = site;
-  const head = headText(site);
+  const head = site.withheld === null ? headText(site) : null;
   return (
     <>
       <p class="facts">
@@ -103,6 +100,7 @@ function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"]
             , last message <TimeAgo at={lastHeard} />
           </>
         )}
+        {site.unproven === true && ", connects without proof of its identity"}
         {agent !== null && `, agent ${agent}`}
         {head !== null && `, ${head}`}
       </p>
@@ -118,35 +116,26 @@ function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"]
   );
 }
 
-function Reasons({ site }: { site: SiteView }) {
-  const reasons = reasonsOf(site);
-  if (reasons.length === 0) return null;
-  const condition = shownCondition(site);
-  const isWrong = PROBLEMS.has(site.condition) || condition === "unhealthy" || hasCrashes(site);
-  const toneOf = (warning: Reason["warning"]) =>
-    (warning === "crashing" ? WARNING.crashing : CONDITION[condition]).tone;
+function Findings({ site }: { site: SiteView }) {
+  const findings = worstFirst(site.findings);
+  if (findings.length === 0) return null;
   return (
     <section aria-labelledby="reasons">
-      <h2 id="reasons">{isWrong ? "What is wrong here" : "Good to know"}</h2>
-      <ul>
-        {reasons.map(({ text, since, warning }) => (
-          <li key={text} class={`site-reason tone-${toneOf(warning)}`}>
-            <span>
-              <WithCode text={text} />
-            </span>
-            {since !== null && <TimeAgo at={since} />}
-          </li>
+      <h2 id="reasons">{findings.map(siteRowOf).some(needsPerson) ? "What is wrong here" : "Good to know"}</h2>
+      <ul class="cards">
+        {findings.map((finding) => (
+          <SiteFinding key={detailOf(finding, null)} finding={finding} />
         ))}
       </ul>
     </section>
   );
 }
 
-function SiteActions({ site: { id, heldSince } }: { site: SiteView }) {
-  const unused = heldSince == null ? "release" : "hold";
+/** `verbs` are those that the hub would accept now. */
+function SiteActions({ id, verbs: possible }: { id: string; verbs: readonly SiteVerb[] }) {
   const isStopped = (verb: SiteVerb) =>
     (verb === "retry" || verb === "redeploy") && fleetView.value?.paused != null && isLimitedFor(verb);
-  const verbs = (Object.keys(SITE_VERB) as SiteVerb[]).filter((verb) => verb !== unused && !isStopped(verb));
+  const verbs = possible.filter((verb) => mayUse(verb) && !isStopped(verb));
   return (
     <div class="verbs site-verbs">
       {verbs.map((verb) => (

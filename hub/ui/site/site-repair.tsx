@@ -1,4 +1,5 @@
 import { openOperation, openSiteRevert } from "../parts/verb-dialog.tsx";
+import { mayUse } from "../state/person.ts";
 
 const RESTARTABLE: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
 
@@ -11,7 +12,7 @@ interface Workload {
 
 export function RestartButton({ site, object }: { site: string; object: Workload }) {
   const { apiVersion, kind, namespace, name } = object;
-  if (apiVersion !== "apps/v1" || !RESTARTABLE.has(kind)) return null;
+  if (apiVersion !== "apps/v1" || !RESTARTABLE.has(kind) || !mayUse("restart")) return null;
   const open = () => openOperation({ site, repair: "restart", workload: `${kind}/${name}`, namespace });
   return (
     <div class="site-logs">
@@ -27,11 +28,12 @@ interface RepairProps {
   bundle: string;
   isSuspended: boolean;
   canSuspend: boolean;
-  /** Is true if the site runs its assigned version, and may have an earlier one to roll back to. */
-  canRevert: boolean;
+  /** This is the version to which the hub would send the site back, if it would accept that. */
+  revertsTo: string | undefined;
 }
 
-export function RepairButtons({ site, bundle, isSuspended, canSuspend, canRevert }: RepairProps) {
+export function RepairButtons({ site, bundle, isSuspended, canSuspend, revertsTo }: RepairProps) {
+  if (!mayUse("suspend")) return null;
   return (
     <div class="site-logs">
       {canSuspend && (
@@ -39,8 +41,8 @@ export function RepairButtons({ site, bundle, isSuspended, canSuspend, canRevert
           Suspend {bundle}
         </button>
       )}
-      {canRevert && !isSuspended && (
-        <button type="button" class="verb" onClick={() => openSiteRevert(site, bundle)}>
+      {revertsTo !== undefined && !isSuspended && (
+        <button type="button" class="verb" onClick={() => openSiteRevert(site, bundle, revertsTo)}>
           Revert {bundle} here
         </button>
       )}

@@ -1,5 +1,7 @@
 import { signal } from "@preact/signals";
+import type { Verb } from "../../../shared/run-verbs.ts";
 import { isPermitted, type Permission } from "../../../shared/user-roles.ts";
+import type { RunView } from "../../common/contract/fleet.ts";
 import type { MeView } from "../../common/contract/verb.ts";
 import { askHub } from "./hub-answer.ts";
 
@@ -10,6 +12,21 @@ export const me = signal<MeView | null>(null);
 export function isLimitedFor(verb: Permission): boolean {
   const allowing = me.value?.grants.filter(({ roles }) => isPermitted(roles, verb)) ?? [];
   return allowing.length > 0 && allowing.every(({ bundles, sites }) => bundles !== undefined || sites !== undefined);
+}
+
+/** A visitor may try every verb, because its dialog asks for a token. */
+export function mayUse(verb: Permission): boolean {
+  return me.value === null || isPermitted(me.value.roles, verb);
+}
+
+/** The person who started a run cannot approve it. */
+export function mayUseOnRun({ because }: RunView, verb: Verb): boolean {
+  const isOwn = because.kind === "approval" && because.notBy !== null && because.notBy === me.value?.name;
+  return mayUse(verb) && !(verb === "approve" && isOwn);
+}
+
+export function mayResumeFleet(): boolean {
+  return mayUse("resume") && !isLimitedFor("resume");
 }
 
 export async function loadMe(): Promise<void> {

@@ -41,13 +41,18 @@ export function startRouter(): void {
     // Links on the map are SVG elements, which lack the URL properties of HTML links.
     const to = new URL(link.getAttribute("href") ?? "", location.href);
     if (to.origin !== location.origin || !OWN.has(to.pathname.split("/")[1] ?? "")) return;
-    const isSamePage = to.pathname === location.pathname;
-    if (isSamePage && to.search === location.search && to.hash !== "") return;
+    if (to.pathname === location.pathname && to.search === location.search && to.hash !== "") return;
     event.preventDefault();
-    history.pushState(null, "", to);
-    place.value = readLocation();
-    if (!isSamePage || to.hash !== "") requestAnimationFrame(() => arriveAt(to.hash.slice(1)));
+    navigate(to.href);
   });
+}
+
+export function navigate(href: string): void {
+  const to = new URL(href, location.href);
+  const isSamePage = to.pathname === location.pathname;
+  history.pushState(null, "", to);
+  place.value = readLocation();
+  if (!isSamePage || to.hash !== "") requestAnimationFrame(() => arriveAt(to.hash.slice(1)));
 }
 
 /** Moves the focus, so that a screen reader announces the new page or section. */
@@ -59,6 +64,9 @@ function arriveAt(id: string): void {
 }
 
 function readLocation(): { pathname: string; search: string } {
+  // Before 0.8.0 the start page had the list of sites, and people have saved links to its filters.
+  if (location.pathname === "/" && /[?&](find|is|area)=/.test(location.search))
+    history.replaceState(null, "", `/sites${location.search}`);
   return { pathname: location.pathname, search: location.search };
 }
 

@@ -48,6 +48,7 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
       const visible = members.filter(({ labels }) => grants.some((grant) => covers(grant, { bundle, labels })));
       return hub.previewRollback(id, new Set(visible.map((member) => member.id)));
     },
+    previewSite: (site, bundles) => hub.previewSite(site, bundles),
     events: (query) => limitedEvents(hub, grants, query),
     connectionChanges: async (site) => (findMember(site) === null ? [] : hub.connectionChanges(site)),
     objects: async (site) => {

@@ -2,7 +2,8 @@ import { parse } from "csv-parse/sync";
 import { expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
 import { displayWidth, formatDetails, formatTable } from "../../../cli/output/table.ts";
-import { dataFormat, formatCsv } from "../../../shared/output/formats.ts";
+import { formatCsv } from "../../../shared/format-csv.ts";
+import { dataFormat } from "../../../shared/output/formats.ts";
 import { plainJson, plainText } from "../../../shared/plain-text.ts";
 import { anyCharacter, fc } from "../../support/property.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { SiteView } from "../../../hub/common/contract/fleet.ts";
-import { keptGroups, keptGroupText } from "../../../hub/common/texts/kept-objects.ts";
+import { keptGroups } from "../../../hub/common/texts/kept-objects.ts";
 
 const kept = (object: string) => ({ bundle: "sign", object, message: "is kept" });
 const site = (id: string, condition: string, ...objects: string[]) =>
@@ -14,8 +14,5 @@ it("lists each kept object once for the fleet, without retired sites", () => {
     site("c", "retired", claim),
   ]);
   expect(groups.map(({ sites }) => sites)).toEqual([["a"], ["a", "b"]]);
-  expect(groups.map(keptGroupText)).toEqual([
-    `sign at 1 site: ${namespace} is kept`,
-    `sign at 2 sites: ${claim} is kept`,
-  ]);
+  expect(groups.map(({ object }) => object)).toEqual([namespace, claim]);
 });

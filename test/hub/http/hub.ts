@@ -9,7 +9,7 @@ import type {
 import type { RollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { refusalReason } from "../../../hub/rollout/requests/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
-import type { HubPort, ObjectsAnswer, Snapshot } from "../../../hub/views/snapshot.ts";
+import type { HubPort, ObjectsAnswer, SitePreview, Snapshot } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { Diff } from "../../../shared/messages/diff.ts";
 import type { SiteLogs } from "../../../shared/messages/site-logs.ts";
@@ -92,6 +92,12 @@ export class ScriptedHub implements HubPort {
 
   previewRollback(run: string): RollbackPreview | null {
     return this.#snapshot.runs.some(({ run: { id } }) => id === run) ? this.rollback : null;
+  }
+
+  sitePreview: SitePreview = { verbs: ["sync", "retry", "redeploy", "hold"], revertsTo: new Map() };
+
+  previewSite(): SitePreview {
+    return this.sitePreview;
   }
 
   /** By run and hash. */

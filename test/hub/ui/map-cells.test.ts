@@ -37,6 +37,9 @@ it("puts each site with a position in one cell, inside of the map", () => {
     const cells = mapCells([...shown, at("", "")], projectionFor(area, 390, 240), 46);
     expect(cells.flatMap((cell) => cell.sites)).toHaveLength(shown.length);
     for (const { x, y } of cells) expect(x >= 0 && x <= 390 && y >= 0 && y <= 240).toBe(true);
+    for (const cell of cells)
+      expect(shown.filter((site) => isInside(positionOf(site), cell.area))).toHaveLength(cell.sites.length);
+    expect(cells.length).toBeGreaterThanOrEqual(Math.min(shown.length, 6));
   }
 });
 

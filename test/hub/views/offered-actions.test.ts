@@ -19,7 +19,8 @@ test("the hub says why the actions of a bundle cannot start at a site", async ({
     if (state !== undefined) for (const item of member.site.report?.body.items ?? []) item.state = state;
     const bundles = new Map([["pos", new Map(versions)]]);
     const facts = { member, events: [], versions: new Map(), bundles, runs: [], changes: [], now: snapshot.now };
-    const [pos] = siteDetails(siteRows(snapshot, new Map())(member), facts).bundles;
+    const preview = { verbs: [], revertsTo: new Map() };
+    const [pos] = siteDetails(siteRows(snapshot, new Map())(member), { ...facts, preview }).bundles;
     expect(pos?.actions).toHaveLength(1);
     return pos?.actionsRefused;
   };

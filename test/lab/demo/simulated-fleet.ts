@@ -4,7 +4,9 @@ import { join } from "node:path";
 import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { withDescription } from "../../../shared/documents/site-details.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
@@ -101,7 +103,9 @@ http: { host: 127.0.0.1, port: ${httpPort} }
     release: (name, version, rules) => {
       const seq = (releases.get(name) ?? 0) + 1;
       releases.set(name, seq);
-      commitFiles(bare, `bundles/${name}`, filesOfBundle(signedBundle({ name, version, seq, floor: [1, 1] })), version);
+      const createdAt = formatTimestamp(clock.now());
+      const bundle = signedBundle({ name, version, seq, floor: [1, 1], createdAt }, [deploymentOf(name, version)]);
+      commitFiles(bare, `bundles/${name}`, filesOfBundle(bundle), version);
       files[`rollouts/${name}.yaml`] = `kind: Rollout/v1\nbundle: ${name}\nversion: ${version}\nsites: {}\n${rules}`;
       commitFiles(bare, "main", files, `Roll out ${name} ${version}`);
     },
@@ -122,4 +126,15 @@ function publishTrust(bare: string, count: number): string {
     commitFiles(bare, branch, Object.fromEntries(records), "Add site records");
   }
   return sha256Hex(root.body);
+}
+
+function deploymentOf(name: string, version: string): KubeObject {
+  const labels = { app: name };
+  const containers = [{ name, image: `registry.example.com/${name}:${version}` }];
+  return {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    metadata: { name, namespace: "shop" },
+    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
+  };
 }

@@ -1,10 +1,12 @@
 import type { Link } from "../../../agent/hub-link/link.ts";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
+import { connectPassword } from "../../../shared/crypto/connect-password.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { NewEvent } from "../../../shared/messages/event.ts";
 import type { SiteFacts } from "../../../shared/messages/facts.ts";
 import { parseTopic, type TopicKind } from "../../../shared/messages/protocol.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import type { SiteObjects } from "../../../shared/messages/site-objects.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { VERSION } from "../../../shared/version.ts";
@@ -13,7 +15,7 @@ import { FakeSite, FLEET } from "../../hub/engine/fake-site.ts";
 
 const REPORT_EVERY_MS = 30_000;
 const VERIFY_MS = 3_000;
-const FAILURE = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/till";
+const FAILURE = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/pos";
 
 interface Options {
   id: string;
@@ -48,10 +50,16 @@ export class SimulatedSite extends FakeSite {
     });
     this.#options = options;
     this.#connection = connection;
+    this.answerTo = ({ id, what }) => ({
+      id,
+      boot: this.boot,
+      ...(what === "objects" && { objects: this.#objects() }),
+    });
   }
 
   connect(url: string): void {
     const { boot, id } = this;
+    const hub = this.#options.root.document.hubs[0]?.url ?? "";
     this.#connection.link = mqttLink(
       {
         url,
@@ -60,6 +68,7 @@ export class SimulatedSite extends FakeSite {
         clock: this.#options.clock,
         random: Math.random,
         will: this.frame("presence", { online: false, boot }),
+        password: (number) => connectPassword({ fleet: FLEET, site: id, hub, boot, number }, keyOf(id)),
         keepaliveSeconds: 60,
         backoff: { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 },
       },
@@ -129,6 +138,17 @@ export class SimulatedSite extends FakeSite {
     const waitingOn = this.unhealthy.get(item.bundle);
     if (waitingOn === undefined) return item;
     return { ...item, waitingOn, healthyFor: 0, objects: { total: 1, healthy: 0, drifted: 0 } };
+  }
+
+  #objects(): SiteObjects {
+    return this.#reported.map(({ bundle }) => {
+      const reason = this.unhealthy.get(bundle);
+      const object = {
+        object: `apps/v1 Deployment shop/${bundle}`,
+        ...(reason && { health: "failed" as const, reason }),
+      };
+      return { bundle, total: 1, healthy: reason ? 0 : 1, drifted: 0, objects: [object] };
+    });
   }
 
   #facts(): SiteFacts {

@@ -1,0 +1,57 @@
+import { computed } from "@preact/signals";
+import type { SiteView } from "../../common/contract/fleet.ts";
+import { formatCount } from "../../common/texts/labels.ts";
+import { sitesHref } from "../../common/texts/links.ts";
+import { NoSites } from "../parts/states.tsx";
+import { fleetView } from "../state/hub-stream.ts";
+import { queryValue, setQuery } from "../state/router.ts";
+import { defaultGrouping, labelKeys } from "./grouping.ts";
+import { positionOf } from "./position.ts";
+import { SiteGroups } from "./site-groups.tsx";
+import { SiteMap } from "./site-map.tsx";
+
+/** No label has this name, so the parameter `by` can use it for the map. */
+const MAP = "@map";
+
+const allSites = computed(() => fleetView.value?.sites ?? []);
+const keys = computed(() => labelKeys(allSites.value).filter((key) => key !== "lat" && key !== "lon"));
+const grouping = computed(() => defaultGrouping(allSites.value, keys.value));
+const hasMap = computed(() => allSites.value.some((site) => positionOf(site) !== null));
+
+/** Shows the states of all sites on a map, or grouped by a label. */
+export function SiteOverview({ sites }: { sites: readonly SiteView[] }) {
+  if (sites.length === 0) return <NoSites />;
+  const by = queryValue("by") ?? (hasMap.value ? MAP : grouping.value);
+  const unproven = sites.filter((site) => site.unproven).length;
+  return (
+    <section aria-labelledby="sites" class="site-overview">
+      <div class="section-head">
+        <h2 id="sites">Sites</h2>
+        <a href="/sites">List {sites.length === 1 ? "it" : `all ${formatCount(sites.length, "site")}`}</a>
+        <select
+          aria-label="Show the sites"
+          value={by}
+          onChange={({ currentTarget }) => setQuery({ by: currentTarget.value })}
+        >
+          {hasMap.value && <option value={MAP}>on a map</option>}
+          <option value="">together</option>
+          {keys.value.map((key) => (
+            <option key={key} value={key}>
+              by {key}
+            </option>
+          ))}
+        </select>
+      </div>
+      {by === MAP ? (
+        <SiteMap sites={sites} maxHeight={500} hrefOfArea={(area) => sitesHref({ area })} />
+      ) : (
+        <SiteGroups sites={sites} label={by} />
+      )}
+      {unproven > 0 && (
+        <p class="unproven">
+          <a href={sitesHref({ find: "without proof" })}>{formatCount(unproven, "site")} without proof of identity</a>
+        </p>
+      )}
+    </section>
+  );
+}

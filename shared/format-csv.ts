@@ -1,0 +1,15 @@
+import { plainText } from "./plain-text.ts";
+
+/** A spreadsheet runs a cell that begins with one of these as a formula. */
+const FORMULA = /^\s*[=+\-@]/;
+
+/** RFC 4180, a line for each row. A cell that looks like a formula gets a `'`, and stays text. */
+export function formatCsv(rows: readonly (readonly string[])[]): string[] {
+  return rows.map((row) => row.map(formatCell).join(","));
+}
+
+function formatCell(cell: string): string {
+  const text = plainText(cell);
+  const safe = FORMULA.test(text) ? `'${text}` : text;
+  return /[",]|^\s|\s$/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+}
