@@ -14,8 +14,9 @@ phases:
   - { name: account, objects: { kind: ServiceAccount }, noReturn: true }
 floor: this
 health:
-  # All nodes of a site must be patched and rebooted within this time.
-  deadline: 3h
+  # All nodes of a site must be patched and rebooted within this time. A site that is installed by
+  # day first waits for its night.
+  deadline: 27h
   rules:
     # A changed Plan is still Complete for its old version, until the controller has seen it.
     - apiVersion: upgrade.cattle.io/v1

@@ -9,7 +9,7 @@ waves:
   - { name: rest }
 # Never revert: that would not remove the packages.
 failure: { over: 1%, then: pause }
-# Longer than health.deadline of the bundle.
+# The sites of a wave start in their window, so they do not need the bundle's health.deadline.
 site: { deadline: 4h }
 # Sites start between 1 and 3 at night, in their own time zone. The Plan reboots no node after 4.
 windows: [{ cron: "0 1 * * *", for: 2h, zone: site }]

@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { runProcess } from "../../cli/run-process.ts";
 import { rolloutFile } from "../../shared/documents/rollout.ts";
+import { durationMs } from "../../shared/documents/schema-types.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
 
@@ -30,18 +31,19 @@ async function run(file: string, container: unknown[], programs: Record<string, 
 describe("examples/os-patch", () => {
   // The script reaches the node only through `nsenter`. Its stand-in prints the last word of each
   // command that would change the node. It runs only `date`, at the time $NOW, or $LATER after apt.
+  // After a wait, it is night and the clock is synchronized.
   const nsenter = `shift 4; for last; do :; done
     case "$1 $2" in
       "test -f") exec /usr/bin/test -f "$last";;
       "test -e") case "$last" in /run/*) [ "$REBOOT" ];; *) [ -e patched ] || [ "$PATCHED" = "$last" ];; esac;;
-      timedatectl*) echo "$SYNCED";;
-      env*) [ -e patched ] && NOW=\${LATER:-$NOW}; exec /usr/bin/env "$2" /bin/date -d "2026-07-01 $NOW UTC" "$last";;
+      timedatectl*) [ -e waited ] && echo yes || echo "$SYNCED";;
+      env*) [ -e patched ] && NOW=\${LATER:-$NOW}; [ -e waited ] && NOW=16:00; exec /usr/bin/env "$2" /bin/date -d "2026-07-01 $NOW UTC" "$last";;
       touch*) : >patched;;
       *) printf "%s " "$last"; [ "$last" != "$FAILS" ];;
     esac`;
-  const programs = { nsenter, sleep: ":", tr: 'exec /usr/bin/tr "$@"' };
+  const programs = { nsenter, sleep: '[ "$1" != 60 ] || { printf "wait "; : >waited; }', tr: 'exec /usr/bin/tr "$@"' };
   const plan = parseAllDocuments(read("os-patch/manifests/plan.yaml")).at(-1)?.toJS() as {
-    spec: { upgrade: { envs: { name: string; value: string }[] } };
+    spec: { jobActiveDeadlineSecs: number; upgrade: { envs: { name: string; value: string }[] } };
   };
   const atNight = {
     ...Object.fromEntries(plan.spec.upgrade.envs.map(({ name, value }) => [name, value])),
@@ -59,23 +61,30 @@ describe("examples/os-patch", () => {
     ["does not succeed before a required reboot", {}, 1, "-a update upgrade reboot"],
     ["fails without its repository", { FAILS: "update" }, 1, "-a update"],
     ["does not reboot after a failed upgrade", { FAILS: "upgrade" }, 1, "-a update upgrade"],
-    ["does nothing if its Job is recreated at noon", { NOW: NOON }, 1, ""],
-    ["does nothing just before the window", { NOW: "15:59" }, 1, ""],
+    ["waits for the night at a site that is installed at noon", { NOW: NOON, REBOOT: "" }, 0, "wait -a update upgrade"],
+    ["waits just before the window", { NOW: "15:59" }, 1, "wait -a update upgrade reboot"],
     [
-      "does not reboot if the window closes during the upgrade",
+      "reboots in the next night if the window closes during the upgrade",
       { NOW: "18:59", LATER: "19:00" },
       1,
-      "-a update upgrade",
+      "-a update upgrade wait reboot",
     ],
-    ["does not reboot a patched node at noon", { PATCHED, NOW: NOON }, 1, ""],
+    ["does not reboot a patched node at noon", { PATCHED, NOW: NOON }, 1, "wait reboot"],
     ["reboots a patched node in a later night", { PATCHED }, 1, "reboot"],
     ["succeeds after the reboot, even if the window has closed", { PATCHED, NOW: NOON, REBOOT: "" }, 0, ""],
     ["patches again in the next round", { PATCHED: "/var/lib/os-patch.round-1", REBOOT: "" }, 0, "-a update upgrade"],
-    ["does not trust a clock that is not synchronized", { SYNCED: "no" }, 1, ""],
+    ["does not trust a clock that is not synchronized", { SYNCED: "no" }, 1, "wait -a update upgrade reboot"],
     ["does not take UTC for an unknown time zone", { SITE_ZONE: "unknown", NOW: "02:00" }, 1, ""],
   ])("%s", async (_title, env, code, output) => {
     const result = await run("os-patch/manifests/plan.yaml", ["spec", "upgrade"], programs, { ...atNight, ...env });
     expect(result).toEqual({ code, output });
+  });
+
+  test("neither the Job nor the bundle gives up before the first night of a site that joins at 04:00", () => {
+    const { health } = parseAllDocuments(read("os-patch/bundle.yaml"))[0]?.toJS() as { health: { deadline: string } };
+    expect(plan.spec.jobActiveDeadlineSecs).toBe(0);
+    // The night in which the clocks go back has one more hour.
+    expect(durationMs(health.deadline)).toBeGreaterThanOrEqual(durationMs("25h"));
   });
 
   test("has a valid rollout in waves", () => {

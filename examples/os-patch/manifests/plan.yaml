@@ -14,7 +14,8 @@ spec:
   nodeSelector: { matchLabels: { kubernetes.io/os: linux } }
   tolerations: [{ operator: Exists }]
   serviceAccountName: os-patch
-  jobActiveDeadlineSecs: 3600
+  # The Job has no deadline, because it may have to wait for the night.
+  jobActiveDeadlineSecs: 0
   upgrade:
     image: busybox:1.37.0
     envs:
@@ -32,20 +33,23 @@ spec:
             --setenv=DEBIAN_FRONTEND=noninteractive "$@"
         }
         refuse() { echo "$1" >&2; exit 1; }
-        # The controller recreates a failed Job whenever it restarts, at any time of the day. The
-        # `window` of a Plan does not prevent that, and neither does the window of the rollout.
-        require_window() {
+        is_window_open() {
+          [ "$(on_node timedatectl show --value --property=NTPSynchronized)" = yes ] || return 1
+          hour=$(on_node env TZ="$zone" date +%-H)
+          [ "$hour" -ge "$FROM_HOUR" ] && [ "$hour" -lt "$BEFORE_HOUR" ]
+        }
+        # A new site gets this Plan at any time of the day. The script waits instead of failing,
+        # because the controller creates a failed Job again only when it restarts.
+        wait_for_window() {
           zone=$(echo "$SITE_ZONE" | tr . /)
           on_node test -f "/usr/share/zoneinfo/$zone" || refuse "this node does not know the time zone $zone"
-          synced=$(on_node timedatectl show --value --property=NTPSynchronized)
-          [ "$synced" = yes ] || refuse "the clock of this node is not synchronized"
-          hour=$(on_node env TZ="$zone" date +%-H)
-          [ "$hour" -ge "$FROM_HOUR" ] && [ "$hour" -lt "$BEFORE_HOUR" ] || refuse "the window of this site is closed"
+          is_window_open || echo "waiting until the clock is synchronized, and it is $FROM_HOUR:00 in $zone" >&2
+          until is_window_open; do sleep 60; done
         }
         # With this file, the Pod after a reboot succeeds even if the window has closed since.
         patched="/var/lib/os-patch.$SYSTEM_UPGRADE_PLAN_LATEST_VERSION"
         if ! on_node test -e "$patched"; then
-          require_window
+          wait_for_window
           # This completes an installation that a power cut has interrupted.
           as_unit dpkg --force-confdef --force-confold --configure -a
           # Without this option, apt succeeds although it cannot reach its repository.
@@ -55,7 +59,7 @@ spec:
           on_node touch "$patched"
         fi
         if on_node test -e /run/reboot-required; then
-          require_window
+          wait_for_window
           # The reboot ends this Pod. The Job's next Pod succeeds, which proves that the node is back.
           on_node systemctl reboot
           sleep 900
