@@ -14,6 +14,7 @@ install_packages() {
   need sbin/pgbouncer pgbouncer
   need sbin/sshd openssh-server
   need bin/gpg-agent gnupg
+  need bin/sudo sudo
   need bin/zsh zsh
   need bin/fish fish
   need sbin/haproxy haproxy

@@ -27,6 +27,7 @@ import {
 } from "../install/install-source.ts";
 import { JOB_VARIABLE, k3sManifest } from "../install/k3s-manifest.ts";
 import { describeNetwork, nextNetwork } from "../install/network-objects.ts";
+import { K3S_HOSTS, K3S_REGISTRIES } from "../install/node-files.ts";
 import {
   EMPTY_CLUSTER,
   type InstallPlan,
@@ -37,14 +38,14 @@ import {
 } from "../install/plan-install.ts";
 import { readPresent } from "../install/read-present.ts";
 import { removeInstaller } from "../install/remove-installer.ts";
-import { K3S_HOSTS, K3S_REGISTRIES, remindOfNodes, remindOfProxy, setUpNode } from "../install/set-up-node.ts";
+import { remindOfNodes, remindOfProxy, setUpNode } from "../install/set-up-node.ts";
 import { signedSettingsIn } from "../install/signed-settings.ts";
 import { siteBundles } from "../install/site-bundles.ts";
 import { waitUntilUp } from "../install/wait-until-up.ts";
 import type { Kube } from "../kube/kube.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { rbacFor, rbacToFollow } from "../rights/rbac-rules.ts";
-import { openCluster } from "./open-cluster.ts";
+import { withCluster } from "./open-cluster.ts";
 import { parseDuration } from "./options.ts";
 
 interface Options extends SourceOptions, NetworkOptions {
@@ -101,14 +102,11 @@ export function installCommand(program: Command): Command {
     if (options.print === true) return printObjects(imageOf(options), options, network);
     // This call fails early without an image. Setting up one more node needs no image.
     if (options.ifMissing !== true) imageOf(options);
-    const kube = await openCluster(options.kubeconfig);
-    try {
+    await withCluster(options.kubeconfig, async (kube) => {
       process.exitCode = await install(kube, options, network);
       if (options.images !== undefined) for (const line of await remindOfNodes(kube)) say(line);
       if (process.exitCode === 0 && process.env[JOB_VARIABLE] !== undefined) await removeInstaller(kube);
-    } finally {
-      kube.close();
-    }
+    });
   });
 }
 

@@ -3,21 +3,44 @@ import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { connect } from "../kube/connect.ts";
-import type { Kube } from "../kube/kube.ts";
+import { type Kube, KubeError } from "../kube/kube.ts";
 
 const K3S = "/etc/rancher/k3s/k3s.yaml";
+const RKE2 = "/etc/rancher/rke2/rke2.yaml";
 
 /**
- * Connects to the cluster of this machine as its administrator. Without a given kubeconfig, it uses
- * the service account in a Pod, and otherwise the kubeconfig of kubectl or k3s. Throws `config`.
+ * Runs `work` with the cluster of this machine, as its administrator. Without a given kubeconfig,
+ * it uses the service account in a Pod, and otherwise the kubeconfig of kubectl, k3s or RKE2.
+ * Throws `config`.
  */
-export async function openCluster(kubeconfig: string | undefined): Promise<Kube & { close(): void }> {
-  if (kubeconfig !== undefined) return await connect({ kubeconfig });
-  if (process.env["KUBERNETES_SERVICE_HOST"] !== undefined) return await connect({});
-  return await connect({ kubeconfig: findKubeconfig() });
+export async function withCluster(given: string | undefined, work: (kube: Kube) => Promise<void>): Promise<void> {
+  const kubeconfig = given ?? (process.env["KUBERNETES_SERVICE_HOST"] === undefined ? findKubeconfig() : undefined);
+  const kube = await connect(kubeconfig === undefined ? {} : { kubeconfig });
+  try {
+    await work(kube);
+  } catch (error) {
+    throw kubeconfig !== undefined && error instanceof KubeError ? namingKubeconfig(error, kubeconfig) : error;
+  } finally {
+    kube.close();
+  }
 }
 
-/** Returns the path of the kubeconfig of kubectl or k3s. Throws `config`. */
+/**
+ * A cluster that was installed again has new certificates, and old copies of its kubeconfig fail.
+ */
+function namingKubeconfig(cause: KubeError, kubeconfig: string): AppError {
+  const isStale = cause.status === 401 || /CERT|SIGNATURE|ISSUER/.test(cause.reason);
+  if (!isStale && cause.status !== 0) return cause;
+  const message = isStale
+    ? `the kubeconfig does not fit the API server at ${cause.where} (${cause.reason})`
+    : `${cause.message} at ${cause.where}`;
+  const fix = isStale
+    ? `if the cluster was installed again, replace this file by a new copy; k3s keeps it in ${K3S}`
+    : "check that the cluster runs, or name another kubeconfig with --kubeconfig";
+  return new AppError(cause.code, message, { where: kubeconfig, fix, cause });
+}
+
+/** Returns the path of the kubeconfig of kubectl, k3s or RKE2. Throws `config`. */
 export function findKubeconfig(): string {
   const named = [...new Set(process.env["KUBECONFIG"]?.split(delimiter))].filter(existsSync);
   // kubectl merges such files. Any one of them alone could name another cluster.
@@ -27,7 +50,7 @@ export function findKubeconfig(): string {
       fix: "give the file of this site's cluster with --kubeconfig",
     });
   }
-  const found = [...named, K3S, join(homedir(), ".kube/config")].find(existsSync);
+  const found = [...named, K3S, join(homedir(), ".kube/config"), RKE2].find(existsSync);
   if (found !== undefined) return found;
   throw new AppError("config", "found no cluster on this machine", {
     where: K3S,

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { resetNode } from "../install/set-up-node.ts";
 import { uninstallAgent } from "../install/uninstall.ts";
-import { openCluster } from "./open-cluster.ts";
+import { withCluster } from "./open-cluster.ts";
 
 export function uninstallCommand(program: Command): Command {
   return program
@@ -10,17 +10,14 @@ export function uninstallCommand(program: Command): Command {
     .description("remove the agent from the cluster of this machine; what its bundles installed stays")
     .option("--kubeconfig <file>", "cluster to remove it from (default: that of k3s or kubectl on this machine)")
     .action(async ({ kubeconfig }: { kubeconfig?: string }) => {
-      const kube = await openCluster(kubeconfig);
-      try {
+      await withCluster(kubeconfig, async (kube) => {
         for (const line of await resetNode(kube, systemClock)) process.stdout.write(`${line}\n`);
         const { eraseCopies } = await import("../install/erase-copies.ts");
         for (const line of await eraseCopies(kube, systemClock)) process.stdout.write(`${line}\n`);
         const deleted = await uninstallAgent(kube, systemClock);
         for (const object of deleted) process.stdout.write(`deleted ${object}\n`);
         process.stdout.write(deleted.length === 0 ? "There is no agent in this cluster.\n" : NEXT_STEPS);
-      } finally {
-        kube.close();
-      }
+      });
     });
 }
 

@@ -126,6 +126,9 @@ async function reachHub(
   }
 }
 
+const SUDO_DROPS_PROXY =
+  "If this network needs a proxy, give it with --proxy, because sudo does not pass on HTTPS_PROXY";
+
 /** A given proxy or CA must lead to the hub, so that a wrong one never replaces one that works. */
 async function reachHubWith(hub: string, digest: string, variables: NetworkVariables, env: ProxyEnv): Promise<Reached> {
   const settings = installedSettings({}, env);
@@ -141,7 +144,9 @@ async function reachHubWith(hub: string, digest: string, variables: NetworkVaria
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== "unreachable") throw cause;
     const { message, fix } = explainFailure(cause, new URL(hub).host, formatTimestamp(systemClock.now()));
-    throw new AppError(cause.code, `cannot get the root from the hub: ${message}`, { where: hub, fix, cause });
+    const lostProxy = process.env["SUDO_USER"] !== undefined && connector.proxyFor(new URL(hub)) === null;
+    const details = { where: hub, fix: lostProxy ? `${fix}. ${SUDO_DROPS_PROXY}` : fix, cause };
+    throw new AppError(cause.code, `cannot get the root from the hub: ${message}`, details);
   }
 }
 

@@ -14,9 +14,8 @@ import { MIRROR_ANNOTATION, MIRROR_PORT } from "../images/nodes.ts";
 import type { Kube } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { applyObjects } from "./apply-install.ts";
-
-export const K3S_HOSTS = "/var/lib/rancher/k3s/agent/etc/containerd/certs.d";
-export const K3S_REGISTRIES = "/etc/rancher/k3s/registries.yaml";
+import { JOB_VARIABLE } from "./k3s-manifest.ts";
+import { K3S_REGISTRIES, nodeFilesOf } from "./node-files.ts";
 
 /** Only the nodes and Pods of the cluster can reach the address of this Service. */
 const SERVICE: KubeObject = {
@@ -28,25 +27,34 @@ const SERVICE: KubeObject = {
 
 /**
  * Makes containerd on this machine ask the agent for images first. containerd needs no restart.
- * `hosts` is its `config_path`. Returns a line for each change. Throws `usage`, `config` and
+ * `folder` is the value of `--images`. Returns a line for each change. Throws `usage`, `config` and
  * `kube`.
  */
-export async function setUpNode(kube: Kube, hosts: string, clock: Clock): Promise<string[]> {
+export async function setUpNode(kube: Kube, folder: string, clock: Clock): Promise<string[]> {
   const { node, names } = await ownNode(kube);
   if (node === undefined) {
     throw new AppError("usage", `this machine, ${ownName()}, is none of the nodes ${names.join(", ")}`, {
       fix: "run the command at a node; if its name is not its hostname, set SKERRY_NODE to that name",
     });
   }
+  const found = nodeFilesOf(node, folder);
+  // The Job sees only the usual folders of k3s. Nobody watches it, so it must still install the
+  // agent.
+  const isHidden =
+    found instanceof AppError || found.hosts !== folder || dirname(found.registries) !== dirname(K3S_REGISTRIES);
+  if (isHidden && process.env[JOB_VARIABLE] !== undefined)
+    return [`This Job cannot reach the settings of containerd on this node. Run there: ${SET_UP_NODE}`];
+  if (found instanceof AppError) throw found;
+  const { hosts, registries } = found;
   if (!existsSync(dirname(hosts))) {
-    throw new AppError("usage", "this machine has no containerd of k3s, or you are not root", {
+    throw new AppError("usage", "this machine has no containerd of k3s or RKE2, or you are not root", {
       where: dirname(hosts),
-      fix: "use sudo at the node; without k3s, name the `config_path` of containerd: --images /etc/containerd/certs.d",
+      fix: "use sudo at the node; with another distribution, name the `config_path` of containerd: --images /etc/containerd/certs.d",
     });
   }
   const service = await applyObjects(kube, [SERVICE], clock);
   const ip = String(objectAt((await kube.get(refOf(SERVICE))) ?? {}, "spec")["clusterIP"]);
-  const files = await writeNodeFiles(hosts, K3S_REGISTRIES, `http://${isIPv6(ip) ? `[${ip}]` : ip}:${MIRROR_PORT}`);
+  const files = await writeNodeFiles(hosts, registries, `http://${isIPv6(ip) ? `[${ip}]` : ip}:${MIRROR_PORT}`);
   // The annotation comes last, because it tells the agent that the files are in place.
   return [
     ...service,
@@ -75,6 +83,7 @@ export async function remindOfProxy(kube: Pick<Kube, "list">): Promise<string[]>
   return [
     "The agent's proxy does not apply to the nodes, which pull images by themselves.",
     `If only the proxy gets out of this network, run on each node: ${SET_UP_NODE}`,
+    "Each node then also needs the archives of k3s' own images and of the agent's image: see docs/start/images.md.",
   ];
 }
 
@@ -89,7 +98,8 @@ export async function resetNode(kube: Kube, clock: Clock): Promise<string[]> {
   const others = setUp.filter((name) => !isHere || name !== node.metadata.name);
   const reminders = others.map((name) => `node ${name} still asks the agent for images: run this command there, too`);
   if (!isHere) return reminders;
-  const files = await writeNodeFiles(hosts, K3S_REGISTRIES, null);
+  const found = nodeFilesOf(node, hosts);
+  const files = await writeNodeFiles(hosts, found instanceof AppError ? K3S_REGISTRIES : found.registries, null);
   return [...files, ...(await applyObjects(kube, [annotated(node, {})], clock)), ...reminders];
 }
 

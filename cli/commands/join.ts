@@ -36,7 +36,11 @@ const MOST_MACHINES = 10_000;
 const PROXY_AND_IMAGES = [
   "the proxy applies to the agent, and not to the nodes, which pull images by themselves",
   "if only the proxy gets out, add `--images` to `skerry-agent install`, and `imageMirror` to the bundles",
+  "each node then also needs the archives of k3s' own images and of the agent's image: see docs/start/images.md",
 ];
+
+/** By default, sudo drops the variables that name a proxy. */
+const SUDO = "sudo --preserve-env=HTTPS_PROXY,https_proxy,NO_PROXY,no_proxy";
 
 export function joinCommand(context: CliContext): Command {
   const command = new Command("join");
@@ -68,7 +72,7 @@ export function joinCommand(context: CliContext): Command {
       isOne
         ? `${batch.path}${name}.yaml: for the site ${name}, which may run all bundles; until ${registered.until}`
         : `${batch.path}: ${files}, until ${registered.until}; sites: ${batch.sites.length}`,
-      `on ${isOne ? "its" : "each"} machine, run \`sudo skerry-agent install --join ${options.each && !isOne ? "SITE" : name}.yaml\``,
+      `on ${isOne ? "its" : "each"} machine, run \`${SUDO} skerry-agent install --join ${options.each && !isOne ? "SITE" : name}.yaml\``,
       "keep the folder joins/, which Git ignores: it has secrets, and `skerry site accept` needs them",
     );
     if ((planned.network?.proxy ?? NONE) !== NONE) context.print(...PROXY_AND_IMAGES);

@@ -2,13 +2,15 @@
  * Runs at a node: the steps of `install --if-missing` that let the agent move. The first run dies
  * after one write, the second after two, and so on. Prints the number of runs.
  */
-import { openCluster } from "../../../agent/cli/open-cluster.ts";
+
+import { findKubeconfig } from "../../../agent/cli/open-cluster.ts";
 import { repairFailover, setUpFailover } from "../../../agent/install/set-up-failover.ts";
+import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 
 const DEATH = new Error("killed");
-const cluster = await openCluster(undefined);
+const cluster = await connect({ kubeconfig: findKubeconfig() });
 
 function dyingAfter(writes: number): Kube {
   let left = writes;
