@@ -4,9 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { PREBUILT } from "./k8s/prebuilt.ts";
+import { skipUnless } from "./support/skip-unless.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const textOf = (file: string): string => readFileSync(join(ROOT, file), "utf8");
+
+/** The scripts run on Debian. The bash 3.2 of macOS has no associative arrays. */
+const NEEDS_LINUX = skipUnless(process.platform === "linux", "the scripts in .ci need Linux");
+const { jobs } = parse(textOf(".github/workflows/test.yml"));
 
 function legsOf(script: string): string[] {
   const help = execFileSync(join(ROOT, ".ci", script), ["--help"], { encoding: "utf8" });
@@ -31,29 +37,44 @@ function runLegs(...legs: string[]): { status: number | null; stdout: string } {
   return spawnSync("bash", ["-c", SCRIPT, join(ROOT, ".ci/legs.sh"), ...legs], { cwd, encoding: "utf8" });
 }
 
-test("a failed leg is reported while others still run, and stops neither them nor its own next command", () => {
-  const { status, stdout } = runLegs();
-  expect(stdout).toContain("[broken] the next command\n");
-  expect(stdout).toMatch(/\[broken\] the reason\n\n== FAILED broken: .*\n== passed later: .*\n== passed slow: /);
-  expect(status).toBe(1);
-});
+test(
+  "a failed leg is reported while others still run, and stops neither them nor its own next command",
+  NEEDS_LINUX,
+  () => {
+    const { status, stdout } = runLegs();
+    expect(stdout).toContain("[broken] the next command\n");
+    expect(stdout).toMatch(/\[broken\] the reason\n\n== FAILED broken: .*\n== passed later: .*\n== passed slow: /);
+    expect(status).toBe(1);
+  },
+);
 
-test("only the named legs run", () => {
+test("only the named legs run", NEEDS_LINUX, () => {
   const { status, stdout } = runLegs("later");
   expect([status, stdout.match(/(?<=== started )\w+/g)]).toEqual([0, ["later"]]);
 });
 
-test("a name that is no leg runs nothing, and lists the legs", () => {
+test("a name that is no leg runs nothing, and lists the legs", NEEDS_LINUX, () => {
   const { status, stdout } = runLegs("later", "slw");
   expect(stdout).toMatch(/^There is no leg slw\.\nusage: .*\nlegs: broken later slow\n$/);
   expect(status).toBe(2);
 });
 
-test("the table in CONTRIBUTING.md has each leg of `.ci/run`", () => {
+test("the table in CONTRIBUTING.md has each leg of `.ci/run`", NEEDS_LINUX, () => {
   const cells = textOf("CONTRIBUTING.md").match(/(?<=^\|.*\| )`.*`(?= \| \d)/gm) ?? [];
   expect(cells.flatMap((cell) => cell.match(/[\w-]+/g) ?? []).toSorted()).toEqual(legsOf("run").toSorted());
 });
 
-test("the workflow has a job for each leg of `.ci/release`", () => {
-  expect(parse(textOf(".github/workflows/test.yml")).jobs.release.strategy.matrix.leg).toEqual(legsOf("release"));
+test("the workflow has a job for each leg of `.ci/release`", NEEDS_LINUX, () => {
+  expect(jobs.release.strategy.matrix.leg).toEqual(legsOf("release"));
+});
+
+test("the job that runs stories without .ci/install.sh installs the tools that they are written for", () => {
+  for (const tool of ["kubernetes-helm", "kustomize"] as const)
+    expect(JSON.stringify(jobs["oldest-node"])).toContain(`${tool}=${PREBUILT[tool]}`);
+});
+
+test("a release does not wait for the jobs on macOS and Windows", () => {
+  const others = Object.values<Record<string, string>>(jobs).filter((job) => !job["runs-on"]?.startsWith("ubuntu"));
+  expect(others.map((job) => job["if"])).toEqual(["${{ !inputs.release }}", "${{ !inputs.release }}"]);
+  expect(parse(textOf(".github/workflows/release.yml")).jobs.test.with).toEqual({ release: true });
 });

@@ -60,10 +60,45 @@ jobs:
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 22.19.0 }
       - run: npm install --global npm@11 && npm ci
+      - name: Install the Helm and kustomize of test/k8s/prebuilt.ts, because the machine has Helm 3
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/tools" --override-channels --channel conda-forge kubernetes-helm=4.2.0 kustomize=5.8.1
+          echo "$RUNNER_TEMP/tools/bin" >>"$GITHUB_PATH"
       - name: Remove Node 24, which `npm run` would use
         run: rm node_modules/.bin/node
       - run: npm test
       - run: npm run test:stories
+
+  # These two jobs do not run for a tag, so publishing does not depend on them.
+  macos:
+    if: ${{ !inputs.release }}
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with: { node-version: 24 }
+      - run: npm install --global npm@11
+      - run: npm ci
+      - run: brew install kustomize
+      - run: node test/run.ts e2e/laptops
+      - run: npm test
+
+  windows:
+    if: ${{ !inputs.release }}
+    runs-on: windows-2025
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
+        with: { node-version: 24 }
+      - run: npm install --global npm@11
+      - run: npm ci
+      - run: node test/run.ts e2e/laptops
+      - run: npm install --global .
+      - run: skerry --version
 
   k3s:
     runs-on: ubuntu-24.04

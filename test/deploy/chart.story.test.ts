@@ -1,6 +1,6 @@
 /** Renders the Helm chart. test/node/long/chart.node.test.ts installs it. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
@@ -50,6 +50,15 @@ function render(values: object, chart = CHART, flags: readonly string[] = []) {
     document.toJS(),
   );
   return Object.fromEntries(objects.map((object) => [`${object.kind}/${object.metadata.name}`, object]));
+}
+
+/** Returns the version of Kubernetes that a chart sees with this flag. */
+function seenKubeVersion(flag: string): string {
+  const chart = join(folder, "probe");
+  mkdirSync(join(chart, "templates"), { recursive: true });
+  writeFileSync(join(chart, "Chart.yaml"), "{ apiVersion: v2, name: probe, version: 1.0.0 }");
+  writeFileSync(join(chart, "templates/version.yaml"), "version: {{ .Capabilities.KubeVersion.Version }}");
+  return helm(["template", chart, flag], {});
 }
 
 test("the chart has the version of the programs", () => {
@@ -156,7 +165,8 @@ describe("the chart", skipUnless(hasHelm, "helm is not on the PATH"), () => {
   const traefik = "--api-versions=traefik.io/v1alpha1/IngressRouteTCP";
   const k3s = "--kube-version=v1.34.3+k3s1";
 
-  test("on k3s, a hub with port 443 is reached through Traefik, which has that port", () => {
+  test("on k3s, a hub with port 443 is reached through Traefik, which has that port", ({ skip }) => {
+    skip(!seenKubeVersion(k3s).includes("k3s"), "Helm 3.19 and later 3.x cut `+k3s1` from --kube-version; use Helm 4");
     expect(render({}, CHART, [k3s, traefik])).toMatchObject({
       "Service/hub": { spec: { type: "ClusterIP" } },
       "IngressRouteTCP/hub": {

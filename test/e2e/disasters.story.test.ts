@@ -36,7 +36,7 @@ let hub: Program;
 let agent: Program;
 
 async function run(line: string): Promise<string> {
-  const env = { PATH: `${join(home, "bin")}:${process.env["PATH"]}`, HOME: home };
+  const env = { PATH: `${join(home, "bin")}:${process.env["PATH"]}`, HOME: home, GIT_CONFIG_NOSYSTEM: "1" };
   const { stdout } = await promisify(execFile)("sh", ["-ec", `exec 2>&1; ${line}`], { cwd: clone, env }).catch(
     (error: { stdout: string }) => Promise.reject(new Error(`${line}\n${error.stdout}`)),
   );

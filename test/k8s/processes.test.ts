@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import os from "node:os";
@@ -79,8 +79,15 @@ test("the error for a component that does not start has the end of its log", asy
   stderr.mockRestore();
 });
 
-/** Empty where the process does not exist or is a zombie. */
+/** Returns an empty text if the process does not exist or is a zombie. macOS has no /proc. */
 function commandOf(pid: number): string {
+  if (process.platform === "linux") return commandLineOf(pid);
+  const { stdout } = spawnSync("ps", ["-o", "stat=,command=", "-p", String(pid)], { encoding: "utf8" });
+  return stdout.trim().startsWith("Z") ? "" : stdout.trim();
+}
+
+/** A small Linux container may have no `ps`. */
+function commandLineOf(pid: number): string {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, "utf8");
   } catch {

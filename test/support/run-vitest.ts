@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import type { TestCase, Vitest } from "vitest/node";
+import { isolateGit } from "./isolate-git.ts";
 import type { Selection } from "./suite-args.ts";
 
 export interface Counts {
@@ -13,6 +14,7 @@ const ROOT = join(import.meta.dirname, "../..");
 
 /** Runs the tests of a configuration. No projects means all. */
 export async function runVitest(config: string, selection: Selection, projects: string[] = []): Promise<Counts> {
+  isolateGit();
   // Runners that need only `closeWith` should not load vitest.
   const { startVitest } = await import("vitest/node");
   const { filters, name, watch = false, skipsLong = false } = selection;
@@ -20,7 +22,8 @@ export async function runVitest(config: string, selection: Selection, projects: 
     config,
     project: projects,
     watch,
-    // Many tests start the built programs, so their imports do not show which sources they depend on.
+    // Many tests start the built programs, so their imports do not show which sources they depend
+    // on.
     forceRerunTriggers: [join(ROOT, "{agent,cli,hub,shared}/**")],
     ...(skipsLong && { testNamePattern: /^(?!.*@long)/s }),
     ...(name !== undefined && { testNamePattern: name, hideSkippedTests: true }),

@@ -22,7 +22,15 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const tar = (...options: string[]) => execFileSync("tar", [...options, "-cf", "-", "-C", join(dir, "stick"), "."]);
+/**
+ * The tar of macOS is BSD's, which has other names for options, and adds `._` files unless told not
+ * to.
+ */
+const isBsd = execFileSync("tar", ["--version"], { encoding: "utf8" }).startsWith("bsdtar");
+const formatOption = (format: string): string => `--format=${isBsd && format === "gnu" ? "gnutar" : format}`;
+const env = { ...process.env, COPYFILE_DISABLE: "1" };
+const tar = (...options: string[]) =>
+  execFileSync("tar", [...options, "-cf", "-", "-C", join(dir, "stick"), "."], { env });
 
 /** Returns all files in and next to the copy. */
 async function unpack(archive: Buffer, maxBytes = 50_000): Promise<Record<string, string>> {
@@ -36,11 +44,13 @@ async function unpack(archive: Buffer, maxBytes = 50_000): Promise<Record<string
 }
 
 test.each(["gnu", "ustar", "pax"])("takes only the files of the mirror from the format %s", async (format) => {
-  expect(await unpack(tar(`--format=${format}`))).toEqual(MIRROR);
+  expect(await unpack(tar(formatOption(format)))).toEqual(MIRROR);
 });
 
 test.each(["../", "blobs/../../"])("skips paths that begin with %s", async (start) => {
-  expect(await unpack(tar("--absolute-names", `--transform=s,^./,${start},`))).toEqual({});
+  expect(await unpack(tar("-P", ...(isBsd ? ["-s", `,^\\./,${start},`] : [`--transform=s,^./,${start},`])))).toEqual(
+    {},
+  );
 });
 
 test.each(["gnu", "pax"])("takes blobs and deltas of images from the format %s, and no upload", async (format) => {
@@ -50,7 +60,7 @@ test.each(["gnu", "pax"])("takes blobs and deltas of images from the format %s, 
     mkdirSync(dirname(join(dir, "stick", path)), { recursive: true });
     writeFileSync(join(dir, "stick", path), path);
   }
-  await unpack(tar(`--format=${format}`), 99_999);
+  await unpack(tar(formatOption(format)), 99_999);
   const cwd = join(dir, "data/copy");
   expect(globSync("images/*", { cwd }).toSorted()).toEqual(["images/blobs", "images/deltas"]);
   expect(images.map((path) => readFileSync(join(cwd, path), "utf8"))).toEqual(images);

@@ -31,7 +31,12 @@ export class Operator {
 
   constructor(home: string, hubPort: number) {
     this.clone = join(home, "shops");
-    this.#env = { PATH: process.env["PATH"], HOME: home, SKERRY_HUB: `https://127.0.0.1:${hubPort}` };
+    this.#env = {
+      PATH: process.env["PATH"],
+      HOME: home,
+      GIT_CONFIG_NOSYSTEM: "1",
+      SKERRY_HUB: `https://127.0.0.1:${hubPort}`,
+    };
     mkdirSync(this.clone);
     writeFileSync(join(home, ".gitconfig"), "[user]\nname = Ada\nemail = ada@example.com\n");
   }

@@ -7,6 +7,7 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { formatError } from "../../../shared/errors.ts";
+import { isolateGit } from "../../support/isolate-git.ts";
 import { parseOptions } from "../../support/parse-options.ts";
 import { closeWith } from "../../support/run-vitest.ts";
 import { labClusters, realClusters } from "./clusters.ts";
@@ -38,6 +39,7 @@ if (values.k8s !== "lab" && !real) fail("--k8s must be lab or real");
 if (real && isSimulated) fail("--k8s real works with at most 12 sites");
 if (!/^(?:prebuilt|oldest|newest)$/.test(values.kubernetes)) fail("--kubernetes must be prebuilt, oldest or newest");
 process.env["SKERRY_KUBERNETES"] = values.kubernetes;
+isolateGit();
 
 const write = (text: string) => void process.stdout.write(text);
 const say = (text: string) => write(`   ${text}\n`);

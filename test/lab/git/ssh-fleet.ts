@@ -53,7 +53,7 @@ StrictHostKeyChecking accept-new
 KexAlgorithms ecdh-sha2-nistp256
 `,
   );
-  const options = { cwd: clone, env: { PATH: process.env["PATH"], HOME: home } };
+  const options = { cwd: clone, env: { PATH: process.env["PATH"], HOME: home, GIT_CONFIG_NOSYSTEM: "1" } };
   const git = (...args: string[]) => execFileSync("git", args, { ...options, stdio: "pipe", encoding: "utf8" }).trim();
   const origin = `ssh://${user}@forge${createRepository(home, "shops.git")}`;
   mkdirSync(clone);

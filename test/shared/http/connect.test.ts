@@ -40,7 +40,8 @@ test("a server that accepts the connection and stays silent is blamed for the ha
   await waitFor(async () => expect(String(await failureOf(url, 200))).toContain("does not complete the TLS handshake"));
 });
 
-test("a failure at several addresses has a reason", async () => {
+test("a failure at several addresses has a reason", async ({ skip }) => {
+  skip(process.platform !== "linux", "only Linux has more loopback addresses than 127.0.0.1");
   const addresses = ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 }));
   vi.spyOn(dns, "lookup").mockImplementation((...args: unknown[]) =>
     (args[2] as (...result: unknown[]) => void)(null, addresses),
