@@ -77,7 +77,9 @@ keys:
     Sites that join during a run go to the next wave that has not started (`next`), to the last wave (`last`), or
     take no part and do not catch up (`ignore`).
   windows[].cron: When a maintenance window opens, as in crontab(5). Sites start the version only in a window.
-  windows[].for: How long the window stays open. Sites that have started may finish later.
+  windows[].for: >-
+    How long the window stays open. Sites that have started may finish later. This is elapsed time, so a window
+    from 22:00 for `8h` ends at 07:00 when the clocks go forward that night, and at 05:00 when they go back.
   windows[].zone: "The time zone of `cron`. `site`: the label `zone` of each site, as in `Europe.Berlin`."
   after[].rollout: The first wave starts only after this other rollout has completed with the same version.
   after[].soak: How long ago the other rollout must have completed.

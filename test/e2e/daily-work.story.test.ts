@@ -65,9 +65,11 @@ test("a fleet with this hub", async () => {
   expect((await skerry("rollout history pos")).out).toContain("committed it in");
   expect((await skerry("fleet pause --reason x")).err).toMatch(/^sender: the request carries no token/);
 
-  const scanned = `image --severity CRITICAL --exit-code 1 registry.example/till:1@sha256:${"1".repeat(64)}\n`;
-  expect([await scan("skerry bundle show", 0), await scan("for image in", 0)]).toEqual([scanned, scanned]);
-  expect(await scan("for image in", 1)).toMatch(/^image .*\nSITE .*\ns-1 .*\ns-2 .*\n$/);
+  const image = `registry.example/till:1@sha256:${"1".repeat(64)}`;
+  const scanned = (code: number) => `image --platform linux/amd64 --severity CRITICAL --exit-code ${code} ${image}\n`;
+  expect([await scan("skerry bundle show", 0), await scan("for image in", 0)]).toEqual([scanned(1), scanned(10)]);
+  expect(await scan("for image in", 1)).toBe(`${scanned(10)}not scanned: ${image}\n`);
+  expect(await scan("for image in", 10)).toMatch(/^image .*\nSITE .*\ns-1 .*\ns-2 .*\n$/);
 });
 
 test("a hub of 0.6.0 is named as too old for what it does not know @long", async () => {
