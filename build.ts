@@ -5,7 +5,7 @@
  */
 import { chmodSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { builtinModules } from "node:module";
-import { join } from "node:path";
+import { join, normalize } from "node:path";
 import { type BuildOptions, build, type Plugin } from "esbuild";
 import { licensesOf, packagesOf } from "./release/bundled-packages.ts";
 
@@ -116,7 +116,9 @@ for (const name of Object.keys({ ...servers, ...cli })) chmodSync(`dist/${name}.
 const files = builds.flatMap(({ metafile }) => Object.keys(metafile?.inputs ?? {}));
 writeFileSync("dist/licenses.txt", licensesOf(packagesOf(files)));
 // Old files are removed only at the end, because a program may start during the build.
-const built = new Set(["dist/licenses.txt", ...builds.flatMap(({ metafile }) => Object.keys(metafile?.outputs ?? {}))]);
+const outputs = ["dist/licenses.txt", ...builds.flatMap(({ metafile }) => Object.keys(metafile?.outputs ?? {}))];
+// esbuild writes `/` in paths on Windows too.
+const built = new Set(outputs.map((file) => normalize(file)));
 for (const entry of readdirSync("dist", { recursive: true, withFileTypes: true })) {
   const file = join(entry.parentPath, entry.name);
   if (entry.isFile() && !built.has(file)) rmSync(file);

@@ -31,6 +31,7 @@ import { webAddressOf } from "../shared/documents/root.ts";
 import { validate } from "../shared/documents/validate.ts";
 import { AppError, messageOf } from "../shared/errors.ts";
 import { HttpClient, type HttpRequest, type HttpResponse, readBody } from "../shared/http/http-client.ts";
+import { proxyFor } from "../shared/http/proxy.ts";
 import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
 import { shellLine } from "../shared/shell-line.ts";
 import type { CliContext } from "./context.ts";
@@ -38,6 +39,7 @@ import { withDetails } from "./error-details.ts";
 import { gitTextOrNull } from "./git/run-git.ts";
 import { type Credentials, readCredentials } from "./login/credentials.ts";
 import { readRootChain } from "./sign/root-chain.ts";
+import { trustSystemAuthorities } from "./system-authorities.ts";
 
 export interface HubOptions {
   hub?: string;
@@ -267,7 +269,7 @@ export class HubClient {
   async #ownName(): Promise<string | undefined> {
     if ((await this.#connect()).login !== "shared") return undefined;
     const { repo, env } = this.#context;
-    return (await gitTextOrNull(repo(), ["config", "user.name"])) || env["USER"] || "unknown";
+    return (await gitTextOrNull(repo(), ["config", "user.name"])) || env["USER"] || env["USERNAME"] || "unknown";
   }
 
   async #request<T>(schema: z.ZodMiniType<T>, path: string, request: Request = {}): Promise<T> {
@@ -330,6 +332,8 @@ export class HubClient {
     const pinned = hubs.find((hub) => webAddressOf(hub) === new URL(url).origin);
     const pins = pinned?.ca ?? "";
     const login = await readCredentials(url, this.#options.tokenFile, this.#context, pinned && root?.chain[0]);
+    if (url.startsWith("https:") && (pins === "" || proxyFor(new URL(url), env)?.protocol === "https:"))
+      trustSystemAuthorities();
     const http = new HttpClient({
       url,
       ...(login.kind !== "none" && { authorization: `Bearer ${login.secret}` }),

@@ -18,6 +18,8 @@ async function readLine(question: string): Promise<string> {
 }
 
 const { stdout, env } = process;
+// Otherwise Windows would run a `git.exe` that somebody has pushed into the repository.
+if (process.platform === "win32") env["NoDefaultCurrentDirectoryInExePath"] = "1";
 const hasColour = stdout.isTTY && !env["NO_COLOR"] && env["TERM"] !== "dumb";
 
 process.exitCode = await runSkerry(process.argv.slice(2), {

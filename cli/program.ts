@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { Command, CommanderError } from "commander";
-import { AppError, allErrorsIn, formatError } from "../shared/errors.ts";
+import { AppError, allErrorsIn } from "../shared/errors.ts";
 import { looksLikeAddress } from "../shared/http/source-address.ts";
 import { dataFormat, JSON_FORMAT, type OutputFormat } from "../shared/output/formats.ts";
 import { plainText } from "../shared/plain-text.ts";
@@ -8,6 +8,7 @@ import { noJournal } from "../shared/ports.ts";
 import { VERSION } from "../shared/version.ts";
 import { COMMANDS, type Loader, type Sections } from "./command-list.ts";
 import type { CliContext, CliEnvironment } from "./context.ts";
+import { explainError } from "./error-details.ts";
 import { EXAMPLES } from "./help/examples.ts";
 import { GUIDES } from "./help/guides.ts";
 import { fromKubectlWords } from "./help/kubectl-words.ts";
@@ -72,7 +73,7 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
     const errors = allErrorsIn(error);
     for (const each of errors) {
-      for (const line of [formatError(each), ...(await stepsAfter(each, context))])
+      for (const line of [explainError(each), ...(await stepsAfter(each, context))])
         environment.printError(plainText(line));
     }
     return errors.every((each) => each instanceof AppError && each.code === "usage") ? 2 : 1;

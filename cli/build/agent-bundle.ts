@@ -5,7 +5,7 @@ import { agentDeployment, deploymentNameOf } from "../../shared/kubernetes/agent
 import type { Journal } from "../../shared/ports.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 
-const FOLDER = join("bundles", "agent");
+const FOLDER = "bundles/agent";
 const VERSION_LINE = /^version:.*$/m;
 
 /**
@@ -17,7 +17,7 @@ export async function writeAgentBundle(
   { version, image }: { version: string; image: string },
   journal: Journal,
 ): Promise<string[]> {
-  const [bundleFile, manifestFile] = [join(FOLDER, "bundle.yaml"), join(FOLDER, "manifests", "agent.yaml")];
+  const [bundleFile, manifestFile] = [`${FOLDER}/bundle.yaml`, `${FOLDER}/manifests/agent.yaml`];
   const existing = await readTextOrEmpty(join(repository, bundleFile));
   if (existing !== "" && !VERSION_LINE.test(existing))
     throw new AppError("schema", "has no line `version: ...`", {

@@ -29,6 +29,7 @@ import { minAgentForPhases, phaseErrors } from "./checks/phases.ts";
 import { checkPlainSecrets, mayBePublic } from "./checks/plain-secrets.ts";
 import { checkRenderedObjects } from "./checks/rendered-objects.ts";
 import { refuseRequirementCycle, versionWarnings } from "./checks/requirements.ts";
+import { lineEndingWarnings, workTreeWarnings } from "./checks/work-tree.ts";
 import { compileVariables } from "./compile-variables.ts";
 import { addPruneAnnotation, addRestartAnnotations } from "./content/add-annotations.ts";
 import { dropClusterNamespaces } from "./content/default-namespace.ts";
@@ -77,7 +78,7 @@ export async function buildBundle(
   const folder = { folder: repository.folder, treeish: repository.commit, path };
   const { built, faults } = await tryBuild(repository, folder, root, readHistory);
   if (built === null) throw combineErrors(faults);
-  return built;
+  return { ...built, warnings: [...(await workTreeWarnings(folder)), ...built.warnings] };
 }
 
 /** Finds all errors and warnings of a build from the work tree, including uncommitted changes. */
@@ -88,7 +89,9 @@ export async function checkBundle(
   readHistory: ReadHistory,
 ): Promise<BuildResult> {
   const folder = { folder: repository.folder, treeish: await writeWorkTree(repository, path), path };
-  return tryBuild(repository, folder, await rootFor(folder), readHistory);
+  const result = await tryBuild(repository, folder, await rootFor(folder), readHistory);
+  const ofWorkTree = [...(await workTreeWarnings(folder)), ...(await lineEndingWarnings(folder, repository.commit))];
+  return { ...result, warnings: [...ofWorkTree, ...result.warnings] };
 }
 
 interface BuildResult {

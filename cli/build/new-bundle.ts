@@ -1,10 +1,11 @@
 import { readdir } from "node:fs/promises";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { nullIfMissing } from "../../shared/files/list-folder.ts";
 import { isUnfinished } from "../../shared/files/unfinished-path.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { relativePath } from "../relative-path.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import { nameInYaml } from "./yaml-text.ts";
 
@@ -18,16 +19,16 @@ export async function createBundle(
 ): Promise<string[]> {
   // Without a delegation, the first release adds one for the namespaces of the objects.
   const namespaces = delegationFor(root, name)?.namespaces ?? [];
-  const folder = join("bundles", name);
-  const manifestFile = join(folder, "manifests", "hello.yaml");
+  const folder = `bundles/${name}`;
+  const manifestFile = `${folder}/manifests/hello.yaml`;
   const manifest = configMapYaml(name, (namespaces[0] ?? name).replace("*", name));
   const existingFiles = await filesBelow(join(repository, folder));
-  const isInterrupted = existingFiles.every((file) => isUnfinished(file) || join(folder, file) === manifestFile);
+  const isInterrupted = existingFiles.every((file) => isUnfinished(file) || `${folder}/${file}` === manifestFile);
   const existingManifest = await readTextOrEmpty(join(repository, manifestFile));
   if (!isInterrupted || (existingManifest !== "" && existingManifest !== manifest)) {
     throw new AppError("usage", "the bundle already exists", { where: folder });
   }
-  const bundleFile = join(folder, "bundle.yaml");
+  const bundleFile = `${folder}/bundle.yaml`;
   await writeJournaled(join(repository, manifestFile), manifest, journal);
   await writeJournaled(join(repository, bundleFile), bundleYaml(name, repairLines), journal);
   return [manifestFile, bundleFile];
@@ -37,7 +38,7 @@ async function filesBelow(folder: string): Promise<string[]> {
   const entries = (await readdir(folder, { recursive: true, withFileTypes: true }).catch(nullIfMissing)) ?? [];
   return entries
     .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
+    .map(({ parentPath, name }) => relativePath(folder, join(parentPath, name)));
 }
 
 function configMapYaml(name: string, namespace: string): string {

@@ -21,7 +21,7 @@ export interface StagedBundle {
   files: { path: string; bytes: Uint8Array }[];
 }
 
-function stagedManifest(repository: string, name: string, version: string): string {
+export function stagedManifest(repository: string, name: string, version: string): string {
   return join(repository, STAGING_FOLDER, name, version, "bundle.json");
 }
 

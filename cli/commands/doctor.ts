@@ -5,19 +5,22 @@ import { SOON_MS } from "../../hub/common/findings/fleet-findings.ts";
 import { dependencyFinding, isTried, usedDependencies } from "../../hub/common/texts/dependency-text.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import { bad, type Finding, findingLines, ok } from "../../shared/finding.ts";
+import { bad, type Finding, findingLines, note, ok } from "../../shared/finding.ts";
 import { checkHub } from "../../shared/http/check-server.ts";
 import { connectorOf } from "../../shared/http/connect.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
+import { askKernelIfSynced } from "../../shared/process/clock-sync.ts";
 import type { CliContext } from "../context.ts";
+import { checkGit } from "../doctor/check-git.ts";
+import { checkKeys } from "../doctor/check-keys.ts";
 import { fetchOrigin, openRepository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
 import { RENEW } from "../inspect/ends-soon.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
 import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";
-import { type PersonOptions, withPersonOptions } from "./options.ts";
+import { collect, type PersonOptions, withPersonOptions } from "./options.ts";
 
 /** A hub of version 0.1.0 sends only these fields. */
 const ME = z.pick(meView, { name: true, roles: true });
@@ -27,17 +30,27 @@ export function doctorCommand(context: CliContext): Command {
   const command = new Command("doctor").description(
     "check what this command needs on this machine, and say what to do; exit code 1: something is wrong",
   );
-  return withPersonOptions(command).action(async (options: PersonOptions) => {
+  command.option("--key <file>", "key to check; repeat it for several (default: those of `skerry init`)", collect);
+  return withPersonOptions(command).action(async (options: PersonOptions & { key?: string[] }) => {
     const findings = [
-      await checkClock(),
+      await checkOwnClock(),
       ...(await checkTools()),
-      ...(await checkRepository(context)),
+      ...(await checkRepository(context, options.key ?? [])),
       ...(await checkHubAccess(context, options)),
     ];
     if (wantsData(options.output)) context.printData(findings);
     else context.print(findingLines(findings));
     context.setExitCode(findings.every(({ isOk }) => isOk) ? 0 : 1);
   });
+}
+
+/**
+ * The check of the hub also compares the clocks, and reports a difference of five minutes or more.
+ */
+async function checkOwnClock(): Promise<Finding> {
+  if ((await askKernelIfSynced()) !== null) return checkClock();
+  const message = `it says ${formatTimestamp(Date.now())}; this system does not tell whether it is synced`;
+  return note("clock", message, "nothing, unless a line below says that the hub has another time");
 }
 
 async function checkTools(): Promise<Finding[]> {
@@ -51,7 +64,7 @@ async function checkTools(): Promise<Finding[]> {
   );
 }
 
-async function checkRepository(context: CliContext): Promise<Finding[]> {
+async function checkRepository(context: CliContext, keys: readonly string[]): Promise<Finding[]> {
   const attempt = async (check: string, work: () => Promise<string>, fix: string): Promise<Finding> => {
     try {
       return ok(check, await work());
@@ -91,8 +104,10 @@ async function checkRepository(context: CliContext): Promise<Finding[]> {
     await attempt("root", readRoot, "create one with `skerry root init`"),
     await attempt("origin", readOrigin, "check its address, the network and your credentials for Git"),
   ];
-  if (findings.some(({ isOk }) => !isOk)) return findings;
-  return [...findings, await attempt("published", comparePublished, "run `skerry publish`")];
+  if (findings.every(({ isOk }) => isOk))
+    findings.push(await attempt("published", comparePublished, "run `skerry publish`"));
+  const root = (await readRootChain(folder).catch(() => null))?.newest.document;
+  return [...findings, ...(await checkGit(repository)), ...(root ? await checkKeys(context, root, keys) : [])];
 }
 
 async function checkHubAccess(context: CliContext, options: PersonOptions): Promise<Finding[]> {

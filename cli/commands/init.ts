@@ -9,6 +9,7 @@ import { chartCommands } from "../chart-commands.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import { commitFiles } from "../git/commit-files.ts";
+import { runWithHooks } from "../git/hooks.ts";
 import { fetchOrigin, openWorkTree } from "../git/repository.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
 import { isSetUp, publishedRoot, requireFreshStart } from "../init/check-start.ts";
@@ -32,9 +33,10 @@ import { openSigningContext } from "../release/signing-context.ts";
 import { localKeys } from "../sign/local-keys.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";
+import { type MessageOption, withMessageOption } from "./options.ts";
 import { publishAndPrint } from "./publish.ts";
 
-interface InitOptions extends SetupOptions {
+interface InitOptions extends SetupOptions, MessageOption {
   pipeline?: PipelineKind;
   newHub?: true;
   key?: string;
@@ -45,7 +47,7 @@ export function initCommand(context: CliContext): Command {
   const rights =
     "follow (default): agents grant themselves what a new root asks for, so they are as powerful as cluster-admin; fixed: new rights need a command at each site";
   const newHub = "for a hub that is lost without a backup: make its files again, and publish a root that names them";
-  return new Command("init")
+  return withMessageOption(new Command("init"))
     .description(
       "start a fleet in a clone of a Git repository: make keys, certificate, root and the hub's configuration",
     )
@@ -100,12 +102,16 @@ async function startFleet(
   await pinRoot(repository);
   const isEmpty = (await gitTextOrNull(repository, ["rev-parse", "--verify", "--quiet", "HEAD"])) === null;
   if (isEmpty) await runGit(repository, ["symbolic-ref", "HEAD", "refs/heads/main"]);
-  const commit = await commitFiles({ folder: repository }, FLEET_FILES, `Start the fleet ${setup.fleet}`);
+  const commit = await commitFiles(
+    { folder: repository, commitMessage: options.message },
+    FLEET_FILES,
+    `Start the fleet ${setup.fleet}`,
+  );
   if (commit !== null) context.print(`committed ${commit}`);
   // Some servers, such as Gitea, make the first branch that they receive the default branch.
   await pushMain(context, repository);
   context.print("pushed main");
-  await publishFirstRoot(context);
+  await publishFirstRoot(context, options);
   context.print(
     setup.rights === "fixed" ? ["Release your bundles before you install an agent, so that it gets their rights."] : [],
     await deployKeyStep(join(secrets, "hub")),
@@ -113,14 +119,14 @@ async function startFleet(
   );
 }
 
-async function publishFirstRoot(context: CliContext): Promise<void> {
-  await publishAndPrint(context, null);
+async function publishFirstRoot(context: CliContext, { message }: InitOptions): Promise<void> {
+  await publishAndPrint(context, null, { message });
   context.print("", "Back up the private keys: without the key `root`, the root can never change.");
 }
 
 async function replaceHub(context: CliContext, options: InitOptions): Promise<void> {
-  const { key, dryRun } = options;
-  const signing = await openSigningContext(context, { key: key === undefined ? [] : [key], dryRun });
+  const { key, dryRun, message } = options;
+  const signing = await openSigningContext(context, { key: key === undefined ? [] : [key], dryRun, message });
   const secrets = privateFolder(context, (await readRootChain(context.repo())).newest.document.fleet);
   if (!(await makeNewHub(signing, secrets, options, readGitToken(context, options))))
     return context.print("dry run: nothing was written, committed or pushed");
@@ -147,7 +153,8 @@ function readGitToken({ path }: CliContext, { gitTokenFile }: InitOptions): stri
 async function pushMain({ journal }: CliContext, repository: string): Promise<void> {
   journal("publish.push", "before");
   const args = ["push", "--quiet", "--set-upstream", "origin", "main"];
-  await runGit(repository, args, { failure: "unreachable" }).catch((cause: unknown) => {
+  await runWithHooks(repository, args, { failure: "unreachable" }).catch((cause: unknown) => {
+    if (cause instanceof AppError && cause.code === "config") throw cause;
     throw withDetails(cause, {
       fix: "run this command again; if main is protected, first merge the commit by a pull request",
     });
@@ -183,7 +190,8 @@ async function confirmSetUp(context: CliContext, repository: string, options: In
     });
   }
   // The first run on this machine may have ended after it had pushed main.
-  if (config !== "" && !options.dryRun && (await publishedRoot(repository)) === null) await publishFirstRoot(context);
+  if (config !== "" && !options.dryRun && (await publishedRoot(repository)) === null)
+    await publishFirstRoot(context, options);
   // Somebody who adds a pipeline does not need the first steps again.
   if (options.pipeline !== undefined) return;
   const hasKeys = (await localKeys(context.env, fleet, keys)).length > 0;

@@ -4,8 +4,19 @@ import type { HubOptions } from "../hub-client.ts";
 
 /** This file has the options that several commands share. */
 
+/** Collects the values of an option that can be repeated. */
+export const collect = (text: string, before: readonly string[] = []): string[] => [...before, text];
+
 export function withHubAddress(command: Command): Command {
   return command.option("--hub <url>", "address of the hub (default: $SKERRY_HUB, or the one in the root)");
+}
+
+export interface MessageOption {
+  message?: string | undefined;
+}
+
+export function withMessageOption(command: Command): Command {
+  return command.option("-m, --message <text>", "begin each commit's message with this text, such as a ticket number");
 }
 
 export function withHubOptions(command: Command): Command {

@@ -6,24 +6,26 @@ import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
+import { type MessageOption, withMessageOption } from "./options.ts";
 import { openFleet } from "./signing.ts";
 
 export const TO_OPTION = ["--to <folder>", "publish to this mirror folder instead of origin"] as const;
 
 export function publishCommand(context: CliContext): Command {
-  return new Command("publish")
+  return withMessageOption(new Command("publish"))
     .description("publish signed roots, site records and the head to origin, without a bundle")
     .option(...TO_OPTION)
-    .action(({ to }: { to?: string }) => publishAndPrint(context, null, { to }));
+    .action((options: MirrorOptions & MessageOption) => publishAndPrint(context, null, options));
 }
 
 export async function publishAndPrint(
   context: CliContext,
   version: [name: string, version: string] | null,
-  options: MirrorOptions = {},
+  options: MirrorOptions & MessageOption,
 ): Promise<void> {
   const { to } = options;
-  const { repository, ...roots } = await openFleet(context);
+  const { repository: opened, ...roots } = await openFleet(context);
+  const repository = { ...opened, commitMessage: options.message };
   const staged = version === null ? null : await readStagedBundle(repository.folder, ...version);
   if (staged !== null) verifyStaged(staged, roots.newest);
   if (staged !== null) await verifyImagesOfVersion(context, repository, staged.manifest);

@@ -18,7 +18,7 @@ import { release } from "../release/run-release.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../release/signing-context.ts";
 import { differentValueWarnings } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
-import { withHubAddress } from "./options.ts";
+import { collect, withHubAddress, withMessageOption } from "./options.ts";
 import { parseDuration, watchRollout } from "./rollout/status.ts";
 
 interface WatchOptions extends HubOptions {
@@ -36,11 +36,9 @@ interface ReleaseOptions extends CommitOptions, WatchOptions {
   to?: string;
 }
 
-const collect = (text: string, before: readonly string[] = []): string[] => [...before, text];
-
 /** Adds the options of commands that sign, commit, publish and push. */
 export function withCommitOptions(command: Command): Command {
-  return command
+  return withMessageOption(command)
     .option("--key <file>", "key to sign with; repeat it for several (default: those of `skerry init`)", collect)
     .option("--branch <name>", "push the commits to this branch for review, instead of main")
     .option("--dry-run", "show what would be signed, and change nothing");

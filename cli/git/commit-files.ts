@@ -1,6 +1,7 @@
+import { runWithHooks } from "./hooks.ts";
 import type { Repository } from "./repository.ts";
 import { gitText, runGit } from "./run-git.ts";
-import { missingUser } from "./write-commit.ts";
+import { fullMessage, missingUser } from "./write-commit.ts";
 
 const PATHS_FROM_INPUT = ["--pathspec-from-file=-", "--pathspec-file-nul"];
 
@@ -9,7 +10,7 @@ const PATHS_FROM_INPUT = ["--pathspec-from-file=-", "--pathspec-file-nul"];
  * did not change. `author` is used only if Git knows no user, as in a pipeline.
  */
 export async function commitFiles(
-  { folder }: Pick<Repository, "folder">,
+  { folder, commitMessage }: Pick<Repository, "folder" | "commitMessage">,
   files: readonly string[],
   message: string,
   author?: string,
@@ -22,7 +23,7 @@ export async function commitFiles(
   if (!staged.some((file) => wanted.has(file))) return null;
   const env = await missingUser(folder);
   const by = env === null || author === undefined ? [] : [`--author=${author}`];
-  const commit = ["commit", "--quiet", "--only", ...by, "-m", message, ...PATHS_FROM_INPUT];
-  await runGit(folder, commit, { input, env: { ...env, GIT_LITERAL_PATHSPECS: "1" } });
+  const commit = ["commit", "--quiet", "--only", ...by, "-m", fullMessage(commitMessage, message), ...PATHS_FROM_INPUT];
+  await runWithHooks(folder, commit, { input, env: { ...env, GIT_LITERAL_PATHSPECS: "1" } });
   return gitText(folder, ["rev-parse", "--short", "HEAD"]);
 }

@@ -1,13 +1,13 @@
 import { AppError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { runWithHooks } from "./hooks.ts";
 import type { WorkTree } from "./repository.ts";
-import { runGit } from "./run-git.ts";
 
 const LOST_RACE = /\[rejected\]|cannot lock ref|incorrect old value/;
 
 /**
- * Throws `busy` if another push came first, `config` if a rule of the server refuses the push, and
- * `unreachable` otherwise. Only after `unreachable` may the server have received the commits.
+ * Throws `busy` if another push came first, `config` if a hook or a rule of the server refuses the
+ * push, and `unreachable` otherwise. Only after `unreachable` may the server have the commits.
  */
 export async function pushToOrigin(
   { folder, origin }: WorkTree,
@@ -17,7 +17,7 @@ export async function pushToOrigin(
 ): Promise<void> {
   journal("publish.push", "before");
   try {
-    await runGit(folder, ["push", "--quiet", ...args], { failure: "unreachable" });
+    await runWithHooks(folder, ["push", "--quiet", ...args], { failure: "unreachable" });
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== "unreachable") throw cause;
     const error = (code: AppError["code"], message: string, fix: string) =>

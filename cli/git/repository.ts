@@ -12,6 +12,8 @@ export interface Repository {
   committedAt: number;
   /** This is the address of `origin` without credentials. It is empty if there is no origin. */
   origin: string;
+  /** This is the text of `--message`, with which each new commit begins. */
+  commitMessage?: string | undefined;
 }
 
 /** Describes a repository that may have no commit yet. */
@@ -69,6 +71,11 @@ export interface BundleFolder {
   treeish: string;
   /** The path is relative to the top of the repository. */
   path: string;
+}
+
+/** Returns the id of the folder's tree, or null if the folder or the commit does not exist. */
+export function treeAt({ folder, treeish, path }: BundleFolder): Promise<string | null> {
+  return gitTextOrNull(folder, ["rev-parse", "--verify", "--quiet", `${treeish}:${path}`]);
 }
 
 /** Throws if files are not committed, because a manifest names the commit of its sources. */

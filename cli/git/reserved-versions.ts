@@ -40,7 +40,7 @@ export async function writeReservation(
   const tree = await writeTree(folder, [...(await reservationFiles(repository, name)), ...added]);
   const parent = await branchHead(repository, branchOf(name));
   if (parent !== null && tree === (await gitText(folder, ["rev-parse", `${parent}^{tree}`]))) return null;
-  const commit = await writeCommit(folder, { tree, parent, message: version, at: createdAt });
+  const commit = await writeCommit(repository, { tree, parent, message: version, at: createdAt });
   journal("publish.reserve", "before");
   await gitText(folder, ["update-ref", localRefOf(name), commit]);
   journal("publish.reserve", "after");

@@ -21,7 +21,9 @@ export async function runGit(folder: string, args: readonly string[], options: G
   if (typeof error.code === "string") {
     throw new AppError("config", "git cannot be started", { fix: "install git 2.30 or later", cause: error });
   }
-  const message = `git ${args[0]} failed: ${withoutCredentials(inOneLine(stderr))}`;
+  // A hook that refuses a push may give its reason on stdout.
+  const said = args[0] === "push" ? `${stdout}${stderr}` : stderr;
+  const message = `git ${args[0]} failed: ${withoutCredentials(inOneLine(said))}`;
   throw new AppError(failure, message, { where: folder });
 }
 

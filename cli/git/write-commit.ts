@@ -99,12 +99,17 @@ export async function missingUser(folder: string): Promise<Record<string, string
   return idents.includes(null) ? NO_USER : null;
 }
 
+/** The user's text comes first, because the rules of companies are about the subject line. */
+export function fullMessage(ofUser: string | undefined, own: string): string {
+  return ofUser?.trim() ? `${ofUser.trim()}\n\n${own}` : own;
+}
+
 /**
  * The commit has the user's name, and is signed if the user's commits are, because Git servers may
  * refuse other commits.
  */
 export async function writeCommit(
-  folder: string,
+  { folder, commitMessage }: Repository,
   commit: { tree: string; parent: string | null; message: string; at: string },
 ): Promise<string> {
   const [user, signs] = await Promise.all([
@@ -114,5 +119,6 @@ export async function writeCommit(
   const env = { ...user, GIT_AUTHOR_DATE: commit.at, GIT_COMMITTER_DATE: commit.at };
   const sign = signs === "true" ? "--gpg-sign" : "--no-gpg-sign";
   const parent = commit.parent === null ? [] : ["-p", commit.parent];
-  return gitText(folder, ["commit-tree", sign, ...parent, "-m", commit.message, commit.tree], { env });
+  const message = fullMessage(commitMessage, commit.message);
+  return gitText(folder, ["commit-tree", sign, ...parent, "-m", message, commit.tree], { env });
 }

@@ -25,7 +25,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "bundle verify": ["skerry bundle verify pos@1.4.2"],
   "bundle where": ["skerry bundle where pos@1.4.0", "skerry bundle where pos@1.4.0 -o csv > still-old.csv"],
   completion: [
-    "source <(skerry completion bash)      # in ~/.bashrc",
+    'eval "$(skerry completion bash)"      # in ~/.bashrc',
     "source <(skerry completion zsh)       # in ~/.zshrc, after compinit",
     "skerry completion fish | source       # in ~/.config/fish/config.fish",
   ],

@@ -1,11 +1,12 @@
 import { mkdtemp, realpath, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import type { CliContext } from "../context.ts";
 import { gitTextOrNull, runGit } from "../git/run-git.ts";
+import { relativePath } from "../relative-path.ts";
 import { sopsReader } from "../sops/secret-sources.ts";
 import { type Application, formatPlace } from "./application.ts";
 import { LIST_FIX } from "./argo/cluster-list.ts";
@@ -82,7 +83,7 @@ function otherClusters(old: OldRepository, { path }: ImportRequest, isSingle: bo
   const others = clustersOutside(old, entry);
   if (others.length === 0) return [];
   const effect = isSingle ? `every site would get the values of ${entry}` : "this import has left them out";
-  const command = shellLine("skerry", "import", join(path, relative(entry, ".")));
+  const command = shellLine("skerry", "import", join(path, relativePath(entry, ".")));
   return [
     `the repository also has the clusters ${listFirst(others, 5)}, and ${effect}; to import all, run \`${command}\``,
   ];
@@ -144,7 +145,7 @@ async function openOld(
     variables,
     charts: new Charts(files, variables, env),
     checkout,
-    entry: pathOf(relative(checkout, folder)),
+    entry: pathOf(relativePath(checkout, folder)),
     env,
     argoClusters,
     clusterFolders: new Map(),

@@ -1,7 +1,7 @@
 /** This file writes the results of an import, and never replaces what a person has changed. */
 
 import { rm } from "node:fs/promises";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import * as z from "zod/mini";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { textPattern } from "../../shared/documents/schema-types.ts";
@@ -11,6 +11,7 @@ import type { Journal } from "../../shared/ports.ts";
 import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
 import { STAGING_FOLDER } from "../build/staged-bundle.ts";
 import { yamlText } from "../build/yaml-text.ts";
+import { relativePath } from "../relative-path.ts";
 import { readBytesOrNull, readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import { cached } from "./cached.ts";
 import type { Files } from "./convert/draft.ts";
@@ -98,7 +99,7 @@ export class Output {
     const [before, origin] = [await readTextOrEmpty(join(this.#fleet, file)), join(old.checkout, old.entry)];
     const isUpdate = before === origin || (before === "" && old.clusterFolders.size === 0);
     const replaces = !isUpdate && !(await this.#isGone(name, "bundle.yaml"));
-    const earlier = before && pathOf(relative(old.checkout, before));
+    const earlier = before && pathOf(relativePath(old.checkout, before));
     const from = earlier === "." ? "the whole repository" : earlier || "a folder that it did not record";
     const message = `an earlier import wrote this bundle from ${from}`;
     const unread = clustersOutside(old, earlier);

@@ -57,8 +57,8 @@ export async function makeNewHub(
   await checkout.commit(["root", "root.yaml", keyFile(name), CERTIFICATE], `Name a new hub in root ${root.number}`);
   await checkout.push();
   if (missing !== null) {
-    const sign = "skerry root sign && git add root && git commit -m 'Sign the root' && git push";
-    const error = waitsForSigner(`root ${root.number}`, missing, checkout.continuation(sign));
+    const sign = ["skerry root sign", "git add root", "git commit -m 'Sign the root'", "git push"];
+    const error = waitsForSigner(`root ${root.number}`, missing, [...checkout.pullCommands, ...sign]);
     throw new AppError(error.code, error.message, { fix: `${error.fix}; then pull, and run this command again` });
   }
   await publishToGit(checkout.repository, await readRootChain(folder), null, context.journal);

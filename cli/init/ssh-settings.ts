@@ -8,7 +8,7 @@ import { shellLine } from "../../shared/shell-line.ts";
 import { formatSshAddress, isHostKey, parseSshAddress, type SshAddress } from "../../shared/source/ssh-access.ts";
 import type { CliContext } from "../context.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
-import { inOneLine, runProcess } from "../run-process.ts";
+import { inOneLine, type ProcessResult, runProcess } from "../run-process.ts";
 
 /** Says how the hub reads the fleet repository. */
 export interface GitAccess {
@@ -25,8 +25,8 @@ export async function sshAccess(repository: string, given: SshAddress): Promise<
   const refuse = (message: string, step: string) =>
     new AppError("usage", message, { fix: `${step}; or add --git with the repository's HTTPS address` });
   const target = [...(given.port ? ["-p", String(given.port)] : []), ...(given.user ? ["-l", given.user] : [])];
-  const args = ["-c", `${await sshCommand(repository)} "$@"`, "sh", "-G", ...target, given.host];
-  const { error, stdout, stderr } = await runProcess("sh", args, { cwd: repository });
+  const args = ["-G", ...target, given.host];
+  const { error, stdout, stderr } = await runAsGitDoes(repository, await sshCommand(repository), args);
   const setting = (name: string) => new RegExp(`^${name} (.+)$`, "m").exec(stdout.toString())?.[1];
   const [host, user, port] = [setting("hostname"), setting("user"), Number(setting("port"))];
   const address = { ...given, host: host ?? "", user, port };
@@ -50,6 +50,13 @@ export async function sshAccess(repository: string, given: SshAddress): Promise<
   return refuse(`your known_hosts has no host key of ${host} that the hub can pin`, step);
 }
 
+/**
+ * An alias runs in Git's own shell. On Windows, only Git knows where that shell and its ssh are.
+ */
+function runAsGitDoes(repository: string, command: string, args: readonly string[]): Promise<ProcessResult> {
+  return runProcess("git", ["-C", repository, "-c", `alias.skerry-run=!${command}`, "skerry-run", ...args]);
+}
+
 /** Returns the command with which Git starts ssh, for a shell. */
 async function sshCommand(repository: string): Promise<string> {
   const configured = process.env["GIT_SSH_COMMAND"] || (await gitTextOrNull(repository, ["config", "core.sshCommand"]));
@@ -57,11 +64,11 @@ async function sshCommand(repository: string): Promise<string> {
 }
 
 /** Leaves out revoked keys, and authorities for host certificates. */
-async function knownKeys(name: string, files: readonly string[], cwd: string): Promise<string[]> {
+async function knownKeys(name: string, files: readonly string[], repository: string): Promise<string[]> {
   let found = "";
   for (const file of files) {
     const args = ["-F", name, "-f", file.replace(/^~(?=\/)/, homedir())];
-    found += (await runProcess("ssh-keygen", args, { cwd })).stdout.toString();
+    found += (await runAsGitDoes(repository, "ssh-keygen", args)).stdout.toString();
   }
   const entries = [...found.matchAll(/^[ \t]*(@\S+[ \t]+)?[^\s#@]\S*[ \t]+(\S+)[ \t]+(\S+)/gm)];
   const keys = (marker?: string) =>

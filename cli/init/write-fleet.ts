@@ -8,6 +8,7 @@ import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { certificatesIn } from "../../shared/http/pinned-certificate.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { LINE_ENDING_RULE } from "../build/checks/work-tree.ts";
 import type { CliContext } from "../context.ts";
 import { sharedTokenFile } from "../login/credentials.ts";
 import { SETTINGS_FILE, SETTINGS_OF_NEW_FLEET } from "../policies/policy-settings.ts";
@@ -54,6 +55,7 @@ export async function writeFleet(
   const { journal, now } = context;
   const from = join(repository, "root.yaml");
   await writeJournaled(from, rootYaml(setup), journal);
+  await writeLineEndingRule(join(repository, ".gitattributes"), journal);
   const policySettings = join(repository, SETTINGS_FILE);
   if ((await readBytesOrNull(policySettings)) === null)
     await writeJournaled(policySettings, SETTINGS_OF_NEW_FLEET, journal);
@@ -72,6 +74,14 @@ export async function writeFleet(
   await signFiles({ files: [root], namespace: ROOT_NAMESPACE, keyFile, as: "root", keys: {} }, journal);
   const { digest } = (await readRootChain(repository)).newest;
   await writeHubConfig(context, join(secrets, "hub"), setup, digest, gitToken);
+}
+
+/** The rule comes first, because Git lets each later line override it. */
+async function writeLineEndingRule(file: string, journal: Journal): Promise<void> {
+  const present = await readTextOrEmpty(file);
+  if (present.split(/\r?\n/).includes(LINE_ENDING_RULE)) return;
+  const comment = "# Text files have LF on every machine. For a file that needs CRLF, add a line `PATH -text`.";
+  await writeJournaled(file, `${comment}\n${LINE_ENDING_RULE}\n${present}`, journal);
 }
 
 /** Holds what a root says about a hub. */

@@ -57,6 +57,23 @@ export function diffBundles(
   ]);
 }
 
+/**
+ * Compares two builds of one version, without their places in the history. It also names a file
+ * that differs in nothing but its encrypted values, or whose content `before` does not have.
+ */
+export function diffContent(before: BundleVersion, after: BundleVersion): string[] {
+  const { epoch, seq, prev, floor } = after.manifest;
+  const lacking = before.manifest.files.filter(({ path }) => before.files.every((file) => file.path !== path));
+  const files = after.files.filter(({ path }) => lacking.every((file) => file.path !== path));
+  const lines = diffBundles(
+    { ...before, manifest: { ...before.manifest, epoch, seq, prev, floor } },
+    { ...after, files },
+  );
+  const hashes = new Set(after.manifest.files.map(({ sha256 }) => sha256));
+  const unexplained = lines.length > 0 ? lacking : before.manifest.files.filter(({ sha256 }) => !hashes.has(sha256));
+  return [...lines, ...unexplained.map(({ path }) => `~ file ${path}`)];
+}
+
 function formatDifference({ path, before, after }: Difference): string {
   const [from, to] = [before, after].map((value) => shortenDigestsIn(formatValue(value, VALUE_MAX_LENGTH)));
   return `${jsonPointer(path)}: ${from} -> ${to}`;

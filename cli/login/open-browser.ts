@@ -1,13 +1,19 @@
 import { spawn } from "node:child_process";
 import type { CliContext } from "../context.ts";
 
+/** On Windows, `start` would need a shell, which reads the `&` in a URL as the end of a command. */
+const OPENERS: Partial<Record<NodeJS.Platform, readonly [program: string, ...args: string[]]>> = {
+  darwin: ["open"],
+  win32: ["rundll32", "url.dll,FileProtocolHandler"],
+};
+
 /** Over SSH, a browser would open on another screen, or not at all. */
 export function hasBrowser({
   SSH_CONNECTION: ssh,
   DISPLAY: x11,
   WAYLAND_DISPLAY: wayland,
 }: CliContext["env"]): boolean {
-  return !ssh && (process.platform === "darwin" || Boolean(x11 || wayland));
+  return !ssh && (process.platform in OPENERS || Boolean(x11 || wayland));
 }
 
 /**
@@ -15,9 +21,9 @@ export function hasBrowser({
  */
 export function openBrowser(url: string, env: CliContext["env"]): Promise<boolean> {
   return new Promise((resolve) => {
-    const program = process.platform === "darwin" ? "open" : "xdg-open";
+    const [program, ...args] = OPENERS[process.platform] ?? ["xdg-open"];
     // The browser is detached, so that it stays open when this command ends.
-    const child = spawn(program, [url], { env, stdio: "ignore", detached: true });
+    const child = spawn(program, [...args, url], { env, stdio: "ignore", detached: true });
     child.on("error", () => resolve(false));
     child.on("exit", (code) => code !== 0 && resolve(false));
     child.unref();

@@ -67,20 +67,20 @@ export async function prepareBundleBranch(
   ];
   const tree = await writeTree(folder, await writeBlobs(folder, content));
   const restarts = mayRestart && all.versions.length >= VERSIONS_PER_BRANCH;
-  const parent = restarts ? await restartBranch(folder, all) : all.head;
-  const commit = await writeCommit(folder, { tree, parent, message: manifest.version, at: manifest.createdAt });
+  const parent = restarts ? await restartBranch(repository, all) : all.head;
+  const commit = await writeCommit(repository, { tree, parent, message: manifest.version, at: manifest.createdAt });
   return { branch: `bundles/${manifest.name}`, commit, expected: all.head, restarts };
 }
 
 /** Returns the commit that the next version follows. */
-async function restartBranch(folder: string, history: BundleHistory): Promise<string | null> {
+async function restartBranch(repository: Repository, history: BundleHistory): Promise<string | null> {
   const archived = allVersions(history).slice(KEPT_VERSIONS);
   let parent: string | null = null;
   for (const { commit, manifest } of history.versions.slice(0, KEPT_VERSIONS).toReversed()) {
     const { version, createdAt } = manifest;
-    const tree = await gitText(folder, ["rev-parse", `${commit}^{tree}`]);
+    const tree = await gitText(repository.folder, ["rev-parse", `${commit}^{tree}`]);
     const message: string = parent === null ? branchStartMessage(version, archived) : version;
-    parent = await writeCommit(folder, { tree, parent, message, at: createdAt });
+    parent = await writeCommit(repository, { tree, parent, message, at: createdAt });
   }
   return parent;
 }

@@ -32,7 +32,7 @@ async function prepareBranch(
   const next = await nextTree(repository, branch, documents);
   if (next === null) return null;
   const at = `${repository.committedAt} +0000`;
-  const commit = await writeCommit(repository.folder, { ...next, message: `${branch}: ${documents.length}`, at });
+  const commit = await writeCommit(repository, { ...next, message: `${branch}: ${documents.length}`, at });
   return { branch, commit, expected: next.parent };
 }
 

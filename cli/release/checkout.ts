@@ -17,6 +17,8 @@ export interface CheckoutOptions {
   /** Names a branch to push to instead of `main`. */
   branch?: string | undefined;
   dryRun?: boolean | undefined;
+  /** Each commit's message begins with this text. */
+  message?: string | undefined;
   /**
    * If this is false, the person pushes later, so the checkout may be on any branch or behind
    * origin.
@@ -31,7 +33,7 @@ export interface CheckoutOptions {
 export async function openCheckout(context: CliContext, options: CheckoutOptions): Promise<Checkout> {
   const { branch, dryRun } = options;
   const pushes = options.push !== false || branch !== undefined;
-  const repository = await openRepository(context.repo());
+  const repository = { ...(await openRepository(context.repo())), commitMessage: options.message };
   const { folder } = repository;
   if (branch !== undefined) await requireReviewBranch(folder, branch);
   await context.progress.during("fetching", () => fetchOrigin(repository), { mayPrompt: true });
@@ -85,17 +87,22 @@ export class Checkout {
     this.review = review;
   }
 
-  /** Returns the command line with which another person gets the commits. */
-  get pullLine(): string {
+  /** Returns the commands with which another person gets the commits. */
+  get pullCommands(): string[] {
     const { review } = this;
     return review === undefined
-      ? "git pull"
-      : `git fetch && git switch -C ${shellLine(review)} origin/${shellLine(review)}`;
+      ? ["git pull"]
+      : ["git fetch", shellLine("git", "switch", "-C", review, `origin/${review}`)];
   }
 
-  /** Returns the command line that another person runs to continue `command`. */
-  continuation(command: string): string {
-    return `${this.pullLine} && ${command}${this.review === undefined ? "" : ` --branch ${shellLine(this.review)}`}`;
+  /** Returns the commands that another person runs to continue `command`. */
+  continuation(command: string): string[] {
+    const { review, repository } = this;
+    const options = [
+      ...(review === undefined ? [] : [shellLine("--branch", review)]),
+      ...(repository.commitMessage ? [shellLine("--message", repository.commitMessage)] : []),
+    ];
+    return [...this.pullCommands, [command, ...options].join(" ")];
   }
 
   /** Returns the files below these paths that differ from the last commit. */

@@ -44,8 +44,9 @@ export function nextVersion(taken: readonly string[], deployed: readonly string[
   return next;
 }
 
-function hasSameContent(a: BundleManifest, b: BundleManifest): boolean {
-  return equalJson(a, b, a.version === b.version ? PROVENANCE : [...PROVENANCE, ...POSITION]);
+/** The position in the history counts only between versions of the same name. */
+export function hasSameContent(a: BundleManifest, b: BundleManifest, { ignoresPosition = false } = {}): boolean {
+  return equalJson(a, b, a.version === b.version && !ignoresPosition ? PROVENANCE : [...PROVENANCE, ...POSITION]);
 }
 
 /** Build metadata does not count for `requires`, so it is left out. */

@@ -65,6 +65,6 @@ sites: {} # all sites in the scope of the bundle that have it in their record
 waves: # the remaining sites form the last wave; the first failure pauses the run
   - { name: canary, take: 5%, soak: ${sites < SOAK_FROM_SITES ? '"0"' : "10m"} } # soak: how long they must stay healthy
 pace: { ramp: 2 } # two sites may update for each one that is healthy on the version
-${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; needs a hub of ${CRASHES_SINCE}
+${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; the hub and each skerry need ${CRASHES_SINCE}
 `;
 }

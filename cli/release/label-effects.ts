@@ -1,4 +1,5 @@
 /** This file says what new labels mean for the bundles of the sites, before they are signed. */
+
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { formatSelector } from "../../shared/documents/format-selector.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
@@ -7,11 +8,13 @@ import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
+import { withoutUnreadable } from "../error-details.ts";
 import { listBundles, readHistory, versionOrder } from "../git/bundle-history.ts";
 import { nameSites, type RecordChange } from "./change-records.ts";
 import type { Checkout } from "./checkout.ts";
 import { rendersDifferently } from "./relabel.ts";
 import { rolloutsOf } from "./rollout-files.ts";
+import type { SigningContext } from "./signing-context.ts";
 
 interface Deployed {
   name: string;
@@ -22,14 +25,13 @@ interface Deployed {
 /** Makes the line for all sites with the same effect. */
 type Effect = (sites: string) => string;
 
-export async function labelEffects(checkout: Checkout, changes: readonly RecordChange[]): Promise<string[]> {
+export async function labelEffects(
+  { context, checkout }: SigningContext,
+  changes: readonly RecordChange[],
+): Promise<string[]> {
   const lines: string[] = [];
   for (const bundle of await listBundles(checkout.repository)) {
-    const { versions } = await readHistory(checkout.repository, bundle);
-    const rollouts = (await rolloutsOf(checkout, bundle)).flatMap(({ name, sites, deployed }): Deployed[] => {
-      const manifest = versions.find((each) => each.manifest.version === deployed)?.manifest;
-      return manifest === undefined ? [] : [{ name, sites, manifest }];
-    });
+    const rollouts = await withoutUnreadable(context, bundle, () => deployedRollouts(checkout, bundle));
     const effects = changes
       .filter(({ next }) => matchesAnyPattern(next.bundles, bundle))
       .flatMap((change) => effectsAt(change, rollouts).map((effect) => ({ change, effect })));
@@ -37,6 +39,14 @@ export async function labelEffects(checkout: Checkout, changes: readonly RecordC
       lines.push(same[0]?.effect(nameSites(same.map(({ change }) => change))) ?? "");
   }
   return lines;
+}
+
+async function deployedRollouts(checkout: Checkout, bundle: string): Promise<Deployed[]> {
+  const { versions } = await readHistory(checkout.repository, bundle);
+  return (await rolloutsOf(checkout, bundle)).flatMap(({ name, sites, deployed }) => {
+    const manifest = versions.find((each) => each.manifest.version === deployed)?.manifest;
+    return manifest === undefined ? [] : [{ name, sites, manifest }];
+  });
 }
 
 function effectsAt({ published, next }: RecordChange, rollouts: readonly Deployed[]): Effect[] {

@@ -4,6 +4,7 @@ import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import type { CliContext } from "../context.ts";
+import { withoutUnreadable } from "../error-details.ts";
 import { listBundles, readHistory } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
@@ -34,7 +35,12 @@ export async function warnOfNewerBundles(
 ): Promise<void> {
   const newer: BundleManifest[] = [];
   for (const bundle of await listBundles(repository)) {
-    const manifests = (await readHistory(repository, bundle)).versions.map(({ manifest }) => manifest);
+    const versions = await withoutUnreadable(
+      context,
+      bundle,
+      async () => (await readHistory(repository, bundle)).versions,
+    );
+    const manifests = versions.map(({ manifest }) => manifest);
     newer.push(...manifests.filter(({ minAgent }) => minAgent !== undefined && !isAtLeast(agent, minAgent)));
   }
   if (newer.length === 0) return;

@@ -46,6 +46,13 @@ export class OwnKeys {
     return [...new Set([...local, ...fitting])];
   }
 
+  /** Returns the names that the user's keys have in the role. */
+  async namesFor(rule: Omit<SigningRule, "namespace">): Promise<string[]> {
+    const own = await Promise.all((await this.filesFor(rule)).map(publicKeyOf));
+    const isOwn = (line: string): boolean => own.some((key) => key?.spki === parsePublicKey(line).spki);
+    return Object.entries(roleKeys(rule.root, rule.role)).flatMap(([name, line]) => (isOwn(line) ? [name] : []));
+  }
+
   /**
    * Throws `code` if the user has no key of the role. `what` names the document that needs the
    * signature.
@@ -103,9 +110,13 @@ export function missingSigners(document: SignedDocument, rule: SigningRule): Mis
   return { has: signers.length, needs: threshold, others: keys.filter((name) => !signers.includes(name)) };
 }
 
-/** `commands` is what the next signer must run. */
-export function waitsForSigner(what: string, { has, needs, others }: MissingSigners, commands: string): AppError {
+/** The next signer must run `commands`. They are not joined by `&&`, which PowerShell 5 lacks. */
+export function waitsForSigner(
+  what: string,
+  { has, needs, others }: MissingSigners,
+  commands: readonly string[],
+): AppError {
   return new AppError("threshold", `${what} has ${has} of ${needs} required signatures`, {
-    fix: `${others.join(" or ")} runs \`${commands}\``,
+    fix: `${others.join(" or ")} runs ${commands.map((command) => `\`${command}\``).join(", then ")}`,
   });
 }

@@ -8,6 +8,7 @@ import { refuseFutureEpoch } from "../../shared/verify/bundle.ts";
 import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
+import { workTreeWarnings } from "../build/checks/work-tree.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { positionInHistory, requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
@@ -91,6 +92,7 @@ export async function planRelease(
   const { printNotes } = context;
   const { repository } = checkout;
   const opened = await openBundle(context, repository, request.folder);
+  if (!request.remove) printNotes("warning", await workTreeWarnings(opened));
   const { selector } = request;
   const partial = selector === undefined ? null : await openPartialRemoval(checkout, roots, opened, selector);
   const file = `${(partial?.draft ?? opened).path}/bundle.yaml`;

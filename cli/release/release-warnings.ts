@@ -39,7 +39,7 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   context.printNotes("warning", await hotfixWarnings(checkout, plan));
   context.printNotes("warning", await stepWarnings(context, checkout.repository, plan));
   const isConcerned = async ({ id }: SiteView): Promise<boolean> => {
-    const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`));
+    const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`)).catch(() => null);
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
     return scope.some(({ sites }) => matchesLabels(sites, record.labels));
   };

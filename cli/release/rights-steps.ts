@@ -1,4 +1,5 @@
 /** This file tells people which rights a bundle lacks, and all the steps that grant them. */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Document } from "yaml";
 import type { Delegation } from "../../shared/documents/root.ts";
@@ -40,9 +41,11 @@ function commands({ where = "", lacksKey, root }: MissingRights, second: string,
   const keys = join(fleetFolder(env, root.fleet) ?? "..", "keys");
   const file = shellLine(join(keys, second));
   return [
-    "That needs a second key. If you have none, the first command makes one.",
-    `The second command ${effect}:`,
-    `  $ mkdir -p ${shellLine(keys)} && ssh-keygen -q -t ed25519 -N '' -f ${file}`,
+    "That needs a second key. If you have none, ssh-keygen makes one.",
+    `The last command ${effect}:`,
+    ...(existsSync(keys) ? [] : [`  $ mkdir -p ${shellLine(keys)}`]),
+    // PowerShell 5 drops an empty argument, so on Windows ssh-keygen asks for the passphrase.
+    `  $ ssh-keygen -q -t ed25519 ${process.platform === "win32" ? "" : "-N '' "}-f ${file}`,
     `  $ ${release} --second-key ${file}`,
     "Two keys on one machine protect no more than one. It is safer to name the .pub file of",
     "another person with --second-key: the command then says what this person must run.",

@@ -9,11 +9,12 @@ import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { buildBundle } from "../build/build-bundle.ts";
+import { lineEndingWarnings } from "../build/checks/work-tree.ts";
 import { commitChanges } from "../build/content/locked-git.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
 import { allVersions, readHistory, readSignedHistory } from "../git/bundle-history.ts";
-import { lastChange } from "../git/repository.ts";
+import { lastChange, type Repository } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
 import { verifyImageSignatures } from "../images/verify-signatures.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
@@ -24,12 +25,13 @@ import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
-import { readText, writeJournaled } from "../sign/signed-files.ts";
+import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
-import { readSiteRecord } from "../sign/write-site-records.ts";
+import { readSiteRecords } from "../sign/write-site-records.ts";
 import { isHubOlderThan } from "./ask-hub.ts";
 import { checkImages } from "./check-images.ts";
 import type { Checkout } from "./checkout.ts";
+import { requireReviewedContent, requireUnchangedFiles } from "./committed-content.ts";
 import { saveDraft } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
@@ -37,7 +39,8 @@ import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml } from "./first
 import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
 import { diffNotes } from "./moves/diff-notes.ts";
 import { type CompareValues, confirmMoves, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
-import { type MissingSigners, missingSigners, type SigningRule, signersOf, waitsForSigner } from "./own-keys.ts";
+import { buildToSign, collectSignatures, compareWithWaiting } from "./next-signer.ts";
+import { type MissingSigners, missingSigners, type SigningRule, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import { printCommit } from "./print-commit.ts";
 import { warnOfLostEffects } from "./release-warnings.ts";
@@ -45,6 +48,7 @@ import type { RolloutOfBundle } from "./rollout-files.ts";
 import { keyPath } from "./second-key.ts";
 import type { SigningContext } from "./signing-context.ts";
 import { mayFetch } from "./update-repositories.ts";
+import { readWaitingVersion, writeWaitingVersion } from "./waiting-version.ts";
 
 /**
  * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step is
@@ -99,6 +103,7 @@ export async function release(
   if (!plan.isPublished) await checkImages(signing, plan, mirror);
   const review = await reviewMoves(signing, plan, compareValues);
   await printPlan(signing, plan, review);
+  if (!plan.isPublished) await compareWithWaiting(signing, plan, bundleRule(root, name));
   await printRollouts(signing, plan, toSign, fleet);
   if (signing.dryRun) return plan;
   await confirmMoves(signing, plan, review);
@@ -109,6 +114,7 @@ export async function release(
   const author = await authorOfChange(checkout, plan);
   await saveDraft(draft, context.journal);
   await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
+  await requireUnchangedFiles(signing, plan);
   if (newDelegation !== null)
     await signNextRoot(signing, root, newDelegation, withRights(command, plan), plan.secondKey);
   // An interrupted release may have left its root uncommitted.
@@ -149,6 +155,7 @@ async function printPlan(
   const { name, version, built, before } = plan;
   const { manifest } = built;
   context.printNotes("warning", built.warnings);
+  context.printNotes("warning", await lineEndingWarnings(plan.draft, before?.manifest.source.commit));
   const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
   context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
   if (before !== null && before.manifest.epoch !== manifest.epoch) {
@@ -215,16 +222,12 @@ async function countSites(
   { name, draft, outdated, built }: ReleasePlan,
 ): Promise<number> {
   if (outdated.every(({ deployed, firstText }) => deployed !== null || firstText !== undefined)) return 0;
-  const folder = join(checkout.repository.folder, "sites");
-  const files = (await listFolder(folder)).filter((file) => file.endsWith(".json"));
-  const records = await Promise.all(files.map((file) => readSiteRecord(join(folder, file))));
-  const listing = records.flatMap((record) =>
-    record !== null && matchesAnyPattern(record.bundles, name) ? record : [],
-  );
+  const records = await readSiteRecords(checkout.repository.folder);
+  const listing = records.filter((record) => matchesAnyPattern(record.bundles, name));
   const count = listing.filter((record) => isInScope(built.manifest, record)).length;
   if (count < listing.length)
     context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
-  if (listing.length > 0 || files.length === 0) return count;
+  if (listing.length > 0 || records.length === 0) return count;
   throw new AppError("record", `no site record lists the bundle ${name}`, {
     fix: `run \`skerry bundle add ${shellLine(draft.path.slice("bundles/".length))}\` first; --selector chooses the sites`,
   });
@@ -253,20 +256,19 @@ async function publishVersion(signing: SigningContext, plan: ReleasePlan, comman
   // Later commits, such as that of the first signature, must not change the bytes.
   const repository = await lastChange(checkout.repository, draft.path);
   const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
-  const built = await buildBundle(repository, draft.path, roots.newest.document, history);
-  const file = await stageBundle(folder, built, journal);
   const rule = bundleRule(roots.newest.document, name);
-  const shared = join(folder, signaturesPath(name));
-  for (const entry of await listFolder(shared)) {
-    const signature = (await readText(join(shared, entry))).replaceAll("\r\n", "\n");
-    const [signer] = signersOf({ body: built.body, signatures: new Map([[entry, signature]]) }, rule);
-    if (signer !== undefined) await writeJournaled(`${file}.${signer}.sig`, signature, journal);
-  }
+  const waiting = await readWaitingVersion(folder, name, rule);
+  const build = (at: Repository) => buildBundle(at, draft.path, roots.newest.document, history);
+  const built = await buildToSign(repository, waiting, build);
+  await requireReviewedContent(signing, plan, built);
+  const file = await stageBundle(folder, built, journal);
+  const stored = await collectSignatures(folder, built, waiting, rule);
+  context.printNotes("warning", stored.warnings);
+  for (const [signer, text] of stored.valid) await writeJournaled(`${file}.${signer}.sig`, text, journal);
   const document = await keys.sign(file, rule);
   const missing = missingSigners(document, rule);
   if (missing !== null) {
-    for (const [signer, text] of document.signatures)
-      await writeJournaled(join(shared, `${signer}.sig`), text, journal);
+    await writeWaitingVersion(folder, built, document, plan.before?.manifest, journal);
     await checkout.commit([signaturesPath(name)], `Sign ${name} ${version}`);
   }
   // The version names its source commit, so origin must get that commit first.

@@ -1,8 +1,10 @@
 /** This file signs a change of `sealed/values.json`, and the site records that follow from it. */
+
 import { join } from "node:path";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { withoutUnreadable } from "../error-details.ts";
 import { documentAt } from "../git/document-history.ts";
 import { nameSites, publishRecords, type RecordChange, requireNoDraftEdits } from "../release/change-records.ts";
 import { missingSigners, waitsForSigner } from "../release/own-keys.ts";
@@ -75,7 +77,8 @@ export async function printNextRuns(
   changes: readonly RecordChange[],
 ): Promise<void> {
   for (const [bundle, changed] of changesByBundle(changes)) {
-    for (const { name, deployed } of await withoutPartialRemovals(checkout, await rolloutsOf(checkout, bundle))) {
+    const rollouts = await withoutUnreadable(context, bundle, () => rolloutsOf(checkout, bundle));
+    for (const { name, deployed } of await withoutPartialRemovals(checkout, rollouts)) {
       if (deployed === null) continue;
       const next = `\`skerry rollout start ${name} --records-only --reason "new secret values"\``;
       context.print(

@@ -63,7 +63,7 @@ export async function readValuesFile(
   const { file, document } = await readPartlySigned(folder, roots, branches);
   const missing = document && missingSigners(document, siteRule(roots.newest.document));
   if (missing === null) return file;
-  throw waitsForSigner(VALUES_PATH, missing, `git pull && ${SIGN_COMMAND}`);
+  throw waitsForSigner(VALUES_PATH, missing, ["git pull", SIGN_COMMAND]);
 }
 
 /** Reads the last commit, because an interrupted command may have changed the work tree. */

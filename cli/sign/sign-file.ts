@@ -1,15 +1,18 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { verifySsh } from "../../shared/crypto/sshsig.ts";
 import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { relativePath } from "../relative-path.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
 import { signSsh } from "./sign-ssh.ts";
 import { readBytes, readText, writeInGroups, writeWhole } from "./signed-files.ts";
+
+export const AGENT_FIX = "start ssh-agent and add the private key with `ssh-add`, or name the private key with --key";
 
 export interface SignatureRequest {
   /** These documents are signed. Each signature is written to `<file>.<name>.sig`. */
@@ -74,7 +77,11 @@ async function signWithSshKeygen(documents: readonly Buffer[], namespace: string
       typeof error.code === "string"
         ? "this key needs ssh-keygen, which cannot be started"
         : `ssh-keygen failed to sign: ${inOneLine(stderr)}`;
-    throw new AppError("key", message, { where: keyFile, cause: error });
+    const needsAgent = typeof error.code !== "string" && !(await readText(keyFile)).startsWith("-----BEGIN ");
+    if (!needsAgent) throw new AppError("key", message, { where: keyFile, cause: error });
+    const unset = process.env["SSH_AUTH_SOCK"] || process.platform === "win32" ? "" : ", but SSH_AUTH_SOCK is not set";
+    const details = { where: keyFile, fix: AGENT_FIX, cause: error };
+    throw new AppError("key", `${message}; a public key signs through ssh-agent${unset}`, details);
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -84,7 +91,7 @@ function keyName(key: PublicKey, keys: Readonly<Record<string, string>>, keyFile
   const entry = Object.entries(keys).find(([, line]) => Buffer.compare(parsePublicKey(line).wire, key.wire) === 0);
   if (entry !== undefined) return entry[0];
   throw new AppError("key", "the root does not allow this key to sign this document", {
-    where: relative(process.cwd(), keyFile),
+    where: relativePath(process.cwd(), keyFile),
     fix: `sign with one of ${Object.keys(keys).join(", ")}, or name the key with --as NAME`,
   });
 }

@@ -8,7 +8,7 @@ import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { detailText, withDescription } from "../../shared/documents/site-details.ts";
 import { SITE_MAX_BYTES, type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
 import { NO_SECRETS, type SiteSecrets, withSecrets } from "../../shared/documents/site-secrets.ts";
-import { validate } from "../../shared/documents/validate.ts";
+import { schemaError, validate, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { Journal } from "../../shared/ports.ts";
@@ -197,6 +197,9 @@ export async function readSiteRecord(file: string): Promise<SiteRecord | null> {
   if (body === null) return null;
   const record = siteRecord.safeParse(parseCanonicalJson(body, file, SITE_MAX_BYTES));
   if (record.success) return record.data;
+  // Restoring the file would not help if a newer release has written it.
+  const unknown = validationIssues(record.error.issues.filter(({ code }) => code === "unrecognized_keys"));
+  if (unknown.length > 0) throw schemaError(unknown, () => file);
   throw new AppError("schema", "cannot read the number of the present record", {
     where: file,
     fix: "restore the file with `git checkout`",

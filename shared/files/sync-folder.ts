@@ -6,6 +6,8 @@ import { dirname } from "node:path";
  * or deletion of the file.
  */
 export function syncFolderOf(file: string): void {
+  // Windows cannot sync a folder.
+  if (process.platform === "win32") return;
   const folder = openSync(dirname(file), "r");
   try {
     fsyncSync(folder);

@@ -20,11 +20,16 @@ const TIME_ERROR = 5;
 
 /** Never rejects. Returns false if none of the tools works. */
 export async function kernelSaysSynced(): Promise<boolean> {
+  return (await askKernelIfSynced()) === true;
+}
+
+/** Returns null if none of the tools works, as on macOS and Windows. */
+export async function askKernelIfSynced(): Promise<boolean | null> {
   for (const [tool, ...args] of TOOLS) {
     const synced = parseAnswer(await runTool(tool, args));
     if (synced !== null) return synced;
   }
-  return false;
+  return null;
 }
 
 function runTool(tool: string, args: readonly string[]): Promise<string> {

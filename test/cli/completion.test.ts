@@ -82,9 +82,11 @@ test("it offers the versions of the repository", async () => {
   await repository.remove();
 });
 
-/** Each loads the script of its shell, and prints what Tab offers for the command line in `$LINE`. */
+/**
+ * Each loads the script of its shell, and prints what Tab offers for the command line in `$LINE`.
+ */
 const SHELLS = {
-  bash: `source <(skerry completion bash)
+  bash: `eval "$(skerry completion bash)"
 COMP_POINT=\${#LINE} COMP_LINE="$LINE" COMP_WORDBREAKS=$' \\t\\n"\\'><=;|&(:@'
 read -ra COMP_WORDS <<< "\${LINE//@/ @ }"; COMP_CWORD=$((\${#COMP_WORDS[@]} - 1))
 _skerry skerry

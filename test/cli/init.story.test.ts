@@ -61,6 +61,18 @@ async function expectWholeFleet(): Promise<void> {
   expect(git(origin, "rev-list", "--count", "main")).toBe("1");
 }
 
+test("the rule for line endings comes before the repository's own rules, and each commit has --message", async () => {
+  writeFileSync(join(clone, ".gitattributes"), "*.bat -text\n");
+  expect((await skerry([...INIT, "--message", "OPS-1"])).code).toBe(0);
+  await expectWholeFleet();
+  expect(["main", "trust"].map((branch) => git(origin, "log", "--format=%s", branch))).toEqual(["OPS-1", "OPS-1"]);
+  expect(git(clone, "check-attr", "text", "a.sh", "a.bat", "root/1.json").split("\n")).toEqual([
+    "a.sh: text: auto",
+    "a.bat: text: unset",
+    "root/1.json: text: unset",
+  ]);
+});
+
 test("one command makes a fleet with TLS only, keeps its secrets out of Git, and changes nothing twice", async () => {
   writeFileSync(join(home, "read-token"), "a token of the Git server\n");
   const args = [...INIT, "--git-token-file", "../read-token"];

@@ -17,8 +17,9 @@ pages:
   api: Every route of the hub, and what it answers.
 rules: |
   All files are YAML with one document. An unknown key is an error: it is refused with its file and
-  line, so that no setting is ignored because of a typing mistake. Anchors, aliases and tags are not
-  accepted. Text that looks like a number or a boolean, such as `"1.30"` or `"true"`, needs quotes.
+  line, so that no setting is ignored because of a typing mistake. It stops only the commands that
+  need that file. Anchors, aliases and tags are not accepted. Text that looks like a number or a
+  boolean, such as `"1.30"` or `"true"`, needs quotes.
 types:
   duration:
     meaning: Days, hours, minutes and seconds, in this order. `"0"` is no time.

@@ -108,6 +108,8 @@ codes:
       cure: Check the source in the message, and publish the version there again.
     - cause: A rollout file was changed after its order was signed.
       cure: Run `skerry rollout sign NAME --key KEY` again.
+    - cause: Your build of a version differs from what another person has signed, although the sources are the same.
+      cure: "[Use the same tools](../operate/laptops.md#sign-on-different-machines) as that person."
   privilege:
     - cause: The delegation does not allow a namespace, a kind or a pod setting of the bundle.
       cure: Change the object, or the delegation in [root.yaml](root.md#bundles).
@@ -172,6 +174,8 @@ codes:
   config:
     - cause: The configuration, or a file that it names, cannot be read or used. Or a tool is not installed.
       cure: Correct the path or the value in the message.
+    - cause: A Git hook on your machine has refused a commit or a push, or has changed files.
+      cure: Do what the hook asks, and run the command again. `--message` sets the commit message.
   usage:
     - cause: The command has wrong arguments, or is not possible in the present state.
       cure: Follow the message, or run the command with `--help`.

@@ -27,8 +27,8 @@ export const WHY = {
 } as const;
 
 /**
- * The modules of each program. A module imports only modules before it, types included. A single file
- * that is listed counts as a module.
+ * The modules of each program. A module imports only modules before it, types included. A single
+ * file that is listed counts as a module.
  */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   shared:
@@ -41,8 +41,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ).split(" "),
   "hub/common": "audit grants contract texts findings repository waves tls mirror".split(" "),
   cli: (
-    "bundle-version.ts chart-commands.ts error-details.ts help run-process.ts output context.ts private-folder.ts " +
-    "git sign login hub-client.ts build sops policies repositories images inspect publish join release init " +
+    "bundle-version.ts chart-commands.ts error-details.ts relative-path.ts system-authorities.ts help run-process.ts output context.ts private-folder.ts " +
+    "git sign login hub-client.ts build sops policies repositories images inspect publish join release doctor init " +
     "secrets import completion commands command-list.ts program.ts"
   ).split(" "),
   hub: (

@@ -11,7 +11,7 @@ import { type BundleFolder, type CommittedFile, filesAt, readTexts } from "../..
 import { copyFilesAbove, type Kustomization } from "./files-above.ts";
 import { boundedInputs } from "./kustomize-inputs.ts";
 import type { ObjectFile } from "./manifests.ts";
-import { findTool, runTool, versionOf } from "./run-tool.ts";
+import { findTool, isKubectl, runTool, versionOf } from "./run-tool.ts";
 import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
 import { withWorkspace } from "./workspace.ts";
 
@@ -42,9 +42,8 @@ export async function renderKustomize(
   const kustomizations = await readKustomizations(bundle, committed, folder);
   const file = await findKustomize(where);
   const path = folder === "." ? bundle.path : `${bundle.path}/${folder}`;
-  const isKubectl = file.endsWith("kubectl");
   return await withWorkspace(bundle, async ({ content, home }) => {
-    const version = isKubectl
+    const version = isKubectl(file)
       ? await versionOf({ file, home, args: ["version", "--client"] }, /^Kustomize Version: (v\S+)$/m)
       : await versionOf({ file, home, args: ["version"] }, /(v\d+\.\d+\.\d+[^\s}]*)/);
     const paths = new Set(committed.map((each) => posix.relative(bundle.path, each.path)));
@@ -55,7 +54,7 @@ export async function renderKustomize(
     };
     boundedInputs({ has: (each) => paths.has(posix.relative(bundle.path, each)), bytes }, path);
     for (const kustomization of kustomizations) await copyFilesAbove(content, kustomization, paths);
-    const args = [isKubectl ? "kustomize" : "build", join(content, folder)];
+    const args = [isKubectl(file) ? "kustomize" : "build", join(content, folder)];
     const { stdout, stderr } = await runTool({ file, args, home }).catch((error: unknown) => {
       throw suggestFix(toolError(error, content, bundle.path, where), bundle.path);
     });

@@ -11,10 +11,14 @@ const MAX_QUOTED = 2000;
 export async function findTool(names: readonly string[], path = process.env["PATH"] ?? ""): Promise<string | null> {
   // Relative folders on the PATH are skipped, or the repository could supply its own program.
   const folders = path.split(delimiter).filter((folder) => isAbsolute(folder));
-  for (const name of names) {
+  for (const name of names.map((each) => (process.platform === "win32" ? `${each}.exe` : each))) {
     for (const folder of folders) if (await isProgram(join(folder, name))) return join(folder, name);
   }
   return null;
+}
+
+export function isKubectl(file: string): boolean {
+  return basename(file, ".exe") === "kubectl";
 }
 
 async function isProgram(file: string): Promise<boolean> {

@@ -36,7 +36,15 @@ export async function withWorkspace<T>(
     for (const file of files) {
       const target = join(workspace.content, file.path.slice(path.length + 1));
       await mkdir(dirname(target), { recursive: true });
-      await writeFile(target, change(file.path, file.bytes));
+      await writeFile(target, change(file.path, file.bytes), { flag: "wx" }).catch((cause: NodeJS.ErrnoException) => {
+        if (cause.code !== "EEXIST") throw cause;
+        const message = "the name of another file differs only in case, and this machine cannot tell them apart";
+        throw new AppError("unsupported", message, {
+          where: file.path,
+          fix: "rename one of them with `git mv`",
+          cause,
+        });
+      });
     }
     return await work(workspace);
   } finally {

@@ -8,6 +8,7 @@ import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/ht
 import { authorizationHeader } from "../../../shared/http/source-address.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { withDetails } from "../../error-details.ts";
+import { trustSystemAuthorities } from "../../system-authorities.ts";
 import { RateLimit } from "./rate-limit.ts";
 import { findRegistryLogin, type RegistryLogin } from "./registry-login.ts";
 
@@ -264,6 +265,7 @@ export class RegistryClient {
   /** Like Docker, the client uses no proxy for a registry on this machine. */
   #host(url: URL): HttpClient {
     const proxy = isLocal(url.host) ? {} : this.#env;
+    if (url.protocol === "https:") trustSystemAuthorities();
     const host =
       this.#hosts.get(url.origin) ?? new HttpClient({ url: url.origin, proxy, idleTimeoutMs: IDLE_TIMEOUT_MS });
     this.#hosts.set(url.origin, host);

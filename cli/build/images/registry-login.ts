@@ -1,9 +1,11 @@
 /** This file reads the logins of image registries, as `docker login` stores them. */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { AppError } from "../../../shared/errors.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
+import { homeFolder } from "../../private-folder.ts";
 import { inOneLine, runProcess } from "../../run-process.ts";
 
 /** A login is a password, or the refresh token that Azure registries use. */
@@ -32,7 +34,7 @@ export async function findRegistryLogin(host: string, env: Env): Promise<Registr
   const variable = env["DOCKER_AUTH_CONFIG"];
   const given = variable ? loginFromConfig(parseConfig(variable, "$DOCKER_AUTH_CONFIG"), host) : null;
   if (given !== null) return given;
-  const home = env["HOME"];
+  const home = homeFolder(env);
   const folder = env["DOCKER_CONFIG"] ?? (home === undefined ? undefined : join(home, ".docker"));
   const file = folder === undefined ? undefined : join(folder, "config.json");
   const config = file === undefined ? null : await readConfig(file);

@@ -1,5 +1,5 @@
 import { realpath } from "node:fs/promises";
-import { relative } from "node:path";
+import { isAbsolute } from "node:path";
 import { Command } from "commander";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { delegationFor } from "../../../shared/documents/root.ts";
@@ -21,14 +21,16 @@ import { querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
 import { enforcePolicies } from "../../policies/enforce-policies.ts";
 import { verifyStaged } from "../../publish/bundle-branch.ts";
+import { relativePath } from "../../relative-path.ts";
 import { rootForCheck } from "../../release/extend-root.ts";
 import { repairLines } from "../../release/repair-keys.ts";
+import { asSignedBefore } from "../../release/signed-before.ts";
 import { updateLock } from "../../release/update-lock.ts";
 import { mayFetch } from "../../release/update-repositories.ts";
 import { signingKeys } from "../../sign/local-keys.ts";
 import { readNewestRoots } from "../../sign/lost-documents.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
-import { withHubAddress } from "../options.ts";
+import { type MessageOption, withHubAddress, withMessageOption } from "../options.ts";
 import { publishAndPrint, TO_OPTION } from "../publish.ts";
 import { bundleRemoveCommand } from "../release.ts";
 import { openFleet, type SigningOptions, signAndPrint, withSigningOptions } from "../signing.ts";
@@ -58,7 +60,8 @@ export function bundleCommand(context: CliContext): Command {
       if (await isIncomplete(repository)) await fetchOrigin(repository);
       const history = historyReader(context, repository, chain);
       const build = () => buildBundle(repository, path, newest.document, history);
-      const built = await context.progress.during(`building ${path}`, build);
+      const fresh = await context.progress.during(`building ${path}`, build);
+      const built = await asSignedBefore(context, repository, chain, fresh);
       context.printNotes("warning", built.warnings);
       await enforcePolicies(context, repository, built);
       const file = await stageBundle(repository.folder, built, context.journal);
@@ -113,10 +116,12 @@ export function bundleCommand(context: CliContext): Command {
       const digest = verifyStaged(await readStagedBundle(repository.folder, ...parseVersion(reference)), newest);
       context.print(`${reference} sha256:${digest} is valid under root ${newest.document.number}`);
     });
-  withHubAddress(command.command("publish <name@version>"))
+  withMessageOption(withHubAddress(command.command("publish <name@version>")))
     .description("publish a signed version, and all signed roots, site records and the head, to origin")
     .option(...TO_OPTION)
-    .action((reference: string, options: MirrorOptions) => publishAndPrint(context, parseVersion(reference), options));
+    .action((reference: string, options: MirrorOptions & MessageOption) =>
+      publishAndPrint(context, parseVersion(reference), options),
+    );
   command.addCommand(bundleAddCommand(context)).addCommand(bundleRemoveCommand(context));
   command.addCommand(pruneImagesCommand(context));
   addInspectCommands(command, context);
@@ -138,8 +143,8 @@ async function pathInRepository(repository: string, folder: string): Promise<str
   const realFolder = await realpath(folder).catch((cause: unknown) => {
     throw new AppError("config", "the folder does not exist", { where: folder, fix, cause });
   });
-  const path = relative(repository, realFolder);
-  if (path !== "" && !path.startsWith("..")) return path;
+  const path = relativePath(await realpath(repository), realFolder);
+  if (path !== "" && !path.startsWith("..") && !isAbsolute(path)) return path;
   throw new AppError("usage", "the folder is not inside the fleet repository", { where: folder, fix });
 }
 

@@ -5,6 +5,7 @@ import { plainJson } from "../../../shared/plain-text.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { parseVersion } from "../../bundle-version.ts";
 import type { CliContext } from "../../context.ts";
+import { withoutUnreadable } from "../../error-details.ts";
 import { listBundles } from "../../git/bundle-history.ts";
 import { openRepository } from "../../git/repository.ts";
 import { changesBetween, diffBundles } from "../../inspect/diff-bundles.ts";
@@ -21,7 +22,10 @@ export function addInspectCommands(command: Command, context: CliContext): void 
     .action(async (bundle: string | undefined, options: OutputOption) => {
       const repository = await openRepository(context.repo());
       const names = bundle === undefined ? await listBundles(repository) : [bundle];
-      const versions = await Promise.all(names.map((name) => listVersions(repository, name)));
+      const list = (name: string) => listVersions(repository, name);
+      const versions = await Promise.all(
+        names.map((name) => (bundle === undefined ? withoutUnreadable(context, name, () => list(name)) : list(name))),
+      );
       if (wantsData(options.output)) {
         return context.printData(
           versions

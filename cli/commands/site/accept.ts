@@ -175,7 +175,7 @@ async function acceptSites(
   await signAndPublish(signing, changes, options, {
     subject: `${replace ? "Replace the machines of" : "Accept"} ${what}${source}`,
     // The next signer does not have the folder joins/.
-    nextSigner: `${signing.checkout.pullLine} && skerry site sign sites/${one ?? "*"}.yaml && skerry publish`,
+    nextSigner: [...signing.checkout.pullCommands, `skerry site sign sites/${one ?? "*"}.yaml`, "skerry publish"],
     groupKeys: await readGroupKeys(options, context.path),
     ...secrets,
   });

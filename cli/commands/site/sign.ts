@@ -1,3 +1,4 @@
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
 import { formatTimestamp, positiveInteger, timestamp } from "../../../shared/documents/schema-types.ts";
@@ -41,7 +42,7 @@ export function siteRecordCommands(context: CliContext): Command {
       const root = roots.newest.document;
       const secretsOf = keptSecrets(context, context.repo(), roots);
       const groupKeys = await readGroupKeys(options, context.path);
-      const files = drafts.map(context.path);
+      const files = drafts.flatMap((draft) => expanded(draft, context.folder)).map(context.path);
       const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys, secretsOf });
       const warnings = await checkDrafted(context.repo(), roots.newest, records, minNumber);
       const keys = roleKeys(root, root.roles.site);
@@ -61,4 +62,10 @@ export function siteRecordCommands(context: CliContext): Command {
   addAcceptCommands(command, context);
   addRetireCommand(command, context);
   return command;
+}
+
+/** The shells of Windows pass `sites/*.yaml` on as it is. */
+function expanded(pattern: string, cwd: string): string[] {
+  const files = pattern.includes("*") ? globSync(pattern, { cwd }).toSorted() : [];
+  return files.length > 0 ? files : [pattern];
 }

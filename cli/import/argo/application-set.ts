@@ -1,5 +1,5 @@
 /** This file generates the Applications of an ApplicationSet, if that needs no running Argo CD. */
-import { matchesGlob, posix } from "node:path";
+import { posix } from "node:path";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { LabelSelector, Labels } from "../../../shared/documents/schema-types.ts";
 import {
@@ -135,7 +135,7 @@ async function fromGit(
     ? below
     : below.flatMap((file) => [...file.matchAll(/\//g)].map(({ index }) => file.slice(0, index)));
   return [...new Set(paths)].flatMap((found) => {
-    const matching = rules.filter(({ pattern }) => (isFiles ? matchesFile : matchesGlob)(found, pattern));
+    const matching = rules.filter(({ pattern }) => (isFiles ? matchesFile : posix.matchesGlob)(found, pattern));
     if (matching.length === 0 || matching.some(({ exclude }) => exclude === true)) return [];
     const folder = isFiles ? posix.dirname(found) : found;
     const [basename, filename] = [posix.basename(folder), posix.basename(found)];

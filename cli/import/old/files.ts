@@ -1,5 +1,5 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
-import { join, posix } from "node:path";
+import { join, posix, sep } from "node:path";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { decodeText } from "../../../shared/files/decode-text.ts";
@@ -11,6 +11,7 @@ import { KUSTOMIZATION_NAMES } from "../../build/content/kustomize-inputs.ts";
 import { MANIFEST } from "../../build/content/read-content.ts";
 import { splitDocuments } from "../../build/content/tool-output.ts";
 import { runGit } from "../../git/run-git.ts";
+import { relativePath } from "../../relative-path.ts";
 import { formatPlace, type OldObject, type Place } from "../application.ts";
 import { cached } from "../cached.ts";
 
@@ -49,10 +50,11 @@ export class OldFiles {
     const listed = existsSync(join(folder, ".git"))
       ? (await runGit(folder, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"])).toString().split("\0")
       : await this.list(folder, ["--exclude-per-directory=.gitignore"]);
+    const top = realpathSync(folder);
     const add = (name: string, as: string, depth: number): void => {
       const file = existsSync(join(folder, name)) ? realpathSync(join(folder, name)) : "";
-      const target = posix.relative(folder, file);
-      if (!file.startsWith(`${folder}/`) || (statSync(file).isDirectory() && target === pathOf(name))) {
+      const target = relativePath(top, file);
+      if (!file.startsWith(`${top}${sep}`) || (statSync(file).isDirectory() && target === pathOf(name))) {
         if (file !== "") this.unread.push(pathOf(as));
         return;
       }

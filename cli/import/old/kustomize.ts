@@ -1,4 +1,5 @@
 /** This file runs kustomize as Flux and Argo CD do, and finds the source line of each object. */
+
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { AppError, messageOf } from "../../../shared/errors.ts";
@@ -12,7 +13,7 @@ import {
 import { mappingIn } from "../../build/content/chart-files.ts";
 import { fileReferences, findKustomize, REMOTE } from "../../build/content/kustomize.ts";
 import { boundedInputs } from "../../build/content/kustomize-inputs.ts";
-import { runTool } from "../../build/content/run-tool.ts";
+import { isKubectl, runTool } from "../../build/content/run-tool.ts";
 import { splitDocuments } from "../../build/content/tool-output.ts";
 import { formatPlace, type OldObject, type Place, type Release } from "../application.ts";
 import { cached } from "../cached.ts";
@@ -99,7 +100,7 @@ async function build(
   const where = formatPlace(place);
   const file = await findKustomize(where);
   const args = [
-    file.endsWith("kubectl") ? "kustomize" : "build",
+    isKubectl(file) ? "kustomize" : "build",
     folder,
     ...(isTrusted ? ["--load-restrictor=LoadRestrictionsNone"] : []),
   ];

@@ -11,7 +11,7 @@ import type { RootDocument } from "../../../shared/documents/root.ts";
 import { pathWithBuiltTools } from "../../k8s/build-tools.ts";
 import { createRepository } from "../../lab/git/repository.ts";
 import { ROOT_YAML, TILL_YAML } from "../fleet-fixture.ts";
-import { ADA, BOB, ONE_SIGNER, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
+import { ADA, BOB, ONE_SIGNER, releaseFleet } from "./release-fleet.ts";
 
 const rbac = (kind: string, rest: string) =>
   `---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ${kind}\nmetadata: { name: till }\n${rest}\n`;
@@ -21,15 +21,9 @@ const binding = (kind: string) =>
   rbac(`${kind}Binding`, `roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ${kind}, name: till }`);
 const ONLY_ADA = ONE_SIGNER.replace("pattern: pos, keys: [ada, bob]", "pattern: pos, keys: [ada]");
 
-/** The address of origin is part of a version, so all signers must have that of the clones. */
-async function withSameOrigin(rootYaml: string): Promise<ReleaseFleet> {
-  const fleet = await releaseFleet(rootYaml);
-  fleet.git("remote", "set-url", "origin", `file://${fleet.origin}`);
-  return fleet;
-}
-
 /** The arguments of the `skerry` command that an error tells the next signer to run. */
-const nextCommand = (err: readonly string[]) => /`git pull && skerry (.*)`/.exec(err.join())?.[1]?.split(" ") ?? [];
+const nextCommand = (err: readonly string[]) =>
+  /`git pull`, then `skerry (.*)`/.exec(err.join())?.[1]?.split(" ") ?? [];
 
 test("after init, the steps printed for a chart with RBAC end in a release", async ({ skip }) => {
   vi.stubEnv("PATH", pathWithBuiltTools());
@@ -94,7 +88,7 @@ test("after init, the steps printed for a chart with RBAC end in a release", asy
 });
 
 test("a released bundle gains RBAC with the public key of another person, who then signs @long", async () => {
-  const fleet = await withSameOrigin(ONLY_ADA);
+  const fleet = await releaseFleet(ONLY_ADA);
   await fleet.ok("release", "pos", ...ADA);
   await fleet.write("bundles/pos/manifests/role.yaml", ROLE);
   const refs = fleet.refs();
@@ -124,7 +118,7 @@ test("a released bundle gains RBAC with the public key of another person, who th
 });
 
 test("the second signer of the root comes to the same root", async () => {
-  const fleet = await withSameOrigin(
+  const fleet = await releaseFleet(
     ROOT_YAML.replace("keys: [ada, bob], threshold: 2, e", "keys: [ada], threshold: 1, e"),
   );
   await fleet.write("bundles/pos/manifests/role.yaml", ROLE);
@@ -153,7 +147,7 @@ test("a release that is interrupted after it signed the root goes on @long", asy
 });
 
 test("a Plan of k3s under a wildcard, as 0.2.0 built it, is released after the upgrade step @long", async () => {
-  const fleet = await withSameOrigin(ONLY_ADA.replace('"*.apps"', '"*.apps", "*.upgrade.cattle.io"'));
+  const fleet = await releaseFleet(ONLY_ADA.replace('"*.apps"', '"*.apps", "*.upgrade.cattle.io"'));
   const spec = "{ concurrency: 1, version: v1.33.1+k3s1, upgrade: { image: rancher/k3s-upgrade } }";
   const plan = `{ apiVersion: upgrade.cattle.io/v1, kind: Plan, metadata: { name: k3s, namespace: shop }, spec: ${spec} }`;
   await fleet.write("bundles/pos/manifests/plan.yaml", plan);

@@ -162,14 +162,12 @@ test("each signer is told who is next: for the version, and for the rollout file
   expect((await fleet.skerry("release", "pos", ...ADA)).err[0]).toContain("next signer would roll out without it");
   rmSync(join(fleet.folder, ROLLOUT));
   expect((await fleet.skerry("release", "pos", ...ADA)).err).toEqual([
-    "threshold: pos@1.4.2 has 1 of 2 required signatures; bob runs `git pull && skerry release pos`",
+    "threshold: pos@1.4.2 has 1 of 2 required signatures; bob runs `git pull`, then `skerry release pos`",
   ]);
   expect(fleet.refs()).not.toContain("bundles/pos");
   const bob = fleet.clone("of-bob");
-  // The name of origin is part of a version.
-  bob.git("remote", "set-url", "origin", fleet.origin);
   expect((await bob.skerry("release", "pos", ...BOB)).err).toEqual([
-    "threshold: rollouts/pos.yaml has 1 of 2 required signatures; ada runs `git pull && skerry release pos`",
+    "threshold: rollouts/pos.yaml has 1 of 2 required signatures; ada runs `git pull`, then `skerry release pos`",
   ]);
   expect(fleet.newest().version).toBe("1.4.2");
   fleet.git("pull", "--quiet");

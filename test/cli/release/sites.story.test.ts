@@ -84,7 +84,7 @@ test("two signers add an application and relabel, each with the same command @lo
   const stops = async (...args: string[]) => (await fleet.skerry(...args)).err.at(-1);
   expect(await stops("release", "signage", ...ADA)).toContain("run `skerry bundle add signage` first");
   const add = ["bundle", "add", "signage", "-l", "region in (south)"];
-  const again = "`git pull && skerry bundle add signage -l 'region in (south)'`";
+  const again = "`git pull`, then `skerry bundle add signage -l 'region in (south)'`";
   expect(await stops(...add, ...ADA)).toBe(`threshold: root 2 has 1 of 2 required signatures; bob runs ${again}`);
   expect(await stops(...add, ...BOB)).toBe(
     `threshold: sites/s-1.json has 1 of 2 required signatures; ada runs ${again}`,
@@ -97,7 +97,7 @@ test("two signers add an application and relabel, each with the same command @lo
 
   const label = ["site", "label", "-l", "region=north", "region=west"];
   expect(await stops(...label, ...BOB)).toContain(
-    "ada runs `git pull && skerry site label -l region=north region=west`",
+    "ada runs `git pull`, then `skerry site label -l region=north region=west`",
   );
   await fleet.ok(...label, ...ADA);
   expect(recordOf(fleet, "s-3")).toMatchObject({ number: 2, labels: { region: "west" } });

@@ -42,7 +42,14 @@ function attempt(person: string, script: string, edited = ""): { status: number 
     // `set -e` ignores a failure before `&&`.
     script.replaceAll(ADDRESS, origin).replaceAll(" && ", "\n"),
   ];
-  const env = { PATH: process.env["PATH"], HOME: home, REMOTE_USER: person, EDITOR: "save", EDITED: edited };
+  const env = {
+    PATH: process.env["PATH"],
+    HOME: home,
+    GIT_CONFIG_NOSYSTEM: "1",
+    REMOTE_USER: person,
+    EDITOR: "save",
+    EDITED: edited,
+  };
   return spawnSync("bash", ["-ec", lines.join("\n")], { cwd: home, env, encoding: "utf8" });
 }
 
@@ -105,7 +112,9 @@ afterAll(() => rmSync(base, { recursive: true, maxRetries: 10 }));
 test("two people upgrade the agents after `init`, and the second one becomes an operator", LONG, () => {
   const [first = "", second = ""] = blocks("sites/upgrade.md", "sh");
   const { stderr } = attempt("ada", first.replace(/sha256:\S+/, `sha256:${"a1".repeat(32)}`));
-  expect(stderr).toContain("agent@0.8.0 has 1 of 2 required signatures; bob runs `git pull && skerry release agent`");
+  expect(stderr).toContain(
+    "agent@0.8.0 has 1 of 2 required signatures; bob runs `git pull`, then `skerry release agent`",
+  );
   run("bob", `git clone ${ADDRESS} && cd shops && ${second} cd .. && rm -rf shops`);
   expect(pushed("main:rollouts/agent.yaml")).toContain("version: 0.8.0");
   expect(JSON.parse(pushed("trust:root/4.json")).bundles).toContainEqual(

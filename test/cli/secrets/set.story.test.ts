@@ -208,7 +208,7 @@ test("with a threshold of 2, the second signer comes to the same records", async
   const bob = operator(fleet, "bob");
   await ada.ok([...(await ada.grant()), ...ADA, ...BOB]);
   await ada.ok([...(await bob.grant()), ...ADA, ...BOB]);
-  expect((await ada.run([...SET, ...ADA], "of both")).err).toContain("bob runs `git pull && skerry secret sign`");
+  expect((await ada.run([...SET, ...ADA], "of both")).err).toContain("bob runs `git pull`, then `skerry secret sign`");
   expect(values()).toEqual([null, null, null]);
   expect(await ada.refused(["site", "label", "s-1", "a=b", ...ADA])).toContain("has 1 of 2 required signatures");
   await bob.ok(["secret", "sign", ...BOB]);
