@@ -48,7 +48,7 @@ import type { RolloutOfBundle } from "./rollout-files.ts";
 import { keyPath } from "./second-key.ts";
 import type { SigningContext } from "./signing-context.ts";
 import { mayFetch } from "./update-repositories.ts";
-import { readWaitingVersion, writeWaitingVersion } from "./waiting-version.ts";
+import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./waiting-version.ts";
 
 /**
  * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step is
@@ -270,6 +270,7 @@ async function publishVersion(signing: SigningContext, plan: ReleasePlan, comman
   if (missing !== null) {
     await writeWaitingVersion(folder, built, document, plan.before?.manifest, journal);
     await checkout.commit([signaturesPath(name)], `Sign ${name} ${version}`);
+    await requireCommitted(checkout.repository, name);
   }
   // The version names its source commit, so origin must get that commit first.
   await checkout.push();

@@ -3,14 +3,17 @@
  * the signatures, the manifest that they cover, and each new file under the name of its hash. The
  * next signer builds the version again, and uses the stored files only to show what differs.
  */
+
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
+import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import type { BuiltBundle } from "../build/build-bundle.ts";
+import { filesAt, type Repository } from "../git/repository.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import { signaturesPath } from "./half-signed.ts";
@@ -97,4 +100,18 @@ export async function writeWaitingVersion(
   for (const name of await listFolder(folder))
     if (!content.has(name)) await rm(join(folder, name), { recursive: true });
   for (const [name, bytes] of content) await writeJournaled(join(folder, name), bytes, journal);
+}
+
+/** If Git ignored a signature, the signers would wait for each other for ever. */
+export async function requireCommitted({ folder }: Repository, bundle: string): Promise<void> {
+  const path = signaturesPath(bundle);
+  const committed = new Set((await filesAt(folder, "HEAD", `${path}/`)).map((file) => file.path));
+  const where = (await listFolder(join(folder, path)))
+    .map((name) => `${path}/${name}`)
+    .find((file) => !committed.has(file));
+  if (where === undefined) return;
+  throw new AppError("config", "Git ignores this file, so the next signer would not get it", {
+    where,
+    fix: `run \`git add --force ${path}\`, and this command again`,
+  });
 }

@@ -129,7 +129,7 @@ test(
     expect(readFileSync(join(dir, "lib/rancher/k3s/agent/images/skerry-agent.tar"), "utf8")).toBe("image");
     expect(stdout).toMatch(/published pos@0\.1\.0[^]*published pos@0\.1\.1[^]*published signage@/);
     expect(proxy.asked.map(({ what }) => what)).toContain(`CONNECT ${hub}`);
-    const { body } = await ask(cluster, "GET", "/api/v1/namespaces/skerry-system/secrets");
-    expect(JSON.stringify(body)).toContain(Buffer.from(proxy.url).toString("base64").slice(0, 28));
+    const { body } = await ask(cluster, "GET", "/api/v1/namespaces/skerry-system/configmaps");
+    expect(JSON.stringify(body)).toContain(proxy.url);
   },
 );

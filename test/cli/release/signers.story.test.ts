@@ -131,3 +131,14 @@ test("`bundle build` keeps the signatures of a copied .skerry folder, or says th
     "warning: this build replaces another pos@1.4.2 in .skerry/, so ada and bob must sign again",
   ]);
 });
+
+test("a signature that Git ignores is an error, whose cure works", async () => {
+  const ada = await releaseFleet(ROOT_YAML);
+  await ada.write(".git/info/exclude", "*.sig\n");
+  expect((await ada.skerry(...RELEASE, ...ADA)).err).toEqual([
+    expect.stringMatching(/^config: Git ignores .*ada\.sig/),
+  ]);
+  ada.git("add", "--force", "signatures/pos");
+  await ada.skerry(...RELEASE, ...ADA);
+  await ada.clone("of-bob").ok(...RELEASE, ...BOB);
+});
