@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { runProcess } from "../../cli/run-process.ts";
 import { rolloutFile } from "../../shared/documents/rollout.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
@@ -81,7 +81,7 @@ describe("examples/os-patch", () => {
   });
 
   test("neither the Job nor the bundle gives up before the first night of a site that joins at 04:00", () => {
-    const { health } = parseAllDocuments(read("os-patch/bundle.yaml"))[0]?.toJS() as { health: { deadline: string } };
+    const { health } = parse(read("os-patch/bundle.yaml")) as { health: { deadline: string } };
     expect(plan.spec.jobActiveDeadlineSecs).toBe(0);
     // The night in which the clocks go back has one more hour.
     expect(durationMs(health.deadline)).toBeGreaterThanOrEqual(durationMs("25h"));
