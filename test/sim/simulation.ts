@@ -85,7 +85,13 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
     isGone: (name: string) => gone.has(name),
   };
   const disk = memoryStore({ machine, copy: (value) => value });
-  const checker = new InvariantChecker(now, (site, number) => disk.holds.event(site, number));
+  const checker = new InvariantChecker(now, (site, number) => {
+    const stored = disk.holds.event(site, number);
+    if (stored === undefined) return undefined;
+    // The hub adds who asked for an update. Everything else must be as the site has sent it.
+    const { origin: _, ...sent } = stored;
+    return sent;
+  });
   const context: SimContext = { queue, random, trace, checker, network: { ...GOOD_NETWORK }, stretch };
   const repository = new SimRepository(HELD_ROOT, queue);
   const environment = { context, disk, gone, repository, root: HELD_ROOT };
