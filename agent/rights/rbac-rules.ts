@@ -54,16 +54,8 @@ const POD_RULES: readonly Rule[] = [
   rule("", ["events", "resourcequotas"], ["list"]),
 ];
 
-/**
- * With these rules, the agent counts the crashes of the Pods that an operator creates for a custom
- * resource, and keeps their logs.
- */
-const OPERATOR_RULES: readonly Rule[] = [
-  rule("", ["pods"], READ_VERBS),
-  rule("", ["pods/log"], ["get"]),
-  rule("", ["events"], ["list"]),
-  rule("apps", ["daemonsets", "deployments", "replicasets", "statefulsets"], ["get"]),
-];
+/** With this rule, the agent finds the custom resource for which an operator has created a Pod. */
+const OWNER_RULE = rule("apps", ["daemonsets", "deployments", "replicasets", "statefulsets"], ["get"]);
 
 export interface RbacManifests {
   objects: KubeObject[];
@@ -98,11 +90,10 @@ export function rbacFor(
     const rules = namespacedKinds.flatMap(manageRules);
     if (extent === "all" && kinds.some((kind) => STARTS_PODS.test(kind))) {
       rules.push(...POD_RULES);
+      if (kinds.some((kind) => mayHaveOperator(kind.split(".").slice(1).join(".")))) rules.push(OWNER_RULE);
       // Holder Pods use the agent's image, which the agent reads from its own Deployment.
       rulesByNamespace.get(AGENT_NAMESPACE)?.push(rule("apps", ["deployments"], ["get"]));
     }
-    const hasOperator = kinds.some((kind) => mayHaveOperator(kind.split(".").slice(1).join(".")));
-    if (extent === "all" && hasOperator) rules.push(...OPERATOR_RULES);
     // Only their Jobs show whether a k3s HelmChart is installed, and whether a CronJob fails.
     const runsCronJobs = extent === "all" && kinds.includes("CronJob.batch");
     if (runsCronJobs || namespacedKinds.some((kind) => kind.endsWith(".helm.cattle.io")))

@@ -35,8 +35,7 @@ it("an agent that follows gets a custom kind in the whole cluster, and other kin
     "clusterissuers",
   ]);
   const role = objects.find(({ kind, metadata }) => kind === "Role" && metadata["namespace"] === "shop");
-  const ofOperator = ["pods", "pods/log", "events", "daemonsets", "deployments", "replicasets", "statefulsets"];
-  expect(resources(role)).toEqual(["configmaps", "helmcharts", ...ofOperator, "jobs"]);
+  expect(resources(role)).toEqual(["configmaps", "helmcharts", "jobs"]);
 });
 
 it("ends with the rights of the newest root, also if those of an older one take longer", async () => {
@@ -89,4 +88,16 @@ it("applies the rights of a new root only where the agent may grant them", async
   });
   await waitUntil(() => applied.length === rbacFor(root.bundles, []).objects.length);
   follower.stop();
+});
+
+it("an agent that may start Pods may also read the Jobs of CronJobs, and the owners of an operator's Pods", () => {
+  const kinds = ["CronJob.batch", "Till.example.com"];
+  const { objects } = rbacToFollow(rootDocument().bundles.map((each) => ({ ...each, namespaces: ["shop"], kinds })));
+  const role = objects.find(({ kind, metadata }) => kind === "Role" && metadata["namespace"] === "shop");
+  expect(objectsAt(role ?? {}, "rules")).toEqual(
+    expect.arrayContaining([
+      { apiGroups: ["batch"], resources: ["jobs"], verbs: ["get", "list", "watch"] },
+      { apiGroups: ["apps"], resources: ["daemonsets", "deployments", "replicasets", "statefulsets"], verbs: ["get"] },
+    ]),
+  );
 });
