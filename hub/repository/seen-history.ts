@@ -6,7 +6,6 @@ import { formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import type { FleetFiles } from "../../shared/source/git.ts";
 import { lostHistoryText } from "../common/texts/lost-history-text.ts";
 import type { RepositoryState } from "./repository-state.ts";
 
@@ -37,7 +36,8 @@ const SHOWN_MS = 86_400_000;
 interface HistoryOptions {
   /** The file may be deleted at any time. The hub then forgets what it has seen. */
   file: string;
-  source: Pick<FleetFiles, "contains">;
+  /** `contains` gives null if it cannot be known whether the commit is in the history. */
+  source: { contains(head: string, commit: string): Promise<boolean | null> };
   /** Stores an event of the hub. */
   report(message: string): Promise<void>;
   clock: Pick<Clock, "now">;
