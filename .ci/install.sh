@@ -18,6 +18,9 @@ install_packages() {
   need bin/zsh zsh
   need bin/fish fish
   need sbin/haproxy haproxy
+  # The backup example uses restic, and rclone serves its repository.
+  need bin/restic restic
+  need bin/rclone rclone
   # They play the proxy and the slow line of a shop.
   need lib/squid/security_file_certgen squid-openssl
   need bin/vde_switch vde-switch

@@ -147,6 +147,12 @@ bundles:
     epoch: 1
     namespaces: [production]
     kinds: ["*"]
+  - pattern: restic-backup
+    keys: [ada, bob]
+    threshold: 1
+    epoch: 1
+    namespaces: [restic-backup]
+    kinds: ["*"]
   - pattern: shop-checks
     keys: [ada, bob]
     threshold: 1

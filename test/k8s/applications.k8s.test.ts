@@ -7,7 +7,7 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import type { RootDocument } from "../../shared/documents/root.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
-import { APPLICATIONS, fleetOfApplications } from "../applications/fleet.ts";
+import { APPLICATIONS as EXAMPLES, fleetOfApplications } from "../applications/fleet.ts";
 import type { FleetFixture } from "../cli/fleet-fixture.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { clustersOf } from "../lab/demo/clusters.ts";
@@ -22,6 +22,8 @@ import { apis, isGone } from "./workload.ts";
 
 const AGENT = join(import.meta.dirname, "../../dist/skerry-agent.js");
 const WITHIN_MS = 10 * 60_000;
+/** test/node/long/backup.node.test.ts runs the other example, with real containers. */
+const APPLICATIONS = EXAMPLES.filter((name) => name !== "restic-backup");
 
 const HELM_CHART_DEFINITION = {
   apiVersion: "apiextensions.k8s.io/v1",

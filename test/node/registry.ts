@@ -1,6 +1,6 @@
 import { execFile, execFileSync } from "node:child_process";
 import { createHash, hash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
@@ -22,6 +22,8 @@ export interface AppImage {
   script?: string;
   /** More files, all executable. The server has /www, and runs those in /www/cgi-bin. */
   files?: Readonly<Record<string, string>>;
+  /** Adds further files to the folder of its own layer. */
+  add?: (root: string) => void;
   /** Bytes that no other image has. */
   megabytes?: number;
   /** Compresses its own layer. */
@@ -47,12 +49,13 @@ export class Registry {
   }
 
   /** Busybox that answers with the tag of `NAME:TAG`. Returns the reference with its digest. */
-  async pushApp(name: string, { script, files = {}, megabytes = 0, gzip }: AppImage = {}): Promise<string> {
+  async pushApp(name: string, { script, files = {}, megabytes = 0, gzip, add }: AppImage = {}): Promise<string> {
     const own = await this.layer((root) => {
       putFile(join(root, "www/index.html"), name.slice(name.indexOf(":") + 1));
       const filler = createHash("shake128", { outputLength: megabytes * 1e6 });
       putFile(join(root, "filler"), filler.update(name).digest());
       for (const [file, content] of Object.entries(files)) putFile(join(root, file), content);
+      add?.(root);
     }, gzip);
     return this.push(name, [await this.sharedLayer(addBusybox), own], {
       Entrypoint: ["/bin/sh", "-c", script ?? "exec httpd -f -p 8080 -h /www"],
@@ -94,6 +97,30 @@ export class Registry {
     link(`_manifests/revisions/${digest}`, digest);
     link(`_manifests/tags/${tag}/current`, digest);
     return `${REGISTRY}/${name}@${digest}`;
+  }
+
+  /** Writes an image of `push` to a file that containerd can import, as k3s does at its start. */
+  archive(image: string, file: string): void {
+    const [name = "", digest = ""] = image.split("@");
+    const layout = mkdtempSync(join(this.folder, "archive-"));
+    const copy = (of: string): Buffer => {
+      const hex = of.slice("sha256:".length);
+      const bytes = readFileSync(this.stored(`blobs/sha256/${hex.slice(0, 2)}/${hex}/data`));
+      putFile(join(layout, "blobs/sha256", hex), bytes);
+      return bytes;
+    };
+    const manifest = copy(digest);
+    const { mediaType, config, layers } = JSON.parse(manifest.toString()) as Record<"config", Layer> & {
+      mediaType: string;
+      layers: Layer[];
+    };
+    for (const part of [config, ...layers]) copy(part.digest);
+    const annotations = { "io.containerd.image.name": `${name.replace(/:[^:/]*$/, "")}@${digest}` };
+    const manifests = [{ mediaType, digest, size: manifest.length, annotations }];
+    putFile(join(layout, "index.json"), JSON.stringify({ schemaVersion: 2, manifests }));
+    putFile(join(layout, "oci-layout"), '{"imageLayoutVersion":"1.0.0"}');
+    execFileSync("tar", ["-C", layout, "-cf", file, "."]);
+    rmSync(layout, { recursive: true });
   }
 
   private blob(type: string, bytes: Uint8Array): Layer {

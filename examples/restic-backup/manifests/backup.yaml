@@ -1,0 +1,112 @@
+apiVersion: v1
+kind: Namespace
+metadata: { name: restic-backup }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: notes, namespace: restic-backup }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: { requests: { storage: 1Gi } }
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: restic, namespace: restic-backup }
+stringData:
+  RESTIC_PASSWORD: "${RESTIC_PASSWORD}"
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: restic, namespace: restic-backup }
+data:
+  RESTIC_REPOSITORY: "${REPOSITORY}"
+---
+# The application keeps its files in /volume/data. That folder exists only when it is complete.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: backup, namespace: restic-backup }
+data:
+  restore.sh: |
+    set -eu
+    if [ -d /volume/data ]; then echo "the volume has its data"; exit; fi
+    # This fails if the repository is unreachable or missing, or if the password is wrong. The
+    # script never creates a repository, because a mistyped address would then look like a new site.
+    snapshots=$(restic --no-cache snapshots --json)
+    case $snapshots in
+      '[]' | null)
+        echo "the repository has no snapshot, so this is a new site"
+        mkdir /volume/data ;;
+      *)
+        rm -rf /volume/restoring
+        restic --no-cache restore latest --target /volume/restoring
+        sync
+        mv /volume/restoring/volume/data /volume/data
+        rm -rf /volume/restoring ;;
+    esac
+  backup.sh: |
+    set -eu
+    # An empty volume must not become the newest snapshot.
+    [ -d /volume/data ] || { echo "the data has not been restored yet"; exit 1; }
+    restic --no-cache backup --host site --tag "$1" /volume/data
+---
+apiVersion: batch/v1
+kind: Job
+metadata: { name: restore, namespace: restic-backup }
+spec:
+  backoffLimit: 2
+  template:
+    spec:
+      restartPolicy: Never
+      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      containers:
+        - name: restic
+          image: restic/restic:0.18.0
+          command: [sh, /scripts/restore.sh]
+          envFrom: [{ secretRef: { name: restic } }, { configMapRef: { name: restic } }]
+          volumeMounts: [{ name: volume, mountPath: /volume }, { name: scripts, mountPath: /scripts }]
+      volumes:
+        - { name: volume, persistentVolumeClaim: { claimName: notes } }
+        - { name: scripts, configMap: { name: backup } }
+---
+# If this snapshot fails, the migration does not run, and the site stays on its version.
+apiVersion: batch/v1
+kind: Job
+metadata: { name: snapshot, namespace: restic-backup }
+spec:
+  backoffLimit: 2
+  template:
+    spec:
+      restartPolicy: Never
+      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      containers:
+        - name: restic
+          image: restic/restic:0.18.0
+          command: [sh, /scripts/backup.sh, before-migration]
+          envFrom: [{ secretRef: { name: restic } }, { configMapRef: { name: restic } }]
+          volumeMounts: [{ name: volume, mountPath: /volume }, { name: scripts, mountPath: /scripts }]
+      volumes:
+        - { name: volume, persistentVolumeClaim: { claimName: notes } }
+        - { name: scripts, configMap: { name: backup } }
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: { name: backup, namespace: restic-backup }
+spec:
+  schedule: "17 * * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      template:
+        spec:
+          restartPolicy: Never
+          securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+          containers:
+            - name: restic
+              image: restic/restic:0.18.0
+              command: [sh, /scripts/backup.sh, hourly]
+              envFrom: [{ secretRef: { name: restic } }, { configMapRef: { name: restic } }]
+              volumeMounts: [{ name: volume, mountPath: /volume }, { name: scripts, mountPath: /scripts }]
+          volumes:
+            - { name: volume, persistentVolumeClaim: { claimName: notes } }
+            - { name: scripts, configMap: { name: backup } }
