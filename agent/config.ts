@@ -10,6 +10,7 @@ import {
   webAddress,
 } from "../shared/http/credential-files.ts";
 import { addressProblem, looksLikeAddress } from "../shared/http/source-address.ts";
+import { ownerSettings } from "../shared/messages/owner.ts";
 import { LOG_LEVELS } from "../shared/process/stdout-log.ts";
 import { readConfigFile } from "../shared/yaml/config-file.ts";
 
@@ -111,6 +112,8 @@ const keys = z.strictObject({
   adopt: z.optional(z.literal("always")),
   /** The site is held as long as this file exists. The default is `hold` in the data folder. */
   hold: z.optional(z.strictObject({ file: path })),
+  /** The owner of the site decides when something new starts. */
+  owner: z.optional(ownerSettings),
   /** The address of the status page. */
   page: z._default(
     z.union(

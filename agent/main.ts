@@ -107,6 +107,7 @@ async function joinAndRun(
     connector: await openSiteConnector(config, process.env),
     machine: readMachine,
     openStore: openSiteStore,
+    openSource: directorySource,
   });
   const stopServing = serveJoining(config, joining, deps);
   let agent: Agent | null = null;

@@ -160,6 +160,14 @@ const JOIN: Sections = {
   ],
 };
 
+const drives: Loader = async () => (await import("./commands/drive.ts")).driveCommand;
+const DRIVE: Sections = {
+  "Commands:": [
+    ["write", "write a drive before a visit", drives],
+    ["read", "give the hub the reports after a visit", drives],
+  ],
+};
+
 const network: Loader = async () => (await import("./commands/network.ts")).networkCommand;
 const NETWORK: Sections = {
   "Commands:": [
@@ -225,6 +233,7 @@ export const COMMANDS: Sections = {
       async () => (await import("./commands/import.ts")).importCommand,
     ],
     ["agent", "upgrade the agents", AGENT],
+    ["drive", "update sites that are not connected, by USB drive", DRIVE],
     ["network", "change how sites reach the hub", NETWORK],
   ],
   "People and access:": [

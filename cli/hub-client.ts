@@ -1,5 +1,6 @@
 import type * as z from "zod/mini";
 import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../hub/common/contract/actions.ts";
+import type { DriveContent, VisitAnswer } from "../hub/common/contract/drives.ts";
 import {
   type EventList,
   eventList,
@@ -32,6 +33,7 @@ import { validate } from "../shared/documents/validate.ts";
 import { AppError, messageOf } from "../shared/errors.ts";
 import { HttpClient, type HttpRequest, type HttpResponse, readBody } from "../shared/http/http-client.ts";
 import { proxyFor } from "../shared/http/proxy.ts";
+import type { Visit } from "../shared/messages/drive.ts";
 import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
 import { shellLine } from "../shared/shell-line.ts";
 import type { CliContext } from "./context.ts";
@@ -238,6 +240,16 @@ export class HubClient {
     const who = named ?? (await this.#ownName());
     const query = who === undefined ? "" : `?who=${encodeURIComponent(who)}`;
     return this.#request(joinBatchView, `/api/v1/joins/${encodeURIComponent(name)}${query}`, { method: "DELETE" });
+  }
+
+  async driveContent(site: string): Promise<DriveContent> {
+    const { driveContent } = await import("../hub/common/contract/drives.ts");
+    return this.#request(driveContent, `/api/v1/sites/${encodeURIComponent(site)}/drive`);
+  }
+
+  async importVisit(body: { visit: Visit; who: string | undefined }): Promise<VisitAnswer> {
+    const { visitAnswer } = await import("../hub/common/contract/drives.ts");
+    return this.#post(visitAnswer, "/api/v1/visits", body);
   }
 
   /** Returns the URL of the page on which a person allows `skerry login` to sign in. */

@@ -12,9 +12,10 @@ export type UserRole = (typeof USER_ROLES)[number];
 /**
  * What a role can permit. `join` is managing join files, `logs` is reading a site's logs, and
  * `images` is changing the images in the hub's mirror. `suspend` includes ending a suspension.
- * `run` is running the actions of a bundle, and reading their output.
+ * `run` is running the actions of a bundle, and reading their output. `drive` is writing USB
+ * drives for sites, and importing the reports on them.
  */
-export type Permission = Verb | SiteVerb | "join" | "logs" | "restart" | "run" | "suspend" | "images";
+export type Permission = Verb | SiteVerb | "join" | "logs" | "restart" | "run" | "suspend" | "images" | "drive";
 
 export function isPermitted(roles: readonly UserRole[], verb: Permission): boolean {
   if (roles.includes("admin")) return true;

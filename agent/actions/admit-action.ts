@@ -47,7 +47,7 @@ export function admitAction(
   const { bundle, action: name, id } = request;
   const source = sources.find((each) => each.bundle === bundle);
   if (source === undefined) return { refused: `the site does not run ${bundle}` };
-  const refusal = actionRefusal({ ...source, isCommitted: source.actions !== null });
+  const refusal = source.ownerRefusal ?? actionRefusal({ ...source, isCommitted: source.actions !== null });
   if (refusal !== null) return { refused: refusal };
   const { version } = source;
   const actions = source.actions ?? [];

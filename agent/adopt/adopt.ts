@@ -1,127 +1,157 @@
-import { bundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import { type BlockedVersion, type BlockReason, describeBlocked } from "../../shared/messages/blocked.ts";
 import type { Source } from "../../shared/source/source.ts";
-import type { AgentStore, BundleState, Refusal, StoredVersion, VersionMarks } from "../store/store.ts";
+import type { Adoption, AgentStore } from "../store/store.ts";
+import { type Choice, chooseAdoption, chooseRollback, NOT_NEWER, type SiteBundle } from "./choose-adoption.ts";
+import { type DriveDeps, readDrive, storedManifest } from "./read-drive.ts";
 import type { AdoptAnswer, AdoptRequest } from "./request-files.ts";
 
-export interface AdoptDeps {
-  store: AgentStore;
-  isNamedByRecord(bundle: string): boolean;
-  /** Returns the term and the number of the current assignment set. */
-  assignmentNumber(): readonly [number, number] | null;
+/** What the site would do with an adoption. */
+export interface Outlook {
+  /** With `record`, the site record or the values differ, but no object does. */
+  change: "none" | "record" | "objects";
+  block: Pick<BlockedVersion, "reason" | "message"> | null;
+}
+
+export interface AdoptDeps extends DriveDeps {
   openSource(folder: string): Source;
-  pullOnce(source: Source): Promise<void>;
-  /**
-   * Copies the images that the source has. Returns the names of the nodes that will not get them.
-   */
-  copyImages(source: Source, images: readonly string[]): Promise<string[]>;
-  /** Returns who holds this site and why, or null if the site is not held. */
-  holdMessage(): string | null;
+  outlookOf(bundle: string, adoption: Adoption): Outlook;
+  /** Returns the bundles that will get the newest site record with a version that they wait for. */
+  pendingBundles(): readonly string[];
+  /** Copies the images that the source has. `nodes` will not get them. */
+  copyImages(source: Source, images: readonly string[]): Promise<{ nodes: string[]; missing: string[] }>;
+}
+
+/** A version with one of these blocks starts later, without another drive. */
+const TEMPORARY: ReadonlySet<BlockReason> = new Set(["held", "rushed", "marks-unread"]);
+
+interface Result {
+  bundle: string;
+  line: string;
+  isFailure?: true;
+  /** This is left out if nothing is to be stored. */
+  adoption?: Adoption;
+  /** The name and the version of the bundle, and the images that the adoption needs. */
+  title?: string;
+  images?: readonly string[];
 }
 
 /**
- * Pulls the versions in a folder, and adopts those that are newer than the committed versions. An
- * adoption lasts until the hub sends another assignment set. The answer lists all problems. Throws
- * `storage`.
+ * Adopts what a folder has for this site, or rolls a bundle back. An adoption lasts until the hub
+ * sends another assignment set. The answer lists all problems. Throws `storage`.
  */
-export async function adopt({ id, folder }: AdoptRequest, deps: AdoptDeps): Promise<AdoptAnswer> {
+export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<AdoptAnswer> {
+  const { id } = request;
   const { store } = deps;
-  const source = deps.openSource(folder);
-  let choices: AdoptionChoice[];
-  let nodesWithoutImages: string[];
+  if ("back" in request) {
+    const choices = new Map([[request.back, chooseRollback(siteBundle(request.back, deps))]]);
+    return keep(id, resultsOf(choices, id, deps), store);
+  }
+  const source = deps.openSource(request.folder);
+  let results: Result[];
   try {
-    forgetSource(store, source);
-    await deps.pullOnce(source);
-    const offered = await digestsIn(source, deps);
-    const versions = store
-      .versions()
-      .filter(({ bundle, digest }) => deps.isNamedByRecord(bundle) && offered.has(digest));
-    choices = chooseAdoptions(versions, store.bundleStates(), store.versionMarks());
-    nodesWithoutImages = await deps.copyImages(
-      source,
-      choices.flatMap(({ digest, take }) => (take ? imagesOf(store, digest) : [])),
+    const { offers, refusals, bringsRecord } = await readDrive(source, request.folder, deps);
+    const choices = new Map(
+      offers.map((offer) => [offer.bundle, chooseAdoption(offer, siteBundle(offer.bundle, deps))]),
     );
+    if (bringsRecord) addNewRecord(choices, id, deps);
+    results = await withImages(resultsOf(choices, id, deps), source, deps);
+    for (const { bundle, code, words } of refusals)
+      results.push({ bundle, line: `refused: ${bundle} ${code}: ${words}`, isFailure: true });
   } catch (error) {
     return { id, failed: true, lines: [formatError(error)] };
   } finally {
     await source.close();
   }
-  const against = deps.assignmentNumber();
+  return keep(id, results, store);
+}
+
+function keep(id: string, results: readonly Result[], store: AgentStore): AdoptAnswer {
   store.transaction("adopt.keep", () => {
-    for (const { bundle, digest, take } of choices) if (take) store.saveAdoption(bundle, { digest, id, against });
+    for (const { bundle, adoption } of results) if (adoption !== undefined) store.saveAdoption(bundle, adoption);
   });
-  const lines = choices.map(({ bundle, version, take }) =>
-    take ? `${bundle} ${version}: adopted` : `${bundle} ${version}: not newer than the version of this site`,
+  const lines = results.length === 0 ? ["the folder has no bundle for this site"] : results.map(({ line }) => line);
+  return { id, failed: results.some(({ isFailure }) => isFailure), lines };
+}
+
+function siteBundle(bundle: string, { store, trust }: AdoptDeps): SiteBundle {
+  return {
+    state: store.bundleState(bundle),
+    marks: store.versionMarks().get(bundle) ?? null,
+    lastAdoption: store.adoptions().get(bundle),
+    known: store.versions().filter((version) => version.bundle === bundle),
+    hasRecord: (number) => store.recordByNumber(number) !== null,
+    newestRecord: trust().record?.number ?? 0,
+  };
+}
+
+/** A new record, for example with a new password, also concerns bundles without a new version. */
+function addNewRecord(choices: Map<string, Choice>, id: string, deps: AdoptDeps): void {
+  const [pending, record] = [deps.pendingBundles(), deps.trust().record?.number ?? 0];
+  for (const { bundle, running } of deps.store.bundleStates()) {
+    const { digest, version } = running;
+    if ((choices.get(bundle)?.do ?? "nothing") !== "nothing" || pending.includes(bundle)) continue;
+    if (deps.outlookOf(bundle, { digest, record, id, against: null }).change === "objects")
+      choices.set(bundle, { do: "adopt", version, steps: [], adoption: { digest, record } });
+  }
+}
+
+function resultsOf(choices: ReadonlyMap<string, Choice>, id: string, deps: AdoptDeps): Result[] {
+  const { store } = deps;
+  const isOneOfSeveral = [...choices.values()].filter((choice) => choice.do === "adopt").length > 1;
+  return [...choices].map(([bundle, choice]): Result => {
+    const title = `${bundle} ${choice.version}`.trim();
+    const refusal = (why: string): Result => ({ bundle, line: `${title}: cannot start: ${why}`, isFailure: true });
+    if (choice.do !== "adopt")
+      return choice.do === "refuse" ? refusal(choice.why) : { bundle, line: `${title}: ${choice.why}` };
+    const adoption = { ...choice.adoption, id, against: deps.assignmentNumber() };
+    const { change, block } = deps.outlookOf(bundle, adoption);
+    // An assignment of what the site runs replaces an earlier adoption that has not started.
+    if (adoption.writtenAt !== undefined && change !== "objects")
+      return { bundle, line: `${title}: runs already`, adoption };
+    if (change === "none" || (change === "record" && !adoption.back)) return { bundle, line: `${title}: ${NOT_NEWER}` };
+    const images = [...(adoption.steps ?? []), adoption].flatMap(({ digest }) => imagesOf(store, digest));
+    if (block !== null) {
+      // The required bundle may be on this drive. If it is not, the next drive can bring it.
+      const isPatient = TEMPORARY.has(block.reason) || block.reason === "requires";
+      if (!isPatient) return refusal(describeBlocked(block));
+      const isStuck = block.reason === "requires" && !isOneOfSeveral;
+      const line = `${title}: waits: ${describeBlocked(block)}`;
+      return { bundle, line, adoption, title, images, ...(isStuck && { isFailure: true }) };
+    }
+    const isSameVersion = store.bundleState(bundle)?.running.digest === adoption.digest;
+    const record = isSameVersion ? ` with site record ${adoption.record}` : "";
+    const steps = choice.steps.length === 0 ? "" : `; the site installs ${choice.steps.join(", then ")} first`;
+    return { bundle, line: `${title}: adopted${record}${steps}`, adoption, title, images };
+  });
+}
+
+/** Copies the images before anything is adopted, because the drive may be removed afterwards. */
+async function withImages(results: readonly Result[], source: Source, deps: AdoptDeps): Promise<Result[]> {
+  const { store } = deps;
+  const { nodes, missing } = await deps.copyImages(
+    source,
+    results.flatMap(({ images = [] }) => images),
   );
-  for (const node of nodesWithoutImages) {
-    const fix = "add --images to `sudo skerry-agent install` at that node, and adopt again";
-    lines.push(`warning: node ${node} needs a registry, because it does not use the images in the folder; ${fix}`);
-  }
-  const held = deps.holdMessage();
-  if (held !== null && lines.length > 0) lines.push(`this site is held, new versions start after its release: ${held}`);
-  const refusals = refusalsOf(store, source);
-  lines.push(...refusals.map(({ bundle, code, words }) => `refused: ${bundle} ${code}: ${words}`));
-  if (lines.length === 0) lines.push("the folder has no bundle for this site");
-  return { id, failed: refusals.length > 0, lines };
-}
-
-/** The site has already verified this version, so its manifest is only parsed here. */
-function imagesOf(store: AgentStore, version: string): string[] {
-  const document = store.manifest(version);
-  if (document === null) return [];
-  const { images } = bundleManifest.parse(JSON.parse(Buffer.from(document.body).toString()));
-  return images.map(({ ref, digest }) => `${ref}@${digest}`);
-}
-
-/** Since the last request, another USB drive or a repaired copy may have appeared at this path. */
-function forgetSource(store: AgentStore, source: Source): void {
-  store.saveProcessedRefs(source.address, new Map());
-  for (const { bundle, id } of refusalsOf(store, source)) store.deleteRefusal(bundle, id);
-}
-
-function refusalsOf(store: AgentStore, { address }: Source): Refusal[] {
-  return store.refusals().filter(({ id }) => id.startsWith(`${address} `));
-}
-
-/**
- * Only versions in the folder may be adopted. The site's disk has other versions too, such as
- * versions that failed or that wait for their wave.
- */
-async function digestsIn(source: Source, { isNamedByRecord }: AdoptDeps): Promise<Set<string>> {
-  const digests = new Set<string>();
-  for (const [ref, head] of await source.heads()) {
-    if (!ref.startsWith("bundles/") || !isNamedByRecord(ref.slice("bundles/".length))) continue;
-    // In a mirror, the id of a version is its digest.
-    for (const { id } of await source.versions(head)) digests.add(id);
-  }
-  return digests;
-}
-
-interface AdoptionChoice {
-  bundle: string;
-  version: string;
-  digest: string;
-  /** This is false if the site runs this version, or has committed it or a newer version. */
-  take: boolean;
-}
-
-/** Chooses the newest version of each bundle. */
-export function chooseAdoptions(
-  versions: readonly StoredVersion[],
-  states: readonly BundleState[],
-  marks: ReadonlyMap<string, VersionMarks>,
-): AdoptionChoice[] {
-  const newest = new Map<string, StoredVersion>();
-  for (const version of versions) {
-    const before = newest.get(version.bundle);
-    const isNewer = before === undefined || compareVersionOrder(version.pair, before.pair) > 0;
-    if (isNewer) newest.set(version.bundle, version);
-  }
-  return [...newest.values()].map(({ bundle, version, digest, pair }) => {
-    const isRunning = states.some((state) => state.bundle === bundle && state.running.digest === digest);
-    const committed = marks.get(bundle)?.pair;
-    const isNewer = committed === undefined || compareVersionOrder(pair, committed) > 0;
-    return { bundle, version, digest, take: !isRunning && isNewer };
+  const inUse = new Set(
+    store.bundleStates().flatMap(({ committed }) => (committed ? imagesOf(store, committed.digest) : [])),
+  );
+  const explained = results.map((result) => {
+    const lacking = new Set(result.images?.filter((image) => missing.includes(image) && !inUse.has(image)));
+    const names = listFirst(
+      [...lacking].map((image) => image.replace(/@.*/, "")),
+      3,
+    );
+    const message = `waits for a registry, because the drive lacks ${names}`;
+    return lacking.size === 0 ? result : { ...result, line: `${result.title}: ${message}` };
   });
+  const fix = "add --images to `sudo skerry-agent install` at that node, and adopt again";
+  const warning = (node: string) =>
+    `warning: node ${node} needs a registry, because it does not use the images in the folder; ${fix}`;
+  return [...explained, ...nodes.map((node) => ({ bundle: "", line: warning(node) }))];
+}
+
+function imagesOf(store: AgentStore, version: string): string[] {
+  return storedManifest(store, version)?.images.map(({ ref, digest }) => `${ref}@${digest}`) ?? [];
 }

@@ -8,20 +8,26 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { textPattern } from "../../shared/documents/schema-types.ts";
 
-const request = z.strictObject({
-  id: textPattern("must be 8 digits from 0 to 9 and a to f", /^[0-9a-f]{8}$/),
-  folder: z.string(),
-});
+const requestId = textPattern("must be 8 digits from 0 to 9 and a to f", /^[0-9a-f]{8}$/);
+const request = z.union([
+  z.strictObject({ id: requestId, folder: z.string() }),
+  /** `back` names the bundle to roll back. */
+  z.strictObject({ id: requestId, back: z.string() }),
+]);
 const answer = z.strictObject({ id: z.string(), failed: z.boolean(), lines: z.array(z.string()) });
 
 export type AdoptRequest = z.infer<typeof request>;
 export type AdoptAnswer = z.infer<typeof answer>;
 
+export function adoptRequestDir(dataDir: string): string {
+  return join(dataDir, "adopt");
+}
+
 /** Returns the id that the answer will have. */
-export function writeRequest(requestDir: string, folder: string): string {
+export function writeRequest(requestDir: string, wanted: { folder: string } | { back: string }): string {
   const id = randomBytes(4).toString("hex");
   mkdirSync(requestDir, { recursive: true });
-  write(join(requestDir, "request.json"), { id, folder });
+  write(join(requestDir, "request.json"), { id, ...wanted });
   return id;
 }
 

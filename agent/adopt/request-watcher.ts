@@ -27,7 +27,7 @@ export function watchAdoptRequests(deps: RequestWatcherDeps): () => Promise<void
     const request = readRequest(requestDir);
     if (request === null) return;
     const answer = await adopt(request, deps);
-    log.info({ folder: request.folder, lines: answer.lines }, "adopted");
+    log.info({ ...request, lines: answer.lines }, "adopted");
     onChange();
     journal("adopt.answer", "before");
     writeAnswer(requestDir, answer);

@@ -9,40 +9,57 @@ import { MIRROR_ENTRIES } from "./unpack-mirror.ts";
 
 /** Any Pod of the Service will do, because both agents have the same volume during an upgrade. */
 const EXEC = ["--namespace", AGENT_NAMESPACE, "exec", "-i", "svc/skerry-agent", "--"];
-const IN_POD = ["skerry-agent", "adopt", "--stdin", "--config", "/etc/skerry/agent.yaml"];
+const CONFIG = ["--config", "/etc/skerry/agent.yaml"];
 /** kubectl prints this line if it reached the Pod and the command failed there. */
 const RAN = /^command terminated with exit code \d+\n/m;
+/** The exit code of a command that no agent has answered. */
+export const NO_ANSWER = 3;
+
+/** What a command has printed, and its exit code. */
+export interface Outcome {
+  code: number;
+  output: string;
+  errors: string;
+}
 
 /**
- * The agent's Pod cannot see the folders of this machine, so this function pipes the folder into
- * `adopt --stdin` in the Pod. Prints the answer, and returns the exit code.
+ * Runs `adopt` with these arguments in the agent's Pod. The Pod cannot see the folders of this
+ * machine, so `folder` is piped into `adopt --stdin`.
  */
-export async function sendToPod(folder: string, kubeconfig: string): Promise<number> {
-  const entries = MIRROR_ENTRIES.filter((entry) => existsSync(join(folder, entry)));
-  const tar = spawn("tar", ["-cf", "-", "-C", folder, ...entries], { stdio: ["ignore", "pipe", "pipe"] });
-  const kubectl = spawn("kubectl", ["--kubeconfig", kubeconfig, ...EXEC, ...IN_POD], {
-    stdio: ["pipe", "inherit", "pipe"],
-  });
-  const isRead = pipeline(tar.stdout, kubectl.stdin).then(
+export async function adoptInPod(kubeconfig: string, args: readonly string[], folder?: string): Promise<Outcome> {
+  const tar = folder === undefined ? null : pack(folder);
+  // If tar cannot start, this throws before anything runs in the Pod.
+  if (tar !== null && tar.pid === undefined) await outcomeOf(tar);
+  const kubectl = spawn("kubectl", ["--kubeconfig", kubeconfig, ...EXEC, "skerry-agent", "adopt", ...args, ...CONFIG]);
+  const isRead = pipeline(tar?.stdout ?? [], kubectl.stdin).then(
     () => true,
     () => false,
   );
-  const [packed, { code, errors }] = await Promise.all([outcomeOf(tar), outcomeOf(kubectl)]);
-  const report = (text: string): void => void process.stderr.write(text);
-  if (await isRead) report(packed.errors);
-  if (code !== 0 && !RAN.test(errors)) {
-    report(
-      `skerry-agent: cannot reach the Pod of the agent: ${errors.trim()}; see \`kubectl -n ${AGENT_NAMESPACE} get pods\`\n`,
-    );
-    return 3;
+  const [packed, { code, errors }, chunks] = await Promise.all([
+    tar && outcomeOf(tar),
+    outcomeOf(kubectl),
+    kubectl.stdout.toArray().catch(() => []),
+  ]);
+  const output = Buffer.concat(chunks).toString();
+  const ofTar = (await isRead) ? (packed?.errors ?? "") : "";
+  // A higher code means that the command was killed, for example with the Pod of an old agent.
+  if (code !== 0 && (!RAN.test(errors) || code > NO_ANSWER)) {
+    const problem = `cannot reach the Pod of the agent: ${errors.trim()}; see \`kubectl -n ${AGENT_NAMESPACE} get pods\``;
+    return { code: NO_ANSWER, output, errors: `${ofTar}skerry-agent: ${problem}\n` };
   }
-  if (errors.includes("unknown option '--stdin'")) {
-    throw new AppError("unsupported", "the agent in this cluster is older than 0.3.0, and cannot receive a folder", {
-      fix: "upgrade it with `skerry-agent install`",
+  const unknown = /unknown option '(--[a-z-]+)'/.exec(errors)?.[1];
+  if (unknown !== undefined) {
+    const [release, task] = unknown === "--stdin" ? ["0.3.0", "receive a folder"] : ["0.8.0", `use ${unknown}`];
+    throw new AppError("unsupported", `the agent in this cluster is older than ${release}, and cannot ${task}`, {
+      fix: "upgrade it with `skerry-agent install`, or with a new version of the bundle `agent`",
     });
   }
-  report(errors.replace(RAN, ""));
-  return code;
+  return { code, output, errors: ofTar + errors.replace(RAN, "") };
+}
+
+function pack(folder: string): ChildProcess {
+  const entries = MIRROR_ENTRIES.filter((entry) => existsSync(join(folder, entry)));
+  return spawn("tar", ["-cf", "-", "-C", folder, ...entries], { stdio: ["ignore", "pipe", "pipe"] });
 }
 
 async function outcomeOf(child: ChildProcess): Promise<{ code: number; errors: string }> {

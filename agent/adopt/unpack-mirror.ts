@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
+import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
 
 /** A site reads only these top-level entries of a mirror. A USB drive may have other files too. */
 export const MIRROR_ENTRIES: readonly string[] = [
@@ -11,6 +12,7 @@ export const MIRROR_ENTRIES: readonly string[] = [
   "bundles",
   "blobs",
   "images",
+  DRIVE_PATHS.assignments,
 ];
 
 /** No segment of a path may begin with a dot, so that no path can leave the folder. */

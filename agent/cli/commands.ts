@@ -1,17 +1,14 @@
 import type { Command } from "commander";
 import { inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
 import type { Log } from "../../shared/ports.ts";
-import { directorySource } from "../../shared/source/directory.ts";
-import { adoptCommand } from "../adopt/command.ts";
 import type { AgentConfig } from "../config.ts";
-import { holdFiles } from "../hold/hold-files.ts";
 import { readAcceptedConfig as readConfig } from "../join/read-config.ts";
+import { adoptCommand } from "./adopt.ts";
 import { copyCommand } from "./copy.ts";
 import { doctorCommand } from "./doctor.ts";
-import { holdCommand, releaseCommand } from "./hold.ts";
+import { approveCommand, holdCommand, releaseCommand } from "./hold.ts";
 import { installCommand } from "./install.ts";
 import { onceCommand, type TemporaryAgent } from "./once.ts";
-import { findKubeconfig } from "./open-cluster.ts";
 import { planCommands } from "./plan.ts";
 import { rbacCommand } from "./rbac.ts";
 import { statusCommand } from "./status.ts";
@@ -22,7 +19,6 @@ import { uninstallCommand } from "./uninstall.ts";
 export function commandsOf(
   start: (config: AgentConfig, log: Log) => Promise<TemporaryAgent>,
 ): ((program: Command) => Command)[] {
-  const holdFilesOf = (file: string) => holdFiles(readConfig(file));
   const dataDirOf = (file: string) => readConfig(file).dataDir;
   const commands: ((program: Command) => Command)[] = [
     installCommand,
@@ -31,16 +27,12 @@ export function commandsOf(
     (program) => onceCommand(program, readConfig, (config) => start(config, STDERR_LOG)),
     statusCommand,
     ...planCommands(readConfig),
-    (program) => holdCommand(program, holdFilesOf),
-    (program) => releaseCommand(program, holdFilesOf),
+    (program) => holdCommand(program, readConfig),
+    (program) => releaseCommand(program, readConfig),
+    (program) => approveCommand(program, readConfig),
     (program) => suspendCommand(program, dataDirOf),
     (program) => resumeCommand(program, dataDirOf),
-    (program) =>
-      adoptCommand(program, {
-        openSource: directorySource,
-        dataDirOf,
-        findKubeconfig,
-      }),
+    adoptCommand,
     (program) => rbacCommand(program, readConfig),
     copyCommand,
   ];

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { dump } from "js-yaml";
@@ -8,8 +8,10 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
 import { readHidden } from "../../shared/process/hidden-prompt.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
+import { directorySource } from "../../shared/source/directory.ts";
 import { VERSION } from "../../shared/version.ts";
 import { SECRET } from "../identity/backup-secret.ts";
 import { checkImage, DEFAULT_IMAGE } from "../install/agent-image.ts";
@@ -45,10 +47,12 @@ import { waitUntilUp } from "../install/wait-until-up.ts";
 import type { Kube } from "../kube/kube.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { rbacFor, rbacToFollow } from "../rights/rbac-rules.ts";
-import { withCluster } from "./open-cluster.ts";
+import { findKubeconfig, withCluster } from "./open-cluster.ts";
 import { parseDuration } from "./options.ts";
+import { writeVisit } from "./write-visit.ts";
 
 interface Options extends SourceOptions, NetworkOptions {
+  from?: string;
   image?: string;
   kubeconfig?: string;
   rights?: AgentRights;
@@ -83,6 +87,11 @@ export function installCommand(program: Command): Command {
     .command("install")
     .description("install the agent in the cluster of this machine, or upgrade it")
     .option("--join <file>", "join file of `skerry join create`")
+    .addOption(
+      new Option("--from <folder>", "read a USB drive of `skerry drive write` instead of asking the hub").conflicts(
+        "k3s",
+      ),
+    )
     .option("--hub <url>", "without a join file: address of the hub, such as https://hub.example.com")
     .option("--fleet <name>", "without a join file: name of the fleet")
     .option("--root <digest>", "without a join file: digest that `skerry root show` prints")
@@ -95,7 +104,8 @@ export function installCommand(program: Command): Command {
     .addOption(within.default(300_000, "5m"))
     .option("--print", "write the objects as YAML, and change nothing")
     .option("--k3s <file>", "write one file for /var/lib/rancher/k3s/server/manifests, and change nothing");
-  return withNetworkOptions(command).action(async (options: Options) => {
+  return withNetworkOptions(command).action(async (given: Options) => {
+    const options = withDrive(given);
     const settings = await readNetworkOptions(options, { path: resolve, readHidden });
     const network: KnownNetwork = { options: settings, env: process.env, stored: {}, signed: {} };
     if (options.k3s !== undefined) return writeK3sFile(options.k3s, imageOf(options), options, network);
@@ -107,7 +117,18 @@ export function installCommand(program: Command): Command {
       if (options.images !== undefined) for (const line of await remindOfNodes(kube)) say(line);
       if (process.exitCode === 0 && process.env[JOB_VARIABLE] !== undefined) await removeInstaller(kube);
     });
+    if (process.exitCode !== 0 || options.from === undefined) return;
+    const kubeconfig = options.kubeconfig ?? findKubeconfig();
+    process.exitCode = await writeVisit({ kubeconfig }, { drive: options.from });
   });
+}
+
+/** A drive for a new machine also has the join file. */
+function withDrive(options: Options): Options {
+  if (options.from === undefined) return options;
+  const joinFile = resolve(options.from, DRIVE_PATHS.joinFile);
+  const usesIt = options.hub === undefined && existsSync(joinFile);
+  return { ...(usesIt && { join: joinFile }), ...options, drive: directorySource(resolve(options.from)) };
 }
 
 function imageOf({ image }: Options): string {
@@ -141,7 +162,7 @@ async function install(kube: Kube, options: Options, network: KnownNetwork): Pro
   const stored = present.network.variables;
   const source = await openInstallSource({ ...known, ...options }, { ...network, stored, signed });
   if (source.distrust !== null) warn(formatError(source.distrust));
-  const bundles = present.site === null ? source.bundles : await bundlesOfSite(kube, source);
+  const bundles = present.site === null ? source.bundles : await bundlesOfSite(kube, source, options);
   const chosen = options.rights ?? present.chosenRights;
   const plan = planInstall(present, wantedBy({ ...source, bundles }, image, chosen));
   if (follows(source, chosen)) say(FOLLOWS);
@@ -166,7 +187,7 @@ async function install(kube: Kube, options: Options, network: KnownNetwork): Pro
   }
   if (await comesUp(kube, options)) {
     for (const line of await enableFailover()) say(line);
-    say(nextSteps(present.site, source));
+    say(options.from === undefined ? nextSteps(present.site, source) : "The agent is up.");
     return 0;
   }
   if (plan.fallback !== null) {
@@ -206,10 +227,14 @@ async function comesUp(kube: Kube, { within }: Options): Promise<boolean> {
 }
 
 /** A repair must continue even if the site record cannot be read. */
-async function bundlesOfSite(kube: Kube, { root, bundles, connector }: InstallSource): Promise<readonly string[]> {
+async function bundlesOfSite(
+  kube: Kube,
+  { root, bundles, connector }: InstallSource,
+  { drive }: Options,
+): Promise<readonly string[]> {
   if (bundles.includes("*")) return bundles;
   try {
-    return [...bundles, ...(await siteBundles(kube, root, connector))];
+    return [...bundles, ...(await siteBundles(kube, root, connector, drive))];
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     warn(

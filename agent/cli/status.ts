@@ -100,7 +100,11 @@ function statusOnDisk(config: AgentConfig | JoiningConfig, now: number): Status 
     const at = store.lastAckAt();
     const url = config.hub?.url ?? "address unknown";
     const hub = at === null ? null : { url, connected: false, heardAt: formatTimestamp(at) };
-    return { ...buildStatus(config, store, null, now), hub, held: holdStatus(held, maxHoldMs({})) };
+    return {
+      ...buildStatus(config, store, null, now),
+      hub,
+      held: holdStatus(held, config.owner === undefined ? maxHoldMs({}) : Number.POSITIVE_INFINITY),
+    };
   } finally {
     store.close();
   }

@@ -5,14 +5,15 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
 import { CRASH_FILE } from "../crashes/crash-file.ts";
+import { APPROVALS_FILE } from "../hold/approvals.ts";
 import { holdFiles, movedHoldRequest } from "../hold/hold-files.ts";
 import { blobsOf, type ImageStore, imageStoreIn, nameOf } from "../images/image-store.ts";
 import { HISTORY_FILE } from "../network/history-file.ts";
 import type { Snapshots } from "../store/store.ts";
 import type { SiteState } from "./state-secret.ts";
 
-/** These files contain the restarts, suspensions, holds and network settings that people chose. */
-const FILES = ["repairs.json", "hold.json", "hold-moved.json", HISTORY_FILE];
+/** These files have the restarts, suspensions, holds, approvals and network settings of people. */
+const FILES = ["repairs.json", "hold.json", "hold-moved.json", APPROVALS_FILE, HISTORY_FILE];
 /** People write the file `hold`, and only its first line counts. */
 const MAX_HOLD_LENGTH = 500;
 

@@ -25,8 +25,8 @@ const LEASE_WAIT_MS = 5_000;
 export interface HeldStatus {
   words: string;
   heldForSeconds: number;
-  /** The time until the hold ends by itself. */
-  leftSeconds: number;
+  /** The time until the hold ends by itself. It is null only at a site with `owner`. */
+  leftSeconds: number | null;
 }
 
 interface HoldTrackerOptions {
@@ -161,7 +161,11 @@ export function holdStatus(hold: MaintenanceHold | null, maxMs: number): HeldSta
   const leftMs = remainingMs(hold, maxMs);
   if (hold === null || leftMs === 0) return null;
   const seconds = (ms: number) => Math.round(ms / 1000);
-  return { words: holdMessage(hold), heldForSeconds: seconds(hold.spentMs), leftSeconds: seconds(leftMs) };
+  return {
+    words: holdMessage(hold),
+    heldForSeconds: seconds(hold.spentMs),
+    leftSeconds: Number.isFinite(leftMs) ? seconds(leftMs) : null,
+  };
 }
 
 /**

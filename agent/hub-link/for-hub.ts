@@ -22,7 +22,7 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = report;
-  if (!isAtLeast(hub ?? "", "0.8.0")) known = itemsBefore080(withoutDiskWaits(known));
+  if (!isAtLeast(hub ?? "", "0.8.0")) known = withoutOwner(itemsBefore080(withoutDiskWaits(known)));
   if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutNetworkCauses(withoutItemField(known, "crashes")));
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutItemField(known, "awaitedNode"));
@@ -44,6 +44,12 @@ function itemsBefore080(report: UnnumberedReport): UnnumberedReport {
     return known;
   });
   return equalJson(items, report.items) ? report : { ...report, items };
+}
+
+/** Hubs before 0.8.0 assign versions as usual, and see only that the site holds them back. */
+function withoutOwner(report: UnnumberedReport): UnnumberedReport {
+  const { owner, ...known } = report;
+  return owner === undefined ? report : known;
 }
 
 /** Hubs before 0.7.0 learn of the first kept object of each bundle from `waitingOn`. */

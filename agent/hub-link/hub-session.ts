@@ -4,6 +4,7 @@ import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError, isRefusal } from "../../shared/errors.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
+import { VISIT_MAX_EVENT_BATCHES, type Visit } from "../../shared/messages/drive.ts";
 import type { NewEvent } from "../../shared/messages/event.ts";
 import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Ack, Ask, TopicKind } from "../../shared/messages/protocol.ts";
@@ -25,6 +26,7 @@ import { openAck, openAsk, openIdentify, openTrust, type Sender, signFrame } fro
 import { isReportDue, type UnnumberedReport } from "./report.ts";
 
 const EVENTS_PER_MESSAGE = 100;
+const FIRST_HUB_WITH_DRIVES = "0.8.0";
 const RETRY_MS = 5_000;
 /**
  * Reports and events never reach this number. An ack with a higher number is refused, because it
@@ -185,6 +187,34 @@ export class HubSession {
     if (this.sending === null) this.sending = this.trySendDue(report, everyMs);
     else this.hasNewerReport = true;
     return this.sending;
+  }
+
+  /**
+   * Signs a report and the unconfirmed events for a USB drive. The events stay in the outbox until
+   * the hub confirms them. Throws `storage`.
+   */
+  signVisit(report: UnnumberedReport): Visit {
+    const { store, sender, boot, agent } = this.deps;
+    const sign = (message: Parameters<typeof signFrame>[1]) =>
+      Buffer.from(signFrame(sender, message)).toString("base64");
+    const facts = this.deps.facts?.() ?? null;
+    const known = reportForHub({ ...report, ...(facts && { facts }) }, FIRST_HUB_WITH_DRIVES);
+    const events = store
+      .nextEventBatch(VISIT_MAX_EVENT_BATCHES * EVENTS_PER_MESSAGE)
+      .map((event) => eventForHub(event, FIRST_HUB_WITH_DRIVES));
+    const batches = Map.groupBy(events, (_, index) => Math.floor(index / EVENTS_PER_MESSAGE));
+    const { root, record } = report;
+    const visit: Visit = {
+      kind: "Report/v1",
+      site: sender.site,
+      hello: sign({ kind: "up/hello", body: buildHello(store, { boot, agent, set: null, root, record }) }),
+      report: sign({ kind: "up/report", body: { ...known, number: store.nextReportNumber() } }),
+      events: [...batches.values()].map((batch) => sign({ kind: "up/event", body: { boot, events: batch } })),
+    };
+    // If the site is connected, its newest report must not be the one on the drive.
+    this.forgetReport();
+    this.deps.onChange();
+    return visit;
   }
 
   /** The next report tells the hub of the change. */

@@ -48,6 +48,7 @@ export interface ReportInput {
   /** This is null if updates are not on hold. */
   holdReason: string | null;
   suspended?: readonly ReportedSuspension[];
+  owner?: Report["owner"];
   bundles: readonly BundleReportInput[];
   refused: readonly { bundle: string; digest: string; code: ErrorCode }[];
   prepared: readonly PreparedRevision[];
@@ -121,6 +122,7 @@ export function buildReport(input: ReportInput): UnnumberedReport {
     synced,
     ...(holdReason === null ? {} : { held: holdReason }),
     ...(suspended.length === 0 ? {} : { suspended: suspended.slice(0, MAX_SUSPENSIONS) }),
+    ...(input.owner && { owner: input.owner }),
     items: input.bundles.map((bundle) => itemOf(bundle, failedBefore.get(bundle.bundleState.bundle))),
     ...(refused.length === 0
       ? {}

@@ -76,24 +76,25 @@ export class SiteMirror {
 
   /**
    * Copies the wanted images that a folder has, for the nodes that are set up. Returns the names of
-   * the other nodes, which will not get the images.
+   * the other nodes, which will not get the images, and the images that the folder lacks.
    */
-  async copyFrom(folder: Source, wanted: readonly string[]): Promise<string[]> {
+  async copyFrom(folder: Source, wanted: readonly string[]): Promise<{ nodes: string[]; missing: string[] }> {
     const { imageFile } = folder;
     const images: string[] = [];
     for (const image of wanted) {
       const digest = pinnedDigest(image);
       if (imageFile !== undefined && digest !== null && (await hasImage(imageFile, digest))) images.push(image);
     }
+    const missing = wanted.filter((image) => !images.includes(image));
     // A folder without images needs no API server, and no permission to list the nodes.
-    if (images.length === 0) return [];
+    if (images.length === 0) return { nodes: [], missing };
     const { objects } = await this.deps.kube.list({ apiVersion: "v1", kind: "Node" }, {});
     const nodes = objects.map(clusterNode);
     await this.downloader.copyFrom(
       folder,
       nodes.flatMap(({ platform, asksAgent }) => (asksAgent ? images.map((image) => ({ image, platform })) : [])),
     );
-    return nodes.flatMap(({ name, asksAgent }) => (asksAgent ? [] : name));
+    return { nodes: nodes.flatMap(({ name, asksAgent }) => (asksAgent ? [] : name)), missing };
   }
 
   stop(): void {

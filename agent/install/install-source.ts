@@ -10,7 +10,9 @@ import { explainFailure } from "../../shared/http/explain-failure.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
 import type { ProxyEnv } from "../../shared/http/proxy.ts";
 import { fromRelay } from "../../shared/messages/relayed-documents.ts";
+import type { SignedDocument } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
+import type { Source } from "../../shared/source/source.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
@@ -34,6 +36,8 @@ export interface SourceOptions {
   fleet?: string;
   root?: string;
   site?: string;
+  /** With a USB drive, the installer does not ask the hub. */
+  drive?: Source | undefined;
 }
 
 export interface InstallSource {
@@ -85,7 +89,7 @@ export async function openInstallSource(options: SourceOptions, network: KnownNe
     batch,
     site: site ?? null,
     files: { config: { "agent.yaml": yaml({ join: "join.yaml", ...IN_POD }) }, joinFile: text },
-    ...(await reachHub(hub.url, root.digest, variables, network)),
+    ...(await findRoot(hub.url, root.digest, variables, { ...network, drive: options.drive })),
     bundles,
   };
 }
@@ -101,6 +105,18 @@ export function splitJoinFile(
   const text = readTextFile(path, "the join file cannot be read", "copy the file of `skerry join create` here");
   const { network, ...file } = readYaml(text, path, joinFileSchema);
   return { file, text: network === undefined ? text : yaml(file), variables: givenVariables(options, env, network) };
+}
+
+async function findRoot(
+  hub: string,
+  digest: string,
+  variables: NetworkVariables,
+  { drive, ...known }: KnownNetwork & Pick<SourceOptions, "drive">,
+): Promise<Reached> {
+  if (drive === undefined) return await reachHub(hub, digest, variables, known);
+  const roots = await drive.roots((await drive.heads()).get("trust") ?? "trust@0", 0);
+  const connector = new SiteConnector(overridden(known.stored, variables));
+  return { root: newestRoot(roots, digest), variables, connector, distrust: null };
 }
 
 /**
@@ -166,7 +182,7 @@ async function checkTrust(hub: string, { document }: TrustedRoot, connector: Con
 }
 
 async function withoutJoinFile(
-  { hub, fleet, root, site }: SourceOptions,
+  { hub, fleet, root, site, drive }: SourceOptions,
   network: KnownNetwork,
 ): Promise<InstallSource> {
   if (hub === undefined || fleet === undefined || root === undefined || site === undefined) {
@@ -182,7 +198,7 @@ async function withoutJoinFile(
   if (!URL.canParse(hub) || !/^https?:$/.test(new URL(hub).protocol))
     throw new AppError("usage", `--hub ${hub} is no address such as https://hub.example.com`);
   const url = new URL(hub).origin;
-  const reached = await reachHub(url, digest, givenVariables(network.options, network.env), network);
+  const reached = await findRoot(url, digest, givenVariables(network.options, network.env), { ...network, drive });
   const { document } = reached.root;
   if (document.fleet !== fleet) throw new AppError("fleet", `this root is of fleet ${document.fleet}, not ${fleet}`);
   const ca = document.hubs.find((each) => webAddressOf(each) === url)?.ca ?? "";
@@ -218,11 +234,15 @@ async function fetchRoot(hub: string, digest: string, connector: Connector): Pro
   const client = new HttpClient({ url: hub, pins: null, connector, idleTimeoutMs: SILENCE_MS });
   try {
     const { roots } = await requestRoots(client, hub);
-    const { newRoots, refused } = extendRootChain(new Map(), roots.map(fromRelay), digest);
-    const newest = newRoots.at(-1)?.root;
-    if (refused !== null || newest === undefined) throw refused ?? new AppError("root-chain", "the hub has no root");
-    return newest;
+    return newestRoot(roots.map(fromRelay), digest);
   } finally {
     client.close();
   }
+}
+
+function newestRoot(roots: readonly SignedDocument[], digest: string): TrustedRoot {
+  const { newRoots, refused } = extendRootChain(new Map(), roots, digest);
+  const newest = newRoots.at(-1)?.root;
+  if (refused !== null || newest === undefined) throw refused ?? new AppError("root-chain", "there is no root");
+  return newest;
 }

@@ -2,15 +2,18 @@ import { joinRequestFor, joinToken } from "../../shared/crypto/join-secret.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { formatError } from "../../shared/errors.ts";
+import { AppError, formatError } from "../../shared/errors.ts";
 import type { Connector } from "../../shared/http/connect.ts";
 import { type ExplainedFailure, explainFailure } from "../../shared/http/explain-failure.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
+import type { Visit } from "../../shared/messages/drive.ts";
 import type { JoinStatement } from "../../shared/messages/join.ts";
-import { fromRelay } from "../../shared/messages/relayed-documents.ts";
+import { fromRelay, type TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
+import type { Source } from "../../shared/source/source.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { VERSION } from "../../shared/version.ts";
+import { adoptRequestDir, readRequest, writeAnswer } from "../adopt/request-files.ts";
 import type { AgentConfig } from "../config.ts";
 import { nextDelay } from "../hub-link/backoff.ts";
 import { ownerOf, parseSecret, SECRET } from "../identity/backup-secret.ts";
@@ -24,6 +27,7 @@ import { askToJoin } from "./ask-hub.ts";
 import { type JoinAccess, joinAccess } from "./join-access.ts";
 import type { Machine } from "./machine.ts";
 import { openKeys, openMachineKeys } from "./machine-keys.ts";
+import { readAcceptance } from "./read-acceptance.ts";
 import { acceptedConfig, type JoiningConfig } from "./read-config.ts";
 
 /**
@@ -44,6 +48,8 @@ export interface JoiningDeps {
   connector: Connector;
   machine(): Machine;
   openStore(): AgentStore;
+  /** Opens a folder that is laid out as a mirror. */
+  openSource(folder: string): Source;
 }
 
 /** Asks a hub to make this machine a site, until the operator has accepted it. */
@@ -54,6 +60,8 @@ export class Joining {
   private state: ExplainedFailure | { message: string; fix: null } = { message: "starting", fix: null };
   /** This is true once the machine has asked the hub, or knows why it cannot ask. */
   hasTried = false;
+  /** A person can take this request to the hub. It is null until the machine has its keys. */
+  request: Visit | null = null;
   private words: string | null = null;
   private isStopped = false;
   private endWait = () => {};
@@ -93,7 +101,8 @@ export class Joining {
     const backoff = { ...limits, firstSpreadMs: durationMs(config.reconnect.within) };
     await this.wait(nextDelay(0, deps.random(), backoff));
     for (let failures = 0; !this.isStopped; ) {
-      const accepted = await this.ask(before?.backup ?? null);
+      const backup = before?.backup ?? null;
+      const accepted = (await this.adopt(backup)) ?? (await this.ask(backup)) ?? (await this.adopt(backup));
       if (accepted !== null) return accepted;
       failures = this.state.fix === null ? 0 : failures + 1;
       const maxMs = Math.min(WAITING_MAX_MS, limits.maxMs);
@@ -103,31 +112,56 @@ export class Joining {
   }
 
   /**
+   * Looks for the machine's record in the folder of a waiting `adopt` request. If the record is
+   * there, the request stays, and the agent of the new site adopts the versions.
+   */
+  private async adopt(backup: BackupReading | null): Promise<AgentConfig | null> {
+    const requestDir = adoptRequestDir(this.config.dataDir);
+    const request = readRequest(requestDir);
+    if (request === null) return null;
+    try {
+      if (!("folder" in request)) throw new AppError("config", "this machine is not a site yet");
+      const { statement } = await this.statement(backup);
+      const source = this.deps.openSource(request.folder);
+      return this.accept(await readAcceptance(source, request.folder, statement.reportKey), statement);
+    } catch (error) {
+      writeAnswer(requestDir, { id: request.id, failed: true, lines: [formatError(error)] });
+      return null;
+    }
+  }
+
+  private accept(trust: TrustMessage, statement: JoinStatement): AgentConfig {
+    const rootDigest = this.config.root.digest;
+    const verified = verifyAcceptance(trust, { ...statement, rootDigest, site: this.access.site });
+    const store = this.deps.openStore();
+    try {
+      storeAcceptance(store, verified);
+    } finally {
+      store.close();
+    }
+    return this.finish(verified.record.id, rootDigest);
+  }
+
+  /**
    * Returns null while the operator has not accepted the machine, or if the hub cannot be asked.
    */
   private async ask(backup: BackupReading | null): Promise<AgentConfig | null> {
-    const { config, deps, access } = this;
+    const { deps, access } = this;
     const { pins, secret } = access;
     const { host } = new URL(access.url);
     let client: HttpClient | undefined;
     try {
       const { statement, key } = await this.statement(backup);
       const request = joinRequestFor(statement, key, secret);
+      const token = secret && joinToken(secret);
+      this.request = { kind: "JoinRequest/v1", request, ...(token !== undefined && { token }) };
       client = new HttpClient({ url: access.url, pins, connector: deps.connector, idleTimeoutMs: SILENCE_MS });
-      const answer = await askToJoin(client, access.url, request, secret && joinToken(secret));
+      const answer = await askToJoin(client, access.url, request, token);
       if (answer.state === "waiting") {
         this.report({ message: "the hub knows this machine; an operator must accept it", fix: null });
         return null;
       }
-      const expected = { ...statement, rootDigest: config.root.digest, site: access.site };
-      const verified = verifyAcceptance(answer.trust, expected);
-      const store = deps.openStore();
-      try {
-        storeAcceptance(store, verified);
-      } finally {
-        store.close();
-      }
-      return this.finish(verified.record.id, config.root.digest);
+      return this.accept(answer.trust, statement);
     } catch (error) {
       this.report(explainFailure(error, host, formatTimestamp(deps.clock.now())));
       return null;

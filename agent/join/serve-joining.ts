@@ -1,6 +1,7 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { VERSION } from "../../shared/version.ts";
+import { adoptRequestDir, onRequestChange, readRequest } from "../adopt/request-files.ts";
 import { holdFiles, releaseHold, writeHoldRequest } from "../hold/hold-files.ts";
 import { socketPath } from "../status/client.ts";
 import { newCounters } from "../status/counters.ts";
@@ -19,7 +20,9 @@ export function serveJoining(config: JoiningConfig, joining: Joining, deps: { cl
   const files = holdFiles(config);
   const since = formatTimestamp(deps.clock.now());
   const status = (): Status => joiningStatus(config, joining, since, deps.clock.now());
-  return serveStatus(
+  const requestDir = adoptRequestDir(dataDir);
+  const stopWatching = onRequestChange(requestDir, () => readRequest(requestDir) && joining.askNow());
+  const stopServing = serveStatus(
     {
       ...deps,
       status,
@@ -29,9 +32,17 @@ export function serveJoining(config: JoiningConfig, joining: Joining, deps: { cl
       hold: (request) => writeHoldRequest(files, { by: "page", ...request }),
       release: () => releaseHold(files),
       pull: joining.askNow,
+      visit: () =>
+        joining.request === null
+          ? { waitsFor: "the keys of the machine", atMostMs: 60_000 }
+          : { visit: joining.request, status: status() },
     },
     { listen: page === "none" ? null : page.listen, socket: socketPath(dataDir) },
   );
+  return () => {
+    stopWatching();
+    stopServing();
+  };
 }
 
 function joiningStatus({ fleet, wanted }: JoiningConfig, joining: Joining, since: string, now: number): Status {

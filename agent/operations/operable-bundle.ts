@@ -13,6 +13,8 @@ export interface OperableBundle {
   /** The actions that are signed for this site, or null if the version is not committed. */
   actions: readonly SiteAction[] | null;
   isMoving: boolean;
+  /** Says why the owner of the site lets no restart and no action run now. */
+  ownerRefusal?: string | null | undefined;
 }
 
 export interface SiteAction {

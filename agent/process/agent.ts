@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
-import { durationMs, formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { descriptionOf } from "../../shared/documents/site-details.ts";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import { isActionRequest } from "../../shared/messages/site-operation.ts";
 import { ClockSync } from "../../shared/process/clock-sync.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { ActionRunner } from "../actions/action-runner.ts";
-import { adoptRequestDir } from "../adopt/command.ts";
+import { adoptRequestDir } from "../adopt/request-files.ts";
 import { watchAdoptRequests } from "../adopt/request-watcher.ts";
 import type { AgentConfig } from "../config.ts";
 import { CrashCounter } from "../crashes/crash-counter.ts";
@@ -39,10 +40,13 @@ import { socketPath } from "../status/client.ts";
 import { metricsText } from "../status/metrics.ts";
 import { serveStatus } from "../status/server.ts";
 import type { Status } from "../status/status.ts";
+import { whyNoOperation } from "../target/owner-rules.ts";
+import { answerVisit } from "./answer-visit.ts";
 import { FactsWatcher } from "./facts-watcher.ts";
 import { HubAccess } from "./hub-access.ts";
 import { SignedNetwork } from "./signed-network.ts";
 import type { Site } from "./site.ts";
+import { SiteOwner } from "./site-owner.ts";
 import { readTrustedTime, recordClockChange, startedMessage } from "./site-time.ts";
 import { answerTrial } from "./trial-host.ts";
 
@@ -64,6 +68,7 @@ export class Agent {
   private readonly crashFinder: CrashFinder;
   private readonly crashCounter: CrashCounter;
   private readonly hold: ReturnType<typeof openHoldTracker>;
+  private readonly owner: SiteOwner | undefined;
   private readonly operationTracker: OperationTracker;
   private readonly stopWatchingRequests: () => void;
   private actions: Promise<ActionRunner> | undefined;
@@ -133,6 +138,16 @@ export class Agent {
       maxHoldMs: () => this.loop.longestHoldMs(),
       onChange: this.wake,
     });
+    this.owner =
+      config.owner &&
+      new SiteOwner(config.owner, {
+        ...site,
+        dataDir: config.dataDir,
+        time: () => this.time(),
+        holdMessage: () => this.hold.tracker.message(),
+        waitingUpdates: () => this.loop.waitingUpdates(),
+        onChange: this.wake,
+      });
     this.operationTracker = new OperationTracker({
       ...site,
       files: operationFiles(config.dataDir, log),
@@ -233,6 +248,8 @@ export class Agent {
       sourcedAt: formatOptional(lastSuccessAt),
       latest: loop.latestReport(),
       assigned: loop.desiredVersions(),
+      name: descriptionOf(trust.record?.values ?? {}).displayName,
+      waiting: loop.waitingUpdates().flatMap(({ shown }) => shown ?? []),
       crashesOf: (bundle: string) => this.crashCounter.reported(bundle),
     };
     return buildStatus(config, store, running, clock.now());
@@ -312,7 +329,12 @@ export class Agent {
   }
 
   private operationDeps() {
-    return { ...this.site, tracker: this.operationTracker, sources: () => this.loop.operableBundles() };
+    const { owner, operationTracker: tracker } = this;
+    const sources = () => {
+      const ownerRefusal = owner && whyNoOperation(owner.state());
+      return this.loop.operableBundles().map((bundle) => ({ ...bundle, ownerRefusal }));
+    };
+    return { ...this.site, tracker, sources };
   }
 
   /** Most agents never run an action, so this code is loaded at its first use. */
@@ -348,6 +370,7 @@ export class Agent {
       hubSession,
       backupSync,
       holdTracker: hold.tracker,
+      ownerState: this.owner?.state,
       operationTracker: this.operationTracker,
       crashCounter: this.crashCounter,
       crashFinder: this.crashFinder,
@@ -379,14 +402,22 @@ export class Agent {
     return watchAdoptRequests({
       ...this.site,
       requestDir: adoptRequestDir(this.config.dataDir),
-      isNamedByRecord: (bundle) => matchesAnyPattern(this.trust.record?.bundles ?? [], bundle),
+      site: this.config.site,
+      trust: () => this.trust,
       assignmentNumber: () => {
         const set = this.assignments();
         return set === null ? null : [set.term, set.number];
       },
-      pullOnce: (source) => this.puller.pullOnce(source),
-      copyImages: async (source, images) => (await this.images?.mirror.copyFrom(source, images)) ?? [],
-      holdMessage: () => this.hold.tracker.message() ?? this.operationTracker.message(),
+      pullOnce: (source, needed) => this.puller.pullOnce(source, needed),
+      outlookOf: (bundle, adoption) => this.loop.outlookOf(bundle, adoption),
+      pendingBundles: () =>
+        this.status().bundles.flatMap(({ bundle, blocked }) =>
+          this.config.adopt === "always" || blocked?.reason === "held" || blocked?.reason === "downloading"
+            ? bundle
+            : [],
+        ),
+      copyImages: async (source, images) =>
+        (await this.images?.mirror.copyFrom(source, images)) ?? { nodes: [], missing: [] },
       onChange: this.wake,
     });
   }
@@ -417,6 +448,15 @@ export class Agent {
           this.wake();
         },
         pull: () => this.puller.pullNow(),
+        visit: (request) =>
+          answerVisit(request, {
+            ...this.site,
+            loop: this.loop,
+            hubSession: this.hubSession,
+            status: () => this.status(),
+          }),
+        approve: (request) =>
+          this.owner?.approve(request) ?? { refused: "this site has no `owner` in its configuration" },
         trial: (request) => answerTrial(request, { ...this.site, hub, puller }),
       },
       { listen: page === "none" ? null : page.listen, socket: socketPath(dataDir) },

@@ -1,11 +1,13 @@
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
 import { isRefusal } from "../../shared/errors.ts";
 import type { Assignment } from "../../shared/messages/assignment.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { earliestStart, isInScope } from "../../shared/verify/bundle.ts";
 import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../shared/verify/requirements.ts";
 import { VERSION } from "../../shared/version.ts";
+import { remainingSteps } from "../adopt/active-adoption.ts";
 import type { EventDraft } from "../hub-link/events.ts";
 import {
   type BundleOwnership,
@@ -20,6 +22,7 @@ import { deleteOldVersions } from "../store/delete-old-versions.ts";
 import type { Adoption, AgentStore, BundleState, MaintenanceHold } from "../store/store.ts";
 import { isSameRevision } from "../target/bundle-state.ts";
 import { type DesiredState, fromAdoption, fromAssignment, type VersionOnDisk } from "../target/desired-state.ts";
+import { isFirstInstallation, type OwnerBlock, type OwnerState, ownerBlock } from "../target/owner-rules.ts";
 import type { TrustedTime } from "../target/trusted-time.ts";
 import { type AgentNeed, whyNoHandover, whyNotDuringHandover } from "./agent-needs.ts";
 import { newAgentOf } from "./evaluate.ts";
@@ -40,6 +43,8 @@ export interface DecisionContext {
   time: TrustedTime;
   boot: string;
   maintenanceHold: MaintenanceHold | "unknown" | null;
+  /** This is set if the owner of the site decides when a version starts. */
+  owner?: OwnerState | undefined;
   /** Why the bundle is suspended, if it is. */
   suspension?: string | null;
   versionMarksKnown: boolean;
@@ -98,14 +103,16 @@ export class BundleResolver {
     return adopt ? this.resolveNewest(context) : null;
   }
 
-  /** An adoption changes only the version, and keeps the values of the running revision. */
-  private resolveAdoption({ digest, id }: Adoption, context: DecisionContext): DesiredState | null {
-    const record = context.trust.record?.number;
+  private resolveAdoption(adoption: Adoption, context: DecisionContext): DesiredState | null {
+    const state = this.store.bundleState(this.bundle);
+    const [next = adoption] = remainingSteps(adoption, state);
+    const { digest, id, back, given = state?.running.given ?? {} } = next;
+    // A site without a hub always uses its newest record.
+    const record = (context.adopt ? undefined : next.record) ?? context.trust.record?.number;
     if (record === undefined) return null;
-    const running = this.store.bundleState(this.bundle)?.running;
-    const { values, given } = running ?? { values: "", given: {} };
+    const values = hashValues(given);
     const onDisk = this.describeOnDisk({ digest, record, values, given }, context);
-    return onDisk === null ? null : fromAdoption(onDisk, { record, values, given, requestId: id });
+    return onDisk === null ? null : fromAdoption(onDisk, { record, values, given, back, requestId: id });
   }
 
   private resolveAssignment(
@@ -131,6 +138,14 @@ export class BundleResolver {
       if (onDisk?.inScope === true) return fromAdoption(onDisk, { record, values: "", given: {}, requestId: null });
     }
     return null;
+  }
+
+  /** Identifies the objects of a revision. Returns null if the revision cannot be rendered. */
+  objectsHash(revision: RevisionKey, trust: Trust): string | null {
+    const content = this.content(revision, trust);
+    if (content === null || "renderError" in content) return null;
+    const { objects, actionJobs } = content.rendered;
+    return sha256Hex(JSON.stringify([revision.digest, objects.map(({ hash }) => hash), actionJobs]));
   }
 
   /** Returns true if the committed version removes the bundle. */
@@ -194,11 +209,32 @@ export class BundleResolver {
       from: manifest.from ?? null,
       inScope: isInScope(manifest, trust.record),
       earliestStart: earliestStart(manifest, trust.record, time.now),
-      maxHoldMs: maxHoldMs(manifest),
+      // The owner's rules have their own check of holds, which have no time limit there.
+      maxHoldMs: context.owner === undefined ? maxHoldMs(manifest) : 0,
+      ownerBlock: this.ownerBlock(revision, manifest, context),
       requirementMessage: requirementMessage(manifest, committedByOthers) ?? this.agentConflict(content, context),
       ownershipConflict: "rendered" in content ? findOwnershipConflict(content.rendered, ownership) : null,
       renderError: "renderError" in content ? content.renderError : null,
     };
+  }
+
+  private ownerBlock(
+    revision: RevisionKey,
+    { version, epoch, seq, createdAt }: BundleContent["manifest"],
+    { owner, trust }: DecisionContext,
+  ): OwnerBlock | null {
+    const { bundle, store } = this;
+    if (owner === undefined || trust.record === null) return null;
+    const objects = this.objectsHash(revision, trust) ?? "";
+    const pair: VersionOrder = [epoch, seq];
+    const site = {
+      states: store.bundleStates(),
+      highest: store.versionMarks().get(bundle)?.pair,
+      record: trust.record,
+    };
+    const isFirst = isFirstInstallation({ bundle, pair, createdAt }, site);
+    const candidate = { bundle, version, pair, objects, isFirstInstallation: isFirst };
+    return ownerBlock(candidate, store.bundleState(bundle), owner, (other) => this.objectsHash(other, trust));
   }
 
   /** Returns why this version could leave the site with an agent that cannot render a bundle. */

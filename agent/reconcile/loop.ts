@@ -7,7 +7,8 @@ import type { Assignment, AssignmentSet } from "../../shared/messages/assignment
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, PreparedRevision } from "../../shared/messages/report.ts";
 import type { CommittedVersion } from "../../shared/verify/requirements.ts";
-import { activeAdoption, reportIntervalMs } from "../adopt/active-adoption.ts";
+import { activeAdoption, remainingSteps, reportIntervalMs } from "../adopt/active-adoption.ts";
+import type { Outlook } from "../adopt/adopt.ts";
 import type { CrashCounter } from "../crashes/crash-counter.ts";
 import type { CrashFinder, PodOwner } from "../crashes/crash-finder.ts";
 import type { HoldTracker } from "../hold/hold-tracker.ts";
@@ -20,6 +21,7 @@ import {
   type UnnumberedReport,
   withProblem,
 } from "../hub-link/report.ts";
+import { blockOf } from "../hub-link/waiting-on.ts";
 import type { BackupSync } from "../identity/backup-sync.ts";
 import type { LogSource } from "../logs/select-logs.ts";
 import type { CronRun, SeenPod } from "../observe/pod-failure.ts";
@@ -30,8 +32,10 @@ import { delegationsFor } from "../rights/delegations-for.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import { staleSince } from "../sources/freeze-detection.ts";
 import type { Trust } from "../sources/trust.ts";
-import type { BundleState, MaintenanceHold } from "../store/store.ts";
+import type { Adoption, BundleState, MaintenanceHold } from "../store/store.ts";
+import type { OwnerState } from "../target/owner-rules.ts";
 import { minimumTimeAfter, type TrustedTime } from "../target/trusted-time.ts";
+import { adoptionOutlook } from "./adoption-outlook.ts";
 import { BundleReconciler, type BundleReconcilerDeps } from "./bundle-reconciler.ts";
 import type { DecisionContext } from "./bundle-resolver.ts";
 import type { BundleView } from "./bundle-view.ts";
@@ -45,6 +49,7 @@ import { CONTENT_MISSING } from "./progress.ts";
 import { refusedVersions } from "./refused-versions.ts";
 import { SerialRunner } from "./serial-runner.ts";
 import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
+import { reportedOwner, type Upcoming, upcomingOf } from "./waiting-updates.ts";
 
 const RETRY_MS = 5_000;
 /**
@@ -64,6 +69,8 @@ export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   hubSession: HubSession;
   backupSync: BackupSync;
   holdTracker: Pick<HoldTracker, "update" | "message">;
+  /** This is set if the owner of the site decides when a version starts. */
+  ownerState?: (() => OwnerState) | undefined;
   operationTracker?: Pick<OperationTracker, "update" | "message" | "suspensions">;
   crashCounter?: Pick<CrashCounter, "update" | "reported" | "lastLog">;
   crashFinder?: Pick<CrashFinder, "unreadable">;
@@ -86,6 +93,7 @@ interface Cycle {
   assignments: AssignmentSet | null;
   time: TrustedTime;
   maintenanceHold: MaintenanceHold | "unknown" | null;
+  owner: OwnerState | undefined;
   /** The state of each bundle, as it was stored when the cycle began. */
   states: ReadonlyMap<string, BundleState>;
   /**
@@ -106,6 +114,7 @@ export class ReconcileLoop {
   private lastCommits = "";
   private lastInputs = "";
   private wasPaused = false;
+  private upcoming: readonly Upcoming[] = [];
   private lastReport: UnnumberedReport | null = null;
 
   constructor(deps: ReconcileLoopDeps) {
@@ -158,6 +167,25 @@ export class ReconcileLoop {
     return new Map([...assigned, ...adopted].map(({ bundle, version, digest }) => [bundle, { version, digest }]));
   }
 
+  /** Returns the revisions that waited in the last cycle, at most one for each bundle. */
+  waitingUpdates(): Upcoming[] {
+    const shown = this.upcoming.filter((each) => each.shown !== null);
+    return shown.filter(({ bundle }, index) => shown.findIndex((each) => each.bundle === bundle) === index);
+  }
+
+  /** Returns true while a cycle is requested or under way, so that the last report may be old. */
+  isBusy(): boolean {
+    return this.runner.isBusy();
+  }
+
+  /** Says what the site would do with an adoption that is not stored yet. */
+  outlookOf(bundle: string, adoption: Adoption): Outlook {
+    const cycle = this.readSite();
+    for (const [name, state] of cycle.states) this.updateOwnership(cycle, name, state);
+    const parts = { store: this.deps.store, resolver: this.reconcilerOf(bundle).resolver };
+    return adoptionOutlook(bundle, parts, { ...this.contextOf(cycle, bundle, "run"), adoption });
+  }
+
   logSources(): LogSource[] {
     const { store, trust, crashCounter } = this.deps;
     return store.bundleStates().map((state) => {
@@ -192,6 +220,7 @@ export class ReconcileLoop {
    * Returns the longest time, in ms, for which a running bundle lets the site postpone an update.
    */
   longestHoldMs(): number {
+    if (this.deps.ownerState !== undefined) return Number.POSITIVE_INFINITY;
     const limits = this.views().map(({ running }) => running?.maxHoldMs ?? maxHoldMs({}));
     return limits.length === 0 ? maxHoldMs({}) : Math.max(...limits);
   }
@@ -294,6 +323,7 @@ export class ReconcileLoop {
       if (isChanged && bundles.size > 1) this.updateOwnership(cycle, bundle, result.bundleState);
     }
     this.wakeIfCommitsChanged();
+    this.upcoming = this.findUpcoming(cycle);
     const prepared = this.prepareBundles(cycle);
     const images = this.keepImages(cycle);
     this.learnTime(cycle);
@@ -323,6 +353,7 @@ export class ReconcileLoop {
       assignments: assignments(),
       time: time(),
       maintenanceHold: holdTracker.update(),
+      owner: this.deps.ownerState?.(),
       states: new Map(store.bundleStates().map((state) => [state.bundle, state])),
       committed: new Map(),
       ownership: new Map(),
@@ -369,6 +400,7 @@ export class ReconcileLoop {
       // A maintenance hold postpones updates. It does not stop a preparation, which changes nothing
       // in the cluster.
       maintenanceHold: mode === "run" ? maintenanceHold : null,
+      owner: mode === "run" ? cycle.owner : undefined,
       suspension: mode === "run" ? (operationTracker?.message(bundle) ?? null) : null,
       versionMarksKnown: backupSync.areVersionMarksKnown(),
       committedByOthers: without(bundle, committed),
@@ -399,14 +431,27 @@ export class ReconcileLoop {
     this.lastCommits = commits;
   }
 
+  private findUpcoming(cycle: Cycle): Upcoming[] {
+    const { store, holdTracker } = this.deps;
+    return [...this.bundles].flatMap(([bundle, { resolver, view }]) => {
+      const [toRun, toPrepare] = [this.contextOf(cycle, bundle, "run"), this.contextOf(cycle, bundle, "prepare")];
+      const isHeld = blockOf(view.lastDecision?.decision ?? null)?.reason === "held" && toRun.suspension == null;
+      return upcomingOf({ bundle, resolver, toRun, toPrepare, hold: holdTracker.message(), isHeld }, store);
+    });
+  }
+
   private prepareBundles(cycle: Cycle): PreparedRevision[] {
     const items = (cycle.assignments?.items ?? []).filter(({ mode }) => mode === "prepare");
+    // An owner also sees the dry run of a version that comes from a USB drive.
+    const forOwner = cycle.owner === undefined ? [] : this.waitingUpdates();
+    const contexts = new Map([
+      ...forOwner.map(
+        ({ bundle, context }) => [bundle, { ...context, owner: undefined, maintenanceHold: null }] as const,
+      ),
+      ...items.map(({ bundle }) => [bundle, this.contextOf(cycle, bundle, "prepare")] as const),
+    ]);
     return this.preparer.update(
-      items.map(({ bundle }) => ({
-        bundle,
-        resolver: this.reconcilerOf(bundle).resolver,
-        context: this.contextOf(cycle, bundle, "prepare"),
-      })),
+      [...contexts].map(([bundle, context]) => ({ bundle, resolver: this.reconcilerOf(bundle).resolver, context })),
     );
   }
 
@@ -415,8 +460,11 @@ export class ReconcileLoop {
     const { root, record } = cycle.trust;
     if (imageLoop === undefined || root === null) return [];
     const updates = [...this.bundles].map(([bundle, { resolver, images }]) => {
+      const toRun = this.contextOf(cycle, bundle, "run");
+      // The drive is gone when a later step starts, so the images of all steps are kept.
+      const steps = toRun.adoption === null ? [null] : remainingSteps(toRun.adoption, store.bundleState(bundle));
       const contexts = [
-        this.contextOf(cycle, bundle, "run"),
+        ...steps.map((adoption) => ({ ...toRun, adoption })),
         { ...this.contextOf(cycle, bundle, "prepare"), adopt: false },
       ];
       return images.update(
@@ -487,7 +535,7 @@ export class ReconcileLoop {
 
   private siteFacts({ trust, assignments, time }: Pick<Cycle, "trust" | "assignments" | "time">) {
     const { store, clock, boot, holdTracker, operationTracker } = this.deps;
-    const hold = holdTracker.message();
+    const [hold, owner] = [holdTracker.message(), this.deps.ownerState?.()];
     return {
       boot,
       assignment: assignments === null ? null : [assignments.term, assignments.number],
@@ -500,6 +548,7 @@ export class ReconcileLoop {
       synced: time.synced,
       holdReason: hold === null ? null : cutWaitingText(hold),
       suspended: operationTracker?.suspensions() ?? [],
+      owner: owner && reportedOwner(owner, this.upcoming),
     } satisfies Partial<ReportInput>;
   }
 
@@ -509,6 +558,9 @@ export class ReconcileLoop {
     const bundles = [...this.bundles.values()].map((bundle) => bundle.wakeIn(states.get(bundle.bundle)));
     const delays = [...bundles, this.preparer.wakeIn(), hubSession.wakeIn(reportIntervalMs)];
     if (store.diskFailure() !== null) delays.push(RETRY_MS);
+    // The hub learns from the report that the owner's window has opened or closed.
+    const windowChange = this.deps.ownerState?.().window.changesAt ?? null;
+    if (windowChange !== null) delays.push(Math.max(0, windowChange - this.deps.clock.now()));
     this.runner.wakeIn(Math.min(RESYNC_MS, ...delays.filter((delay) => delay !== null)));
   }
 }

@@ -20,5 +20,6 @@ export function neededDigests(store: AgentStore, assignments: AssignmentSet | nu
 export function neededRecords(store: AgentStore, assignments: AssignmentSet | null): Set<number> {
   const revisions = store.bundleStates().flatMap(({ running, committed, previous }) => [running, committed, previous]);
   const needed = [...revisions, ...(assignments?.items ?? [])].flatMap((revision) => revision?.record ?? []);
-  return new Set([...needed, store.latestRecord()?.number ?? 0]);
+  const adopted = [...store.adoptions().values()].flatMap(({ record }) => record ?? []);
+  return new Set([...needed, ...adopted, store.latestRecord()?.number ?? 0]);
 }

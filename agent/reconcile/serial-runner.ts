@@ -45,6 +45,11 @@ export class SerialRunner {
     this.cancelTimer = this.clock.after(ms, () => this.wake());
   }
 
+  /** Returns true while a run is requested or under way. */
+  isBusy(): boolean {
+    return this.running !== null;
+  }
+
   async stop(): Promise<void> {
     this.isStopped = true;
     this.cancelTimer();

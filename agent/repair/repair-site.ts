@@ -45,6 +45,7 @@ async function restart(
   if (found === undefined) return { refused: `no such workload; the site can restart ${namesOf(workloads) || "none"}` };
   if (matching.length > 1) return { refused: `name one of these workloads: ${namesOf(matching)}` };
   if (found.allowed?.restart !== true) return { refused: notAllowed(found, "restarts", "restart") };
+  if (found.ownerRefusal != null) return { refused: found.ownerRefusal };
   if (found.isMoving) return { refused: refusalWhileMoving(found) };
   const { bundle, ref } = found;
   const { kind, namespace, name } = ref;

@@ -128,10 +128,10 @@ export class Puller {
    * Pulls once from a source that is not configured. Throws the errors of the source, and `digest`
    * for invalid content.
    */
-  async pullOnce(source: Source): Promise<void> {
+  async pullOnce(source: Source, needed = this.deps.neededDigests()): Promise<void> {
     while (this.round !== null) await this.round;
     this.cancelPoll();
-    const pulling = this.pullFrom(source);
+    const pulling = this.pullFrom(source, needed);
     const ignore = (): void => {};
     this.round = pulling.then(ignore, ignore);
     try {
@@ -260,13 +260,13 @@ export class Puller {
     }
   }
 
-  private async pullFrom(source: Source): Promise<PullResult> {
-    const { clock, trust, neededDigests, isClockSynced } = this.deps;
+  private async pullFrom(source: Source, neededDigests = this.deps.neededDigests()): Promise<PullResult> {
+    const { clock, trust, isClockSynced } = this.deps;
     const result = await pull({
       ...this.deps,
       source,
       trust: trust(),
-      neededDigests: neededDigests(),
+      neededDigests,
       clock: { now: clock.now(), synced: isClockSynced() },
     });
     if (result.badContent !== null) throw result.badContent;

@@ -15,6 +15,8 @@ export interface RunningAgent {
   hub: Status["hub"];
   networkSettings?: Status["networkSettings"] | undefined;
   held: HeldStatus | null;
+  name?: string | undefined;
+  waiting?: Status["waiting"];
   suspended?: string | null;
   sources: Status["sources"];
   sourcedAt: string | null;
@@ -29,7 +31,7 @@ export interface RunningAgent {
  * in ms.
  */
 export function buildStatus(
-  { fleet, site }: { fleet: string; site: string },
+  { fleet, site, owner }: { fleet: string; site: string; owner?: Status["owner"] | undefined },
   store: AgentStore,
   running: RunningAgent | null,
   now: number,
@@ -41,6 +43,9 @@ export function buildStatus(
   return {
     fleet,
     site,
+    ...(running?.name !== undefined && { name: running.name }),
+    ...(owner && { owner }),
+    ...(running?.waiting?.length ? { waiting: running.waiting } : {}),
     agent: VERSION,
     at: formatTimestamp(now),
     running: running === null ? null : { since: running.since, synced: running.synced },

@@ -1,6 +1,6 @@
 import { request } from "node:http";
 import { join } from "node:path";
-import type { Status } from "./status.ts";
+import type { ApprovalAnswer, ApprovalRequest, Status, VisitAnswer } from "./status.ts";
 
 export function socketPath(dataDir: string): string {
   return join(dataDir, "local", "agent.sock");
@@ -24,6 +24,18 @@ export async function fetchPageStatus(listen: string): Promise<Status | null> {
 /** Makes the agent check its sources now. Returns false if no agent runs. */
 export async function requestPull(dataDir: string): Promise<boolean> {
   return (await send(dataDir, "POST", "/pull")) !== null;
+}
+
+/** Returns null if no agent answers, or if it cannot store the approval. */
+export async function sendApproval(dataDir: string, request: ApprovalRequest): Promise<ApprovalAnswer | null> {
+  const body = await send(dataDir, "POST", "/approve", { body: JSON.stringify(request) });
+  return body === null ? null : (JSON.parse(body) as ApprovalAnswer);
+}
+
+/** Returns null if no agent answers. */
+export async function requestVisit(dataDir: string, request: { isLate: boolean }): Promise<VisitAnswer | null> {
+  const body = await send(dataDir, "POST", "/visit", { body: JSON.stringify(request), timeout: 60_000 });
+  return body === null ? null : (JSON.parse(body) as VisitAnswer);
 }
 
 /**

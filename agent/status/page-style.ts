@@ -14,7 +14,10 @@ h1, h2, h3, p, dl, dd { margin: 0; }
 h1 { display: flex; gap: 10px; align-items: baseline; margin: 4px 0; font-size: 26px; line-height: 1.25; }
 h2 { margin: 28px 0 8px; font-size: 12px; letter-spacing: .05em; text-transform: uppercase; color: var(--soft); }
 h3 { display: flex; flex-wrap: wrap; gap: 8px; align-items: baseline; font-size: 17px; }
-.site { font-weight: 600; }
+.site { font-size: 19px; font-weight: 600; }
+.site .soft { font-size: 15px; }
+details { margin-top: 28px; }
+summary { padding: 8px 0; color: var(--link); cursor: pointer; }
 .soft { color: var(--soft); font-weight: 400; }
 .good, .committed { color: var(--good); } .moving, .applying, .verifying { color: var(--moving); } .held { color: var(--held); }
 .warn, .reverting, .reverted { color: var(--warn); } .bad, .failed, .stuck { color: var(--bad); } .absent { color: var(--soft); }
@@ -25,7 +28,7 @@ article + article { margin-top: 10px; }
 article dl { margin-top: 6px; }
 dl > div { display: grid; grid-template-columns: 8.5em 1fr; gap: 10px; padding: 2px 0; }
 dt { color: var(--soft); }
-p + form { margin-top: 8px; }
+p + form, article + p { margin-top: 8px; }
 form { display: flex; flex-wrap: wrap; gap: 10px 14px; align-items: end; }
 label { display: grid; gap: 2px; color: var(--soft); font-size: 13px; }
 label:first-of-type { flex: 1 1 14em; }

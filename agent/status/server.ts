@@ -8,7 +8,7 @@ import { formatError } from "../../shared/errors.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { PROMETHEUS_TYPE } from "../../shared/prometheus-text.ts";
 import { pagePolicy, renderPage } from "./page.ts";
-import type { Status } from "./status.ts";
+import type { ApprovalAnswer, ApprovalRequest, Status, VisitAnswer } from "./status.ts";
 
 export interface StatusServerDeps {
   status(): Status;
@@ -19,6 +19,10 @@ export interface StatusServerDeps {
   release(): void;
   /** Checks the sources now. */
   pull(): void;
+  /** With `isLate`, the agent reports even if an update is still under way. */
+  visit(request: { isLate: boolean }): VisitAnswer;
+  /** Only a site can approve versions. */
+  approve?(request: ApprovalRequest): ApprovalAnswer;
   /** Answers a newer agent that is on trial. Only the acting agent can do that. */
   trial?(request: unknown): Promise<object>;
   clock: Clock;
@@ -135,8 +139,10 @@ async function answerTo(request: IncomingMessage, deps: StatusServerDeps, token:
   if (method === "GET" || method === "HEAD") return read(path, deps, token);
   if (method !== "POST") return NOT_FOUND;
   if (token !== null) return await submitForm(path, request, deps, token);
-  if (path === "/trial" && deps.trial !== undefined)
-    return json(await deps.trial(JSON.parse((await readBody(request)) ?? "")));
+  const body = async () => JSON.parse((await readBody(request)) ?? "");
+  if (path === "/trial" && deps.trial !== undefined) return json(await deps.trial(await body()));
+  if (path === "/approve" && deps.approve !== undefined) return json(deps.approve(await body()));
+  if (path === "/visit") return json(deps.visit(await body()));
   if (path !== "/pull") return NOT_FOUND;
   deps.pull();
   return { status: 204, body: "", headers: {} };

@@ -2,7 +2,9 @@ import type { VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BlockedVersion } from "../../shared/messages/blocked.ts";
 import { allCrashes, type ReportedCrashes } from "../../shared/messages/crashes.ts";
+import type { Visit } from "../../shared/messages/drive.ts";
 import type { KeptObject } from "../../shared/messages/kept-objects.ts";
+import type { OwnerSettings, OwnerWait } from "../../shared/messages/owner.ts";
 import type { AgentProblem, ReportedImages, ReportedState } from "../../shared/messages/report.ts";
 import type { ScaledWorkload } from "../../shared/messages/scaled-workloads.ts";
 import type { SettingsReport, TransportName } from "../../shared/messages/site-network.ts";
@@ -13,6 +15,12 @@ import type { SourceStatus } from "../sources/source-health.ts";
 export interface Status {
   fleet: string;
   site: string;
+  /** The site's name for people, if its record has one. */
+  name?: string;
+  /** This is left out unless the owner of the site decides when a version starts. */
+  owner?: OwnerSettings;
+  /** The downloaded versions that have not started. It is left out if there are none. */
+  waiting?: readonly WaitingUpdate[];
   /** The version of the agent. */
   agent: string;
   /** The time in RFC 3339, by the site's own clock. */
@@ -53,6 +61,29 @@ export interface Status {
   bundles: readonly BundleStatus[];
   refusals: readonly { bundle: string; code: ErrorCode; words: string; at: string }[];
 }
+
+export interface WaitingUpdate {
+  bundle: string;
+  version: string;
+  /** These sentences say what the update would change. */
+  changes: readonly string[];
+  /** This is null until the site has tried the version in a dry run. */
+  dryRun: { problem: string | null } | null;
+  /** With `rollout`, the site would start the version, but the hub has not assigned it yet. */
+  waitsFor: OwnerWait | "rollout";
+  message: string | null;
+  approved?: { who: string; at: string };
+}
+
+export interface ApprovalRequest {
+  bundle: string;
+  version: string;
+  who: string;
+}
+export type ApprovalAnswer = { approved: true } | { refused: string };
+
+/** The agent answers with what it still waits for, or with the file that goes to the hub. */
+export type VisitAnswer = { waitsFor: string; atMostMs: number } | { visit: Visit; status: Status };
 
 export interface JoiningStatus {
   hub: string;
@@ -106,7 +137,15 @@ export interface Headline {
   text: string;
 }
 
-export function headlineOf({ running, joining, problem, held, suspended, bundles }: Status): Headline {
+export function headlineOf({
+  running,
+  joining,
+  problem,
+  held,
+  suspended,
+  bundles,
+  waiting: updates = [],
+}: Status): Headline {
   if (running === null) return { tone: "bad", text: "The agent is not running" };
   if (joining?.fix === null) return { tone: "moving", text: "Waiting to be accepted" };
   if (joining !== undefined) return { tone: "bad", text: "This machine cannot join yet" };
@@ -134,10 +173,18 @@ export function headlineOf({ running, joining, problem, held, suspended, bundles
   if (crashing !== undefined)
     return { tone: "warn", text: `${crashing.bundle} ${crashing.version} has crashed in the last hour` };
   if (held !== null) return { tone: "held", text: "Updates are on hold" };
+  const update =
+    updates.find(({ waitsFor }) => waitsFor === "approval") ?? updates.find(({ waitsFor }) => waitsFor === "window");
+  if (update !== undefined) {
+    const awaited = update.waitsFor === "approval" ? "your approval" : "the next window";
+    return { tone: "held", text: `Healthy, and ${update.bundle} ${update.version} waits for ${awaited}` };
+  }
   const downloading = bundles.find(({ images }) => images?.state === "downloading");
   if (downloading !== undefined) return { tone: "moving", text: `Downloading the images of ${downloading.bundle}` };
   const waiting = bundles.find(({ waitingOn }) => waitingOn !== null);
   if (waiting !== undefined) return { tone: "warn", text: `${waiting.bundle} is waiting` };
+  if (updates[0] !== undefined && bundles.length > 0)
+    return { tone: "good", text: `Healthy, and ${updates[0].bundle} ${updates[0].version} is waiting to start` };
   if (bundles.length === 0) return { tone: "warn", text: "Nothing is installed yet" };
   return { tone: "good", text: "Up to date and healthy" };
 }

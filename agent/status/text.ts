@@ -1,4 +1,5 @@
 import { formatDuration } from "../../shared/format-duration.ts";
+import { DEPLOYMENT_VARIABLE, inAgentPod } from "../../shared/kubernetes/agent-deployment.ts";
 import { describeBlocked, runningProblem } from "../../shared/messages/blocked.ts";
 import { allCrashes, describeCrash, FURTHER_UNKNOWN, type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { describeKept } from "../../shared/messages/kept-objects.ts";
@@ -12,9 +13,10 @@ import {
   type JoiningStatus,
   printable,
   type Status,
+  type WaitingUpdate,
 } from "./status.ts";
 
-type Row = readonly [label: string, text: string];
+export type Row = readonly [label: string, text: string];
 
 /** Formats the status for a terminal. */
 export function statusText(status: Status): string {
@@ -23,10 +25,31 @@ export function statusText(status: Status): string {
     `${headlineOf(status).text}.`,
     "",
     ...aligned([["site", `${status.site} (fleet ${status.fleet})`], ...siteRows(status), ["time", timeOf(status)]]),
+    ...(status.waiting ?? []).flatMap((update) => [
+      "",
+      `${update.bundle} ${update.version} waits`,
+      ...aligned(waitingRows(update)),
+    ]),
     ...bundles.flatMap((bundle) => ["", bundleTitle(bundle), ...aligned(bundleRows(bundle))]),
     ...(refusals.length === 0 ? [] : ["", "refused", ...refusalRows(status).map((row) => `  ${row.join(" ")}`)]),
   ];
   return lines.map((line) => `${printable(line)}\n`).join("");
+}
+
+/** Says in one line for each bundle how a visit has ended. */
+export function resultText(status: Status): string {
+  if (status.joining !== undefined) {
+    const { words } = status.joining;
+    return `This machine is not a site yet.${words === null ? "" : ` Tell the operator these words: ${words}`}\n`;
+  }
+  const lines = status.bundles.map((bundle) => {
+    const { version, state, wanted, blocked } = bundle;
+    const problem = runningProblem(bundle);
+    const runs = version === null ? ": not installed" : ` ${version}: ${state}${problem ? ` (${problem})` : ""}`;
+    const next = blocked === undefined ? "" : `; ${wanted ?? "a change"} does not start: ${describeBlocked(blocked)}`;
+    return `${bundle.bundle}${runs}${next}`;
+  });
+  return [...lines, `${headlineOf(status).text}.`].map((line) => `${printable(line)}\n`).join("");
 }
 
 /** This text is only for a terminal, because the warnings and the log can contain secrets. */
@@ -63,9 +86,13 @@ export function siteRows(status: Status): Row[] {
   if (joining !== undefined) return [...rows, ...joiningRows(joining)];
   if (status.problem !== undefined) rows.push(["problem", `the agent ${describeProblem(status.problem)}`]);
   if (held !== null) {
-    const [past, left] = [formatDuration(held.heldForSeconds), formatDuration(held.leftSeconds)];
-    rows.push(["on hold", `${held.words}, for ${past}; ends in ${left} at the latest`]);
+    const end =
+      held.leftSeconds === null ? "until it is released" : `ends in ${formatDuration(held.leftSeconds)} at the latest`;
+    rows.push(["on hold", `${held.words}, for ${formatDuration(held.heldForSeconds)}; ${end}`]);
   }
+  if (status.owner?.approve === true) rows.push(["owner", "approves each update"]);
+  for (const window of status.owner?.windows ?? [])
+    rows.push(["window", `opens at "${window.cron}" in ${window.zone}, for ${window.for}`]);
   if (hub !== null) {
     const answer = hub.heardAt === null ? "no answer yet" : `last answer ${hub.heardAt}`;
     rows.push(["hub", `${hub.url}: ${hub.connected ? "connected" : "not connected"}, ${answer}`]);
@@ -83,6 +110,26 @@ export function siteRows(status: Status): Row[] {
   rows.push(["documents", documents.join(", ")]);
   if (outbox > 0) rows.push(["outbox", `${outbox} ${outbox === 1 ? "event waits" : "events wait"} for the hub`]);
   return rows;
+}
+
+export function waitingRows(update: WaitingUpdate): Row[] {
+  const { bundle, version, changes, dryRun, waitsFor, message, approved } = update;
+  const starts = {
+    hold: "after the hold has ended",
+    approval: "after you have approved it",
+    window: `not yet: ${message}`,
+    rollout: "when the operator's rollout lets this site start",
+  }[waitsFor];
+  const rows: Row[] = [["starts", starts], ...changes.map((line, index): Row => [index === 0 ? "changes" : "", line])];
+  if (dryRun !== null) rows.push(["dry run", dryRun.problem === null ? "passed" : `not passed: ${dryRun.problem}`]);
+  if (approved !== undefined) rows.push(["approved", `by ${approved.who}, ${approved.at}`]);
+  if (waitsFor === "approval") rows.push(["to approve", approveCommandLine(`approve ${bundle}@${version} --who NAME`)]);
+  return rows;
+}
+
+/** An agent in a cluster takes its commands in its Pod. */
+function approveCommandLine(command: string): string {
+  return process.env[DEPLOYMENT_VARIABLE] === undefined ? `skerry-agent ${command} --config FILE` : inAgentPod(command);
 }
 
 function joiningRows({ hub, hostname, serial, message, fix, words }: JoiningStatus): Row[] {

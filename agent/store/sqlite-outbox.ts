@@ -53,6 +53,12 @@ export function outboxStore(database: Database) {
         run("DELETE FROM outbox WHERE number <= ?", confirmed.event);
       });
     },
+    confirmByDrive: (confirmed) => {
+      transaction("store.acknowledge", () => {
+        raiseCounters(confirmed);
+        run("DELETE FROM outbox WHERE number <= ?", confirmed.event);
+      });
+    },
 
     addEvents: (events: readonly NewEvent[]) => {
       transaction("store.addEvents", () => {

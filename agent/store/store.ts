@@ -101,6 +101,8 @@ export interface AgentStore {
    * knows higher numbers, the site has lost its counters, and this method raises them.
    */
   acknowledge(confirmed: { report: number; event: number; frame: Uint8Array }, at: number): void;
+  /** Is like `acknowledge` for numbers from a USB drive, which are no answer of a connected hub. */
+  confirmByDrive(confirmed: { report: number; event: number }): void;
   /** Returns the last ack that confirmed something new, or null before the first. */
   lastAckFrame(): Uint8Array | null;
   /**
@@ -241,6 +243,16 @@ export interface Adoption {
    * none. A new set ends the adoption.
    */
   against: readonly [number, number] | null;
+  /** The hub's values. Without them, the version gets the values of the running revision. */
+  given?: VariableValues;
+  /** The number of the site record. Agents before 0.8.0 stored none, and used the newest. */
+  record?: number;
+  /** The site commits these versions first, in this order. */
+  steps?: readonly Pick<Adoption, "digest" | "given">[];
+  /** Allows a version that is older than the highest committed version. */
+  back?: true;
+  /** When the hub wrote the drive that the version came from. */
+  writtenAt?: string;
 }
 
 /** The highest version order (`pair`) and the highest floor that the site has committed. */

@@ -1,6 +1,7 @@
 import type { VariableValues, VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { RefusalCode } from "../../shared/errors.ts";
 import type { Assignment } from "../../shared/messages/assignment.ts";
+import type { OwnerBlock } from "./owner-rules.ts";
 
 /** A version that is complete on disk, checked against the site as it is now. */
 export interface VersionOnDisk {
@@ -22,6 +23,8 @@ export interface VersionOnDisk {
   requirementMessage: string | null;
   /** How long a maintenance hold may postpone the version, in ms. */
   maxHoldMs: number;
+  /** This is set if the owner of the site does not let the version start now. */
+  ownerBlock?: OwnerBlock | null;
   /** This is set if another bundle owns an object of this version. */
   ownershipConflict: { message: string; isTemporary: boolean } | null;
   renderError: { code: RefusalCode; message: string } | null;
@@ -78,6 +81,11 @@ export function fromAssignment(
   };
 }
 
+interface AdoptedRevision extends Pick<DesiredState, "record" | "values" | "given"> {
+  requestId: string | null;
+  back?: boolean | undefined;
+}
+
 /**
  * Builds the desired state for a version that the site takes without the hub. That is either the
  * newest version on disk, or a version that a person has adopted. `requestId` identifies that
@@ -85,7 +93,7 @@ export function fromAssignment(
  */
 export function fromAdoption(
   onDisk: VersionOnDisk,
-  { requestId, ...revision }: { record: number; values: string; given: VariableValues; requestId: string | null },
+  { requestId, back = false, ...revision }: AdoptedRevision,
 ): DesiredState {
   return {
     digest: onDisk.digest,
@@ -94,7 +102,7 @@ export function fromAdoption(
     isRecordOnDisk: true,
     run: requestId === null ? "adopted" : `adopted-${requestId}`,
     origin: "adopted",
-    back: false,
+    back,
     retry: requestId !== null,
     ended: false,
     onDisk,

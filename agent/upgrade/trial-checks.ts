@@ -2,8 +2,10 @@ import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { copyDatabase } from "../../shared/database/copy-database.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { VERSION } from "../../shared/version.ts";
+import { activeAdoption } from "../adopt/active-adoption.ts";
 import type { AgentConfig } from "../config.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
 import { type HubAddress, hubAddress, openHubConnection, type PasswordCounter } from "../hub-link/open-connection.ts";
@@ -16,6 +18,7 @@ import { rbacFor } from "../rights/rbac-rules.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
 import { pull } from "../sources/pull.ts";
 import { loadTrust, type SiteIdentity, type Trust } from "../sources/trust.ts";
+import type { BundleState } from "../store/store.ts";
 import type { TrialCheck } from "./trial.ts";
 
 /**
@@ -109,6 +112,7 @@ export class TrialSite {
       }
     }
     const answer = await this.deps.ask({ ask: "check-sources" });
+    if (this.isExcused(answer)) return null;
     return `the new agent reaches no source${onlyIfItWorks(answer)}: ${problems.join("; ")}`;
   }
 
@@ -124,7 +128,23 @@ export class TrialSite {
     if (loan?.boot === undefined) return "the old agent does not answer, so the connection to the hub is not checked";
     const problem = await this.sayHello(address, { boot: loan.boot, number: loan.number ?? 0 });
     const answer = await ask({ ask: "return-hub", reached: problem === null });
-    return problem === null ? null : `the new agent cannot reach the hub${onlyIfItWorks(answer)}: ${problem}`;
+    if (problem === null || this.isExcused(answer)) return null;
+    return `the new agent cannot reach the hub${onlyIfItWorks(answer)}: ${problem}`;
+  }
+
+  /**
+   * A site that gets its agent from a person may never have a network. So a check that the old
+   * agent fails too does not keep an adopted version on trial.
+   */
+  private isExcused(answer: TrialAnswer | null): boolean {
+    const { store } = this.trialData().site;
+    const isAdopted = ({ bundle, running }: BundleState): boolean => {
+      const adoption = activeAdoption(store, bundle, store.assignment());
+      const versions = adoption === null ? [] : [...(adoption.steps ?? []), adoption];
+      const hasThisAgent = store.inventory(bundle).some(({ object }) => isAgentDeployment(object));
+      return hasThisAgent && versions.some(({ digest }) => digest === running.digest);
+    };
+    return answer?.works === false && store.bundleStates().some(isAdopted);
   }
 
   private trialData() {

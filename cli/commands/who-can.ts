@@ -23,6 +23,7 @@ const ALL_VERBS = [
     ...Object.keys(VERBS),
     ...SITE_VERBS,
     "join",
+    "drive",
     "logs",
     "restart",
     "run",

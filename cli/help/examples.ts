@@ -52,6 +52,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry init --pipeline github",
     "skerry init --hub 192.168.1.10:8443 --fleet shops --rights fixed --git-token-file ~/read-token",
   ],
+  "drive read": ["skerry drive read /media/stick"],
+  "drive write": ["skerry drive write /media/stick ship-1", "skerry drive write /media/stick --join joins/ship-2.yaml"],
   "join create": ["skerry join create shop-1", "skerry join create spring --from sites.csv --for 30d"],
   "join ls": ["skerry join ls"],
   "join revoke": ["skerry join revoke spring"],

@@ -1,10 +1,11 @@
 import type { TrustDocument } from "../../hub/common/mirror/document-files.ts";
-import { packedPath, writeDocuments, writeIndex } from "../../hub/common/mirror/mirror-documents.ts";
+import { packedNames, packedPath, writeDocuments, writeIndex } from "../../hub/common/mirror/mirror-documents.ts";
 import { type MirrorFolder, withMirrorLock } from "../../hub/common/mirror/mirror-folder.ts";
 import { listVersions, writeVersion } from "../../hub/common/mirror/mirror-version.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { type MirrorIndex, mirrorPath, readIndex, unpackSignedDocument } from "../../shared/source/mirror-layout.ts";
 import { packDocument } from "../../shared/source/packed-document.ts";
@@ -29,6 +30,12 @@ export async function publishToMirror(
 ): Promise<PublishResult> {
   const { branches, leftOut } = await readTrustDocuments(repository.folder, roots);
   return withMirrorLock(folder, journal, async (mirror) => {
+    if ((await mirror.names("")).includes(DRIVE_PATHS.assignments)) {
+      throw new AppError("usage", "this drive was written for some sites, and would get the records of all", {
+        where: folder,
+        fix: "use `skerry drive write`, or an empty folder",
+      });
+    }
     const published = await mirror.read(mirrorPath.index);
     const before = published === null ? { bundles: {}, sites: {} } : readIndex(published);
     const documents = await changedDocuments(mirror, [...branches.values()].flat());
@@ -42,6 +49,11 @@ export async function publishToMirror(
     }
     await writeDocuments(mirror, documents);
     const index = await writeIndex(mirror);
+    const records = (await packedNames(mirror, "sites")).length;
+    if (records > 1 && documents.some(({ path }) => path.startsWith("sites/")))
+      warnings.push(
+        `the folder has the records of ${records} sites; \`skerry drive write\` writes a drive for one site`,
+      );
     return { branches: changedBranches(before, index), leftOut, warnings };
   });
 }

@@ -295,8 +295,15 @@ async function copyToFolder(
   { to }: MirrorOptions,
 ): Promise<void> {
   if (to === undefined) return;
-  const { branches } = await publishToMirror(checkout.repository, context.path(to), roots, version, context.journal);
+  const { branches, warnings = [] } = await publishToMirror(
+    checkout.repository,
+    context.path(to),
+    roots,
+    version,
+    context.journal,
+  );
   if (branches.length > 0) context.print(`published to ${to}: ${branches.join(", ")}`);
+  context.printNotes("warning", warnings);
 }
 
 function nextRollout(

@@ -7,6 +7,7 @@ import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
 import { mayGoDown, retryByStart } from "../rollout/desired/admission.ts";
 import { type Desired, preparingRun } from "../rollout/desired/desired-version.ts";
+import { isChange, offeredVersion } from "../rollout/desired/offered-version.ts";
 import type { Revision } from "../rollout/desired/revision.ts";
 import type { BundleFacts } from "../rollout/facts/bundle-facts.ts";
 import { isSent, originOf, type SiteState, siteState } from "../rollout/facts/evidence.ts";
@@ -43,7 +44,7 @@ export function withDesired(
     before.items.find((item) => item.bundle === bundle && item.mode === mode);
   const [running, preparing] = [itemOf("run"), itemOf("prepare")];
   const next = desired.revision && toRun(desired, desired.revision, running, site, facts, set);
-  const prepare = toPrepare(desired, preparing, site, facts);
+  const prepare = toOffer(desired, preparing, site, facts) ?? toPrepare(desired, preparing, site, facts);
   if (next?.item === running && next?.assigned === site.sent && prepare === preparing) return before;
   const { [bundle]: _, ...assigned } = before.assigned;
   const items = [...before.items.filter((item) => item.bundle !== bundle), ...[prepare ?? [], next?.item ?? []].flat()];
@@ -160,6 +161,26 @@ function originsAfter({ run, target }: Revision, kind: Assigned["kind"], site: S
     .map((version) => [version, originOf(version, sent)])
     .filter(([version, rollout]) => version !== taken && rollout !== rolloutOf(run));
   return origins.length === 0 ? {} : { origins: Object.fromEntries(origins) };
+}
+
+/** The owner of a site can approve only what the site knows, so the site prepares it. */
+function toOffer(
+  desired: Desired,
+  before: Assignment | undefined,
+  { member }: SiteState,
+  facts: BundleFacts,
+): Assignment | undefined {
+  if (member.site.report?.body.owner === undefined || isChange(desired)) return undefined;
+  const offered = offeredVersion(member, facts, "owner");
+  if (!isChange(offered) || offered.revision === null) return undefined;
+  const { run, target, record, mayGoDown: back, retry } = offered.revision;
+  const next: Assignment = {
+    ...itemFor(run, target, record, member, facts),
+    mode: "prepare",
+    ...(back && { back }),
+    ...(retry !== undefined && { retry: true, run: retryName(retry) }),
+  };
+  return before !== undefined && equalJson(before, next) ? before : next;
 }
 
 function toPrepare(

@@ -4,6 +4,7 @@ import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { BUILT_AT } from "../../shared/process/built-at.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
+import type { DriveContent } from "../common/contract/drives.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
 import type { Site } from "../fleet/site.ts";
@@ -28,6 +29,7 @@ import { ClockWatch } from "./clock-watch.ts";
 import { planCommand } from "./commands.ts";
 import { type DecisionInput, decide } from "./decide.ts";
 import { DiffCollector } from "./diff-collector.ts";
+import { driveContentFor, visitToStore } from "./drives.ts";
 import type { EngineState } from "./engine-state.ts";
 import { ErrorLog } from "./error-log.ts";
 import { followFreezes, planFleetCommand, trustClockInput } from "./fleet-commands.ts";
@@ -203,6 +205,19 @@ export class Engine implements HubPort, BusEvents {
   previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null {
     return this.state.previewRollback(run, sites, this.options.clock.now());
   }
+
+  driveContent(site: string): Promise<DriveContent> {
+    return this.command(async () => driveContentFor(site, this.state, this.signer, this.options.clock.now()));
+  }
+
+  readonly importReport: HubPort["importReport"] = (request) =>
+    this.command(async () => {
+      const batch = visitToStore(request, this.options, this.options.clock.now());
+      if (batch === null) return false;
+      await this.commit("ingest", batch);
+      await this.decide({}).catch((error) => this.errors.add(error));
+      return true;
+    });
 
   pollRepository(): void {
     this.repositoryPoller.pollSoon();

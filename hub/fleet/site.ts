@@ -18,9 +18,10 @@ export interface Site {
   offlineAt?: number;
   /**
    * Holds the newest report and the time at which it was stored. With `hasOldCrashes`, its crash
-   * counts were taken from the report before it.
+   * counts were taken from the report before it. With `imported`, a person has brought it on a USB
+   * drive, so it says what the site ran, and proves nothing about the present.
    */
-  report: { body: Report; at: number; hasOldCrashes?: true } | null;
+  report: { body: Report; at: number; hasOldCrashes?: true; imported?: true } | null;
   /**
    * Lists by bundle what the site committed before its newest report, oldest first. Use `commitsOf`
    * to read the complete list.

@@ -3,6 +3,7 @@ import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Permission } from "../../shared/user-roles.ts";
 import { actionAnswer, actionResultRequest, actionRunRequest } from "../common/contract/actions.ts";
+import { driveContent, visitAnswer, visitRequest } from "../common/contract/drives.ts";
 import { fleetView, revertView } from "../common/contract/fleet.ts";
 import { fleetExport } from "../common/contract/fleet-export.ts";
 import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../common/contract/images.ts";
@@ -106,6 +107,22 @@ export const API_ROUTES: readonly ApiRoute[] = [
     query: z.object({ who: z.optional(statedNameSchema) }),
     answer: joinBatchView,
     verbs: ["join"],
+  },
+  {
+    name: "getSiteDrive",
+    path: "/api/v1/sites/{id}/drive",
+    summary: "What a USB drive should bring to a site, with the hub's signed assignment",
+    answer: driveContent,
+    verbs: ["drive"],
+  },
+  {
+    name: "importVisit",
+    method: "post",
+    path: "/api/v1/visits",
+    summary: "Import a site's report, or a machine's request to join, from a USB drive",
+    body: visitRequest,
+    answer: visitAnswer,
+    verbs: ["drive"],
   },
   {
     name: "listImageFiles",

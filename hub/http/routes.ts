@@ -22,6 +22,7 @@ import { allowedHosts, isAllowedHost, SECURITY_HEADERS } from "./request-guard.t
 import { API_ROUTES } from "./route-table.ts";
 import { addBundleRoutes } from "./routes/bundle-routes.ts";
 import { addDoctorRoute } from "./routes/doctor-route.ts";
+import { addDriveRoutes } from "./routes/drive-routes.ts";
 import { addEventRoutes } from "./routes/event-routes.ts";
 import { handleFleetVerb } from "./routes/fleet-verb.ts";
 import { GitHook, HOOK_MAX_BYTES } from "./routes/git-hook.ts";
@@ -144,6 +145,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     return caller instanceof Response ? caller : json(context, meView(caller));
   });
   addJoinRoutes(app, options);
+  addDriveRoutes(app);
   addImageRoutes(app, options);
   addSignInRoutes(app, options);
   addPeopleRoutes(app, options);

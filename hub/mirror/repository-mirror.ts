@@ -1,13 +1,8 @@
-import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { BUNDLE_MAX_BYTES, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
-import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
-import { validate } from "../../shared/documents/validate.ts";
 import { AppError, formatError, messageOf } from "../../shared/errors.ts";
 import { type Log, noJournal, type SignedDocument } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { type MirrorIndex, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
 import type { Source, VersionRef } from "../../shared/source/source.ts";
-import { addChunk, finishFile, startFile } from "../../shared/verify/bundle-file.ts";
 import type { CompleteVersion } from "../common/mirror/deltas.ts";
 import type { TrustDocument } from "../common/mirror/document-files.ts";
 import {
@@ -18,7 +13,7 @@ import {
   writePacked,
 } from "../common/mirror/mirror-documents.ts";
 import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
-import { listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
+import { fetchVersion, listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
 import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import type { AcceptedVersion, RepositoryState } from "../repository/repository-state.ts";
@@ -257,22 +252,4 @@ export function withMirror(
       return state;
     },
   };
-}
-
-/** Throws `digest` for anything but the signed bytes. */
-async function fetchVersion(
-  source: Pick<Source, "manifest" | "blobs">,
-  { ref, digest }: Pick<AcceptedVersion, "ref" | "digest">,
-): Promise<CompleteVersion> {
-  const where = `${ref.branch} ${ref.version}`;
-  const document = await source.manifest(ref);
-  if (sha256Hex(document.body) !== digest) throw new AppError("digest", "the manifest changed", { where });
-  const manifest = validate(bundleManifest, parseCanonicalJson(document.body, where, BUNDLE_MAX_BYTES), where);
-  const downloads = new Map(manifest.files.map((file) => [file.path, startFile(file)]));
-  for await (const { path, bytes } of source.blobs(ref, manifest.files)) {
-    const download = downloads.get(path);
-    if (download !== undefined) addChunk(download, bytes);
-  }
-  const files = [...downloads].map(([path, download]) => ({ path, bytes: finishFile(download).bytes }));
-  return { manifest, document, files };
 }

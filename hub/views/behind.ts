@@ -64,7 +64,7 @@ export function assignedBundles({ site, assigned }: FleetMember): string[] {
 }
 
 /** With these reasons, a person has chosen that the site has no version, or it is owed none yet. */
-const NOT_MISSING: ReadonlySet<BehindReason> = new Set(["skipped", "held", "no-stable"]);
+const NOT_MISSING: ReadonlySet<BehindReason> = new Set(["skipped", "held", "owner", "no-stable"]);
 
 /** Finds that the site neither runs nor has been assigned a bundle that has a stable version. */
 export function missingBundle(member: FleetMember, rollout: LaggingRollout): Finding | null {

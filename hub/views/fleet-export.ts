@@ -1,5 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { type FleetExport } from "../common/contract/fleet-export.ts";
+import type { Site } from "../fleet/site.ts";
 import { runsForSteps } from "../rollout/desired/steps.ts";
 import { holdReason } from "../rollout/facts/evidence.ts";
 import { historyOf, selectorOf } from "../rollout/facts/history.ts";
@@ -32,6 +33,7 @@ export function exportFleet(snapshot: Snapshot, hasScope = false, hasHealth = fa
     }),
     ...(barred !== undefined && { barred }),
     ...(hasTiming && (site.presence !== "online" || holdReason(site) !== null) && { isAbsent: true as const }),
+    ...(hasTiming && whoDecides(site)),
     runs: (site.report?.body.items ?? []).map(({ bundle, digest, values, marks, previous, jobs, state, objects }) => ({
       bundle,
       digest,
@@ -49,6 +51,14 @@ export function exportFleet(snapshot: Snapshot, hasScope = false, hasHealth = fa
     ...(hasTiming && { timing: timingOf(snapshot) }),
     sites: sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
     versions: [...versions.values()],
+  };
+}
+
+function whoDecides({ report }: Site): Pick<FleetExport["sites"][number], "isVisited" | "owner"> {
+  const owner = report?.body.owner;
+  return {
+    ...(report?.imported && { isVisited: true }),
+    ...(owner && { owner: { approve: owner.approve, windows: owner.windows } }),
   };
 }
 

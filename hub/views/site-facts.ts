@@ -26,6 +26,8 @@ export function fullDisks(facts: SiteFacts | undefined): { node: string | null; 
 }
 
 /** Returns how far the site's clock is ahead, in seconds, truncated to whole minutes. */
-export function clockError({ body, at }: NonNullable<Site["report"]>): number {
+export function clockError({ body, at, imported }: NonNullable<Site["report"]>): number {
+  // A report on a USB drive can take days to arrive.
+  if (imported) return 0;
   return 60 * Math.trunc((Date.parse(body.at) - at) / 60_000) || 0;
 }

@@ -12,7 +12,7 @@ import { siteExplanation } from "./failure-reasons.ts";
 import { type FleetContext, fleetContext } from "./findings/detector.ts";
 import { causeViews, machineWarnings } from "./findings/released-fields.ts";
 import { siteFindings } from "./findings/site-findings.ts";
-import { offlineSince } from "./findings/state-detectors.ts";
+import { offlineSince, visitedAt } from "./findings/state-detectors.ts";
 import { withEarlierTrouble } from "./gate-advice.ts";
 import { settingsView } from "./network-settings.ts";
 import { siteCrashesView } from "./site-crashes.ts";
@@ -39,6 +39,7 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
   const { findings, state, condition, connection, isStale } = siteFindings(member, context);
   const causes = causeViews(findings);
   const body = site.report?.body;
+  const visited = visitedAt(site);
   const heldAt = site.cloned?.since ?? site.hold?.at;
   const { displayName, address } = member.description ?? {};
   const networkSettings = settingsView(member);
@@ -57,6 +58,14 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     connection,
     offlineSince: connection === "offline" ? formatTimestamp(offlineSince(site)) : null,
     lastHeard: site.heardAt === 0 ? null : formatTimestamp(site.heardAt),
+    ...(visited !== null && { visitedAt: visited }),
+    ...(body?.owner && {
+      owner: {
+        approve: body.owner.approve === true,
+        windows: body.owner.windows ?? [],
+        approvals: body.owner.approvals,
+      },
+    }),
     agent: site.agent,
     reportAgeSeconds: site.report === null ? null : Math.max(0, Math.floor((context.now - site.report.at) / 1000)),
     stale: isStale,

@@ -1,8 +1,10 @@
 import type { RootDocument } from "../../shared/documents/root.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
+import type { Visit } from "../../shared/messages/drive.ts";
 import type { SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { SiteVerb } from "../../shared/run-verbs.ts";
+import type { DriveContent } from "../common/contract/drives.ts";
 import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
@@ -143,6 +145,10 @@ export interface HubPort {
    * Resolves with a message about what was done. Throws `not-found`, or `usage` with the reason.
    */
   actOnSite(command: SiteCommand): Promise<string>;
+  /** Returns what a USB drive should bring to the site. Throws `not-found`. */
+  driveContent(site: string): Promise<DriveContent>;
+  /** Resolves with false if the hub has this report or a newer one. Throws refusals. */
+  importReport(request: { visit: Extract<Visit, { kind: "Report/v1" }>; who: string }): Promise<boolean>;
   /** Throws `usage` with the reason if the command is not possible. */
   actOnFleet(command: FleetCommand): Promise<FleetCommandResult>;
 }

@@ -49,6 +49,7 @@ const cronLine = z.string().check(
 /** A zone is a name from the IANA time zone database, or `site` for each site's own zone. */
 const zoneMessage = "must be a time zone such as Europe/Berlin, or `site`";
 const timeZone = z.string(zoneMessage).check(z.refine((text) => text === "site" || isTimeZone(text), zoneMessage));
+export const updateWindow = z.strictObject({ cron: cronLine, for: positiveDuration, zone: timeZone });
 /** A number of sites, or a percentage of them. */
 const siteCount = z.union([positiveInteger, percent], "must be a number of sites, or a percentage such as 2%");
 
@@ -140,7 +141,7 @@ export const rolloutFile = z.strictObject({
   ),
   offlineAtMost: z.optional(percent),
   late: z.optional(z.enum(["next", "last", "ignore"])),
-  windows: z.optional(z.array(z.strictObject({ cron: cronLine, for: positiveDuration, zone: timeZone }))),
+  windows: z.optional(z.array(updateWindow)),
   after: z.optional(z.array(z.strictObject({ rollout: dnsLabel, soak: z.optional(duration) }))),
   lane: z.optional(z.literal("emergency")),
   /** The rollout keeps its sites even if a run of another rollout begins later. */

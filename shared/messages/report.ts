@@ -17,6 +17,7 @@ import { blockedVersion, WAITING_MAX_LENGTH } from "./blocked.ts";
 import { reportedCrashes } from "./crashes.ts";
 import { FACT_MAX_LENGTH, siteFacts } from "./facts.ts";
 import { keptObject, MAX_KEPT_OBJECTS } from "./kept-objects.ts";
+import { reportedOwner } from "./owner.ts";
 import { MAX_SCALED_WORKLOADS, scaledWorkload } from "./scaled-workloads.ts";
 import { siteNetwork } from "./site-network.ts";
 import { MAX_SUSPENSIONS, reportedSuspension } from "./suspension.ts";
@@ -190,6 +191,8 @@ export const report = z.strictObject({
   /** Whether the site's clock is synchronised. */
   synced: z.boolean(),
   held: z.optional(z.string().check(z.maxLength(200))),
+  /** Only sites with the setting `owner` have this field, and only hubs from 0.8.0 on get it. */
+  owner: z.optional(reportedOwner),
   /** Only hubs from 0.4.0 on get this field. */
   suspended: z.optional(z.array(reportedSuspension).check(z.maxLength(MAX_SUSPENSIONS))),
   items: z.array(reportItem),

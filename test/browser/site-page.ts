@@ -44,6 +44,7 @@ export class SiteStage {
             this.status = siteAt();
           },
           pull: () => {},
+          visit: () => ({ waitsFor: "", atMostMs: 0 }),
           clock: systemClock,
           log: {
             ...quiet,
@@ -126,6 +127,21 @@ export const SITE_CHECKS: readonly { what: string; run(stage: SiteStage): Promis
         await page.context().close();
       }
       assert.deepEqual(stage.complaints, []);
+    },
+  },
+  {
+    what: "the site page has local times, and keeps its technical details open while it refreshes",
+    run: async (stage) => {
+      const page = await stage.open("well", { timezoneId: "Asia/Tokyo", locale: "en-GB" });
+      await page.getByText("As of 2 Nov 2026, 19:00").waitFor();
+      assert.equal(await page.getByText("1.7, floor 1.6").isVisible(), false);
+      await page.getByText("Technical details").click();
+      stage.status = siteAt({ at: "2026-11-02T10:05:00Z", assignment: [1, 5] });
+      await page.getByText("assignment 1.5").waitFor({ timeout: 20_000 });
+      await page.getByText("As of 2 Nov 2026, 19:05").waitFor();
+      await stage.shot(page, "details");
+      assert.deepEqual(stage.complaints, []);
+      await page.context().close();
     },
   },
   {

@@ -8,6 +8,7 @@ pages:
   rollout: Which sites get a version, and in which order.
   rollout-rules: What the hub gives each site, and what it guarantees.
   crash-rules: When the hub lists a version that crashes, and when it blames it.
+  remote-sites: What is on a USB drive, and what the owner of a site decides.
   hub-rules: How a hub behaves, what it keeps, and its limits.
   findings: The states of a site, everything that the hub can notice, and the alerts for it.
   agent: The configuration of an agent.

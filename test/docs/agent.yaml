@@ -20,6 +20,9 @@ examples:
       kube: { server: "https://10.0.0.1:6443", tokenFile: kube-token, caFile: kube-ca.pem }
       hub: { url: "mqtts://127.0.0.1:443", caFile: proxy.pem }
       hold: { file: /run/till/open }
+      owner:
+        approve: true
+        windows: [{ cron: "0 2 * * 0", for: 4h, zone: Europe/Berlin }]
       page: { listen: "127.0.0.1:9464" }
       reconnect: { within: 10s, atMost: 1m }
       keepalive: 45s
@@ -58,6 +61,10 @@ keys:
     `always`: the site has no hub and takes the newest version that its record and the scope of the bundle allow. Not
     with `hub`.
   hold.file: While this file exists, the site starts nothing new. Its first line is the reason.
+  owner.approve: If `true`, nothing new starts until somebody at the site has run `skerry-agent approve`.
+  owner.windows[].cron: When the window opens, as a cron line with five fields.
+  owner.windows[].for: How long the window stays open.
+  owner.windows[].zone: The time zone of `cron`, such as `Europe/Berlin`.
   page: "`none`: no site page and no metrics over HTTP."
   page.listen: The address and port of the site page and of `/metrics`.
   reconnect.within: After a lost connection, the agent waits a random time up to this long before it tries again.
@@ -96,6 +103,9 @@ defaults:
   kube.tokenFile: the pod's service account
   kube.caFile: the pod's service account
 sections:
+  owner: >-
+    Lets the owner of the site [decide when something new starts](remote-sites.md#the-owners-settings). With
+    `windows`, it starts only while one of them is open.
   sources: >-
     Where the agent reads signed content. It asks the sources in this order, and the next one if a source fails or
     lacks something. Each entry has one of `git`, `mirror` and `directory`.

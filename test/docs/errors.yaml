@@ -252,7 +252,7 @@ exitCodes:
     "1": Something needs a person.
   "`skerry-agent adopt`":
     "0": Everything new was taken, or nothing was new.
-    "1": Something was refused.
+    "1": Something was refused or cannot start. With `--report`, also if an update has failed.
     "3": No agent answered. Run it again when the agent is up.
   "`skerry-agent run`, `skerry-hub run`":
     "0": It was stopped by SIGTERM or SIGINT.

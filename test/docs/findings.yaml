@@ -55,6 +55,7 @@ rules: |
   | `candidate`, `paused`, `mirror` | waits for the candidate, for the end of the fleet's pause, or for the [hub's mirror](../operate/monitoring.md#if-the-mirror-lacks-a-version) | no |
   | `step` | first commits a [version in between](rollout-rules.md#steps) | no |
   | `step-failed`, `no-step` | needs a version in between, which has failed there or is missing | yes |
+  | `owner`, `drive` | waits for [its owner, or for a USB drive](remote-sites.md) | no |
   | `aborted`, `no-stable`, `stopped` | waits for a candidate or a stable version that is stopped | yes |
   | `failed`, `failures` | has failed, or waits because other late sites have failed | yes |
   | `held`, `pinned`, `skipped`, `late` | is left out by a hold, `site revert`, `rollout skip` or `late: ignore` | yes |

@@ -1,7 +1,6 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
-import { adoptRequestDir } from "../../agent/adopt/command.ts";
-import { readAnswer, readRequest, writeRequest } from "../../agent/adopt/request-files.ts";
+import { adoptRequestDir, readAnswer, readRequest, writeRequest } from "../../agent/adopt/request-files.ts";
 import { installed, isReported, untilSettled, V1, V2 } from "./agent.ts";
 import { agentStory } from "./agent-story.ts";
 import { untilTrue } from "./scenario.ts";
@@ -21,7 +20,7 @@ export const stick = agentStory({
     const brought = join(site.dir, "stick");
     renameSync(join(site.dir, "mirror"), brought);
     const room = adoptRequestDir(site.dataDir);
-    const id = writeRequest(room, brought);
+    const id = writeRequest(room, { folder: brought });
     lives.begin();
     await untilTrue("an answer", lives, () => readAnswer(room, id) !== null);
     await untilTrue("v2 committed", lives, () => isReported(site, second, "committed"));

@@ -9,6 +9,7 @@ import { jobsOfDowngrades, sitesWithHigherVersion } from "../../../hub/common/wa
 import { checkHubValues } from "../../../hub/common/waves/hub-values.ts";
 import type { Plan, Target } from "../../../hub/common/waves/plan.ts";
 import { planForecast, plannedTarget } from "../../../hub/common/waves/plan-forecast.ts";
+import { remoteSiteNotes } from "../../../hub/common/waves/remote-sites.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
@@ -58,6 +59,8 @@ export function rolloutPlanCommand(context: CliContext): Command {
       const ahead = sitesWithHigherVersion(plan, members, target, fleet.versions).map(({ id }) => id);
       if (ahead.length > 0) context.printNotes("warning", [downgradeWarning(ahead, spec)]);
       const now = Math.max(context.now, Date.parse(fleet.at));
+      const remote = remoteSiteNotes(spec, plan, fleet.sites, now);
+      context.printNotes("warning", remote.warnings);
       const forecast = planForecast(spec, target, plan, fleet, now);
       if (options.json === true || wantsData(options.output)) return context.printData({ ...plan, forecast });
       const planned = new Set(plan.waves.flatMap(({ sites }) => sites));
@@ -65,6 +68,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       context.print(
         ...planLines(plan, spec, published !== undefined),
         ...stepsOfPlan(target, basename(file, ".yaml"), sites, fleet),
+        remote.lines,
         forecastSentence({ forecast }, now) ?? [],
         ...(await plannedChanges(context.repo(), spec, { ...fleet, sites }, hub)),
         ...jobsOfDowngrades(plan, members, target, fleet.versions).map(

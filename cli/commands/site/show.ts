@@ -19,7 +19,7 @@ import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
 import { CONNECTION, flagText, headText, podText, STATE } from "../../../hub/common/texts/labels.ts";
 import { networkRows } from "../../../hub/common/texts/network-text.ts";
-import { formatTime } from "../../../hub/common/texts/time-text.ts";
+import { atTime, formatTime } from "../../../hub/common/texts/time-text.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { describeImages } from "../../../shared/messages/report.ts";
@@ -190,12 +190,25 @@ function siteRows(site: Site, now: number): Cell[][] {
       `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${formatTime(lastHeard, now)}`}`,
     ],
     ...networkRows(site),
+    ...ownerRows(site, now),
     ["agent", agent ?? "unknown"],
     ...(record === undefined
       ? []
       : [["site record", `${record.number}, for the bundles ${record.bundles.join(", ")}`]]),
     ...(head === null ? [] : [["versions", head]]),
   ];
+}
+
+function ownerRows({ owner }: Site, now: number): Cell[][] {
+  if (owner === undefined) return [];
+  const windows = owner.windows.map(
+    ({ cron, for: length, zone }) => `allows updates at "${cron}" in ${zone}, for ${length}`,
+  );
+  const approvals = owner.approvals.map(
+    ({ bundle, version, who, at }) => `${who} approved ${bundle} ${version} ${atTime(at, now)}`,
+  );
+  const rules = [owner.approve ? "approves each update" : "can hold updates without a limit", ...windows, ...approvals];
+  return rules.map((text, index) => [index === 0 ? "owner" : "", text]);
 }
 
 function machineRows({ facts }: Site, now: number): Cell[][] {

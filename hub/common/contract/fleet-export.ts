@@ -15,6 +15,7 @@ import {
   versionOrder,
 } from "../../../shared/documents/schema-types.ts";
 import { variableDeclaration } from "../../../shared/documents/variable.ts";
+import { ownerSettings } from "../../../shared/messages/owner.ts";
 import { REPORTED_STATES } from "../../../shared/messages/report.ts";
 
 /**
@@ -66,6 +67,10 @@ export const fleetExport = z.strictObject({
       barred: z.optional(z.string()),
       /** Is set if the site is offline or held. See `timing`. */
       isAbsent: z.optional(z.literal(true)),
+      /** Is set if the site is updated by USB drive. See `timing`. */
+      isVisited: z.optional(z.literal(true)),
+      /** Is set if the site's owner decides when an update starts. See `timing`. */
+      owner: z.optional(ownerSettings),
       /**
        * Lists what the site runs. `marks` holds the highest version order that the site has had,
        * and the lowest that it may still run.

@@ -202,6 +202,17 @@ export const siteView = z.object({
   offlineSince: z.optional(z.nullable(timestamp)),
   /** Says when the hub received the site's last signed message. */
   lastHeard: z.nullable(timestamp),
+  /** Is set while the site's newest report is one that a person has brought on a USB drive. */
+  visitedAt: z.optional(timestamp),
+  /** Is set if the site's owner decides when an update starts. */
+  owner: z.optional(
+    z.object({
+      approve: z.boolean(),
+      windows: z.array(z.object({ cron: z.string(), for: z.string(), zone: z.string() })),
+      /** Lists the last approval of each bundle. */
+      approvals: z.array(z.object({ bundle: z.string(), version: z.string(), who: z.string(), at: timestamp })),
+    }),
+  ),
   agent: z.nullable(z.string()),
   reportAgeSeconds: z.nullable(count),
   /** Is true if the last report is too old to rely on. */

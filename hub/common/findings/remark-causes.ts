@@ -96,6 +96,14 @@ export const REMARK_CAUSES = {
     what: () => "updates are held",
     title: ({ sites }) => `People hold updates back at ${sites}`,
   }),
+  owner: siteRow<{ version: string; waitsFor: "approval" | "window" }>({
+    severity: "normal",
+    label: "waits for its owner",
+    delaysBundles: true,
+    what: ({ bundle, facts }) => `${bundle} ${facts.version} waits for the owner's ${facts.waitsFor}`,
+    title: ({ sites, either, first }) => `${first.bundle} waits for the ${either("owner", "owners")} of ${sites}`,
+    differsBySite: true,
+  }),
   suspended: siteRow<ReportedSuspension>({
     severity: "warning",
     label: "suspended",

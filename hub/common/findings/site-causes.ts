@@ -148,6 +148,14 @@ export const SITE_CAUSES = {
     what: ({ since }, now) => (since === undefined ? "is offline" : `has been offline since ${formatTime(since, now)}`),
     title: ({ sites, either }) => `${sites} ${either("is", "are")} offline`,
   }),
+  visited: siteRow({
+    severity: "normal",
+    state: "offline",
+    label: "updated by USB drive",
+    released: ["offline", "offline"],
+    what: ({ since = "" }, now) => `is updated by USB drive, and was last visited ${atTime(since, now)}`,
+    title: ({ sites, either }) => `${sites} ${either("is", "are")} updated by USB drive`,
+  }),
   "never-connected": siteRow({
     severity: "warning",
     state: "unknown",

@@ -17,6 +17,8 @@ import {
   unpackSignedDocument,
   type VersionList,
 } from "../../../shared/source/mirror-layout.ts";
+import type { Source, VersionRef } from "../../../shared/source/source.ts";
+import { addChunk, finishFile, startFile } from "../../../shared/verify/bundle-file.ts";
 import type { VersionContent } from "./compare-versions.ts";
 import { buildDeltas, type CompleteVersion, type DeltaBase, MAX_DELTAS } from "./deltas.ts";
 import { documentFiles } from "./document-files.ts";
@@ -115,4 +117,22 @@ export async function readDeltaBase(mirror: MirrorFolder, name: string, entry: N
       return contents;
     },
   };
+}
+
+/** Throws `digest` for anything but the signed bytes. */
+export async function fetchVersion(
+  source: Pick<Source, "manifest" | "blobs">,
+  { ref, digest }: { ref: VersionRef; digest: string },
+): Promise<CompleteVersion> {
+  const where = `${ref.branch} ${ref.version}`;
+  const document = await source.manifest(ref);
+  if (sha256Hex(document.body) !== digest) throw new AppError("digest", "the manifest changed", { where });
+  const manifest = validate(bundleManifest, parseCanonicalJson(document.body, where, BUNDLE_MAX_BYTES), where);
+  const downloads = new Map(manifest.files.map((file) => [file.path, startFile(file)]));
+  for await (const { path, bytes } of source.blobs(ref, manifest.files)) {
+    const download = downloads.get(path);
+    if (download !== undefined) addChunk(download, bytes);
+  }
+  const files = [...downloads].map(([path, download]) => ({ path, bytes: finishFile(download).bytes }));
+  return { manifest, document, files };
 }

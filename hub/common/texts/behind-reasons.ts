@@ -48,6 +48,8 @@ const TEXTS = {
   window: {
     cause: ({ opensAt }) => `it waits for its window, which ${opensAt === null ? "never opens" : `opens ${opensAt}`}`,
   },
+  owner: { cause: () => "the site's owner decides when it starts" },
+  drive: { cause: () => "it waits for the next USB drive" },
   deferred: { cause: () => "its update has to wait" },
   pace: { cause: () => "it waits for its turn" },
   offline: { cause: () => "it is offline" },

@@ -5,7 +5,7 @@ import { earliestStart } from "../../../shared/verify/bundle.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
-import { isStop } from "../facts/blockers.ts";
+import { type Blocker, isStop } from "../facts/blockers.ts";
 import { type BundleFacts, contentOf, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
 import {
   assignmentOfRun,
@@ -31,6 +31,7 @@ import { lastGoodCommit } from "./revert-destination.ts";
 import type { Revision } from "./revision.ts";
 import { waitForStep } from "./steps.ts";
 import type { Wait } from "./wait.ts";
+import { waitForOwner } from "./wait-for-owner.ts";
 import { waitForPace } from "./wait-for-pace.ts";
 
 /** Holds what the checks of a run's admission know about one of its sites. */
@@ -73,15 +74,22 @@ export function admission(owner: RunFacts, site: SiteState, facts: BundleFacts, 
     takeoverWait(run, progress, site, facts) ??
     checkNeedsNoStep(applicant) ??
     checkWaveOpen(applicant) ??
-    checkPrepared(applicant) ??
-    checkNotHeld(applicant) ??
-    checkWindowOpen(applicant) ??
-    checkSignedConditions(applicant);
+    (site.asOffer === undefined ? checkMoment(applicant) : checkNotHeld(applicant));
   if (wait !== null) return wait;
   const revision = revisionFor(applicant);
   // The pace is checked last, because the check uses up a slot.
   const needsSlot = applicant.request === undefined && applicant.begun === undefined;
   return (needsSlot ? waitForPace(run, undefined, revision, site, facts, takeSlot) : null) ?? revision;
+}
+
+/** These checks do not ask whether the site gets the version, but whether it starts now. */
+function checkMoment(applicant: Applicant): Wait | null {
+  return (
+    checkPrepared(applicant) ??
+    checkNotHeld(applicant) ??
+    checkWindowOpen(applicant) ??
+    checkSignedConditions(applicant)
+  );
 }
 
 function applicantOf(owner: RunFacts, progress: SiteProgress, site: SiteState, facts: BundleFacts): Applicant {
@@ -113,9 +121,15 @@ function checkHubUpgrade({ owner: { run, blockers }, site, isFirstInstall }: App
 }
 
 /** Even a stopped version is better than no application at all. */
-function checkNotBlocked({ owner: { run, blockers }, isFirstInstall }: Applicant): Wait | null {
+function checkNotBlocked({ owner: { run, blockers: all }, site, isFirstInstall }: Applicant): Wait | null {
+  // A wave that has only sites with drives pauses for lack of reports, which must not stop a drive.
+  const blockers = site.asOffer === "drive" ? all.filter((blocker) => !isForLackOfSites(blocker)) : all;
   const isBlocked = isFirstInstall ? !blockers.every(isStop) : blockers.length > 0;
   return isBlocked || run.stage.kind === "planned" ? { reason: "blocked" } : null;
+}
+
+function isForLackOfSites(blocker: Blocker): boolean {
+  return blocker.kind === "gate" && blocker.verdict.kind === "nobody" && blocker.verdict.unhealthyBefore === undefined;
 }
 
 function checkNotGivenUp({ progress, isAskedAgain }: Applicant): Wait | null {
@@ -130,10 +144,11 @@ function checkCatchUpNotPaused({ owner: { run }, site, facts, begun, request }: 
 
 /**
  * A site begins its steps when its wave opens. With `prepare` it begins at once, because it cannot
- * pass the dry run before it meets `from`.
+ * pass the dry run before it meets `from`. An offer is about the version at the end of the steps.
  */
 function checkNeedsNoStep(applicant: Applicant): Wait | null {
   const { owner, site, facts } = applicant;
+  if (site.asOffer !== undefined) return null;
   return preparesFirst(owner.run) || checkWaveOpen(applicant) === null ? waitForStep(owner.run, site, facts) : null;
 }
 
@@ -141,10 +156,15 @@ function checkWaveOpen({ owner: { run }, progress, skipsGates }: Applicant): Wai
   return progress.wave > lastOpenedWave(run) && !skipsGates ? { reason: "wave" } : null;
 }
 
-function checkPrepared({ owner: { run, blockers }, site, progress }: Applicant): Wait | null {
-  const needsDryRun = preparesFirst(run) && progress.assignedAt === null && progress.retriedAt === undefined;
+function checkPrepared(applicant: Applicant): Wait | null {
+  const { owner, site, progress, begun } = applicant;
+  const { run, blockers } = owner;
+  const isFirstTry = progress.assignedAt === null && progress.retriedAt === undefined;
   // A stopped run asks no site to prepare.
-  return needsDryRun && blockers.length === 0 && !isReady(run, progress, site) ? { reason: "not-ready" } : null;
+  const needsDryRun = preparesFirst(run) && isFirstTry && blockers.length === 0;
+  if (site.member.site.report?.body.owner !== undefined)
+    return begun === undefined ? waitForOwner(revisionFor(applicant), site, needsDryRun) : null;
+  return needsDryRun && !isReady(run, progress, site) ? { reason: "not-ready" } : null;
 }
 
 function checkNotHeld({ site: { member, bundle } }: Applicant): Wait | null {

@@ -1,6 +1,6 @@
 import { versionKey } from "../../fleet/commits.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
-import { assignmentOfRun, isUpdating, requestFor, type SiteState } from "../facts/evidence.ts";
+import { assignmentOfRun, isUpdating, isVisited, requestFor, type SiteState } from "../facts/evidence.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import { admission } from "./admission.ts";
 import { missedRun, runOfStep, whyNoCatchUp, whyNoStep } from "./catch-up.ts";
@@ -11,6 +11,7 @@ import { type RollbackPlan, rollbackPlan } from "./revert-destination.ts";
 import type { Revision } from "./revision.ts";
 import { presentRevision } from "./staying.ts";
 import type { Wait } from "./wait.ts";
+import { waitForOwner } from "./wait-for-owner.ts";
 import { waitForPace } from "./wait-for-pace.ts";
 
 /** Says which version and site record a site should run for one bundle, and why. */
@@ -35,11 +36,28 @@ const PINNED: Wait = { reason: "pinned" };
 /** The first rule that matches decides. `takeSlot` says whether a run's pace has a free slot. */
 export function desiredVersion(site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Desired {
   const owner = ownerOf(site, facts);
+  if (isVisited(site)) return untilItConnects(owner, site, facts);
   if (owner === undefined) return unlessAdmitted(owner, null, site, facts, takeSlot);
   if (keepsVersions(owner.run)) return withNewestRecord(owner, site, facts, takeSlot);
   const admitted = activePin(site)?.from === owner.version ? PINNED : admission(owner, site, facts, takeSlot);
   if (!("target" in admitted)) return unlessAdmitted(owner, admitted, site, facts, takeSlot);
   return { reason: "admitted", revision: admitted, owner, waits: null, rollbackPlan: null, catchUp: null };
+}
+
+const VISITED: Wait = { reason: "ineligible", code: "unreachable", why: "it is updated by USB drive" };
+
+/** Another drive may have reached the site since its report, so the site starts nothing. */
+function untilItConnects(owner: RunFacts | undefined, site: SiteState, facts: BundleFacts): Desired {
+  const present = presentRevision(site, owner, facts);
+  const revision = present && { ...present, mayStart: false };
+  return {
+    reason: "staying",
+    revision,
+    owner,
+    waits: owner === undefined ? null : VISITED,
+    rollbackPlan: null,
+    catchUp: null,
+  };
 }
 
 /** Applies the rules for a site that the owner does not admit. */
@@ -85,7 +103,8 @@ function climbing(
 ): Desired {
   const step = runOfStep(climb, owner, site, facts);
   if (step === undefined) return { ...desired, climb };
-  return catchingUp({ ...desired, climb }, step, whyNoStep(step, site) ?? admission(step, site, facts, takeSlot));
+  const admitted = whyNoStep(step, site) ?? admission(step, { ...site, asStep: true }, facts, takeSlot);
+  return catchingUp({ ...desired, climb }, step, admitted);
 }
 
 function catchingUp(desired: Desired, stable: RunFacts, admitted: Revision | Wait): Desired {
@@ -104,7 +123,10 @@ function rollingBack(
   const { target, mayGoDown, run } = plan;
   const { record = plan.record, retry } = requestFor(site, run.id, target) ?? {};
   const revision = { target, record, run: run.id, mayStart: true, mayGoDown, retry };
-  const waits = plan.waits ?? waitForPace(facts.runs.get(run.id)?.run, "rollback", revision, site, facts, takeSlot);
+  const waits =
+    plan.waits ??
+    waitForOwner(revision, site) ??
+    waitForPace(facts.runs.get(run.id)?.run, "rollback", revision, site, facts, takeSlot);
   if (waits !== null) return staying({ ...desired, rollbackPlan: { ...plan, waits } }, site, facts);
   return { ...desired, reason: "rolling-back", revision, rollbackPlan: plan };
 }

@@ -18,6 +18,7 @@ export function waitForPace(
   { now }: BundleFacts,
   takeSlot: TakeSlot,
 ): Wait | null {
+  if (site.asOffer !== undefined) return null;
   const hasIt = isSent(revision, kind, site);
   const afterStartOfHub: Wait | null = hasIt || takeSlot !== null ? null : { reason: "pace" };
   if (run === undefined || rulesOf(run).pace === undefined) return afterStartOfHub;

@@ -20,6 +20,10 @@ export interface SiteState {
   /** This is the assignment that the hub last sent to the site. */
   sent: Assigned | undefined;
   asked: Asked | undefined;
+  /** This is set only for the question what the hub would offer. See `offeredVersion`. */
+  asOffer?: "owner" | "drive";
+  /** This is set only for the question whether the site may start a step to another version. */
+  asStep?: true;
 }
 
 export function siteState(member: FleetMember, bundle: string): SiteState {
@@ -35,6 +39,11 @@ export function siteState(member: FleetMember, bundle: string): SiteState {
 
 export function itemOf(site: Site, bundle: string): ReportItem | undefined {
   return site.report?.body.items.find((item) => item.bundle === bundle);
+}
+
+/** Returns true if the site's newest report came on a USB drive, and so proves nothing. */
+export function isVisited({ member, asOffer }: SiteState): boolean {
+  return member.site.report?.imported === true && asOffer !== "drive";
 }
 
 export function isUpdating({ state }: ReportItem): boolean {

@@ -38,6 +38,7 @@ export function untouchedBundles(before: FleetMember | undefined, after: FleetMe
   const isSame =
     equalJson(before, after, OF_MEMBER) &&
     equalJson(before.site, after.site, OF_SITE) &&
+    before.site.report?.imported === after.site.report?.imported &&
     equalJson(before.site.report?.body, report, OF_REPORT);
   if (!isSame || report === undefined) return [];
   return report.items.map(({ bundle }) => bundle).filter((bundle) => isUntouched(bundle, before, after));

@@ -10,7 +10,15 @@ import type { Assigned } from "../../fleet/site.ts";
 import { type Desired, isCatchingUp } from "../desired/desired-version.ts";
 import { exclusion, selects } from "../desired/membership.ts";
 import type { Wait } from "../desired/wait.ts";
-import { assignmentOfRun, hasAcknowledged, hasBegun, isSent, isUpdating, type SiteState } from "../facts/evidence.ts";
+import {
+  assignmentOfRun,
+  hasAcknowledged,
+  hasBegun,
+  isSent,
+  isUpdating,
+  isVisited,
+  type SiteState,
+} from "../facts/evidence.ts";
 import { isFinal, isUnderWay, type Run, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
@@ -28,7 +36,7 @@ export type EventName =
   // The run gives the site its version.
   | "admitted"
   // The run does not give the site its version at the moment.
-  | "barred" // the site is pinned, or its record forbids the bundle
+  | "barred" // the site is pinned or updated by USB drive, or its record forbids the bundle
   | "cloned" // the reports may come from a copy of the site's disk
   | "hasBegun" // the site had begun the update before, or a replaced machine installs it again
   | "hasOldValues" // the site finishes an update whose values have been replaced since
@@ -104,7 +112,7 @@ function overridingEvent(
   waits: Wait,
 ): EventName | null {
   const { member, bundle, item, sent } = site;
-  if (waits.reason === "pinned" || !isAllowedByRecord(member, bundle)) return "barred";
+  if (waits.reason === "pinned" || isVisited(site) || !isAllowedByRecord(member, bundle)) return "barred";
   if (member.site.cloned !== undefined && before.outcome !== "pending") return "cloned";
   const own = assignmentOfRun(run, site);
   if (own === undefined) {

@@ -7,7 +7,7 @@ import { waitsAfterRestore } from "../desired/revert-destination.ts";
 import type { Wait } from "../desired/wait.ts";
 import { type Blocker, isOfFleet, isOfMirror, isStop } from "../facts/blockers.ts";
 import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
-import { holdOfBundle, isUpdating, type SiteState } from "../facts/evidence.ts";
+import { holdOfBundle, isUpdating, isVisited, type SiteState } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import { isFinal, isStopped, type Run, rulesOf } from "../model/run.ts";
@@ -78,6 +78,7 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
     return null;
   }
   if (!isAllowedByRecord(member, bundle)) return null;
+  if (isVisited(site)) return { reason: "drive" };
   if (rollbackPlan?.kind === "stays") return { reason: "no-rollback", why: rollbackPlan.why };
   if (rollbackPlan !== null)
     return { reason: WHILE_ROLLING_BACK[rollbackPlan.waits?.reason ?? "pace"] ?? "rolling-back" };
@@ -114,6 +115,8 @@ function behindRun({ run, blockers }: RunFacts, waits: Wait | null, site: SiteSt
   switch (reason) {
     case "gave-up":
       return { reason: "failed" };
+    case "held":
+      return { reason: holdOfBundle(site.member.site, site.bundle) === null ? "owner" : "held", why };
     case "wave":
       return { reason: "candidate" };
     case "late":

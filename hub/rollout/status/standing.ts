@@ -50,6 +50,8 @@ export type BehindReason =
   | "step-failed" // that version has failed at this site
   | "no-step" // the rollout has no such version for the site
   | "window"
+  | "owner" // the owner of the site has not let the version start
+  | "drive" // the site's newest report came on a USB drive
   | "deferred" // the site waits for a signed delay or for a required bundle
   | "pace"
   | "offline"

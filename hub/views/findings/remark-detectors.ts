@@ -8,7 +8,7 @@ import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { type LaggingRollout, lagOf } from "../behind.ts";
 import { settingsView } from "../network-settings.ts";
 import { clockError, fullDisks } from "../site-facts.ts";
-import { type Detector, type FleetContext, NOTHING, type SiteFacts } from "./detector.ts";
+import { type Detector, type FleetContext, NOTHING, nameOf, type SiteFacts } from "./detector.ts";
 import { offlineSince } from "./state-detectors.ts";
 
 export const REMARK_DETECTORS: readonly Detector[] = [
@@ -18,6 +18,7 @@ export const REMARK_DETECTORS: readonly Detector[] = [
   endingCertificate,
   longOffline,
   hold,
+  ownerWaits,
   suspensions,
   withheldUpdates,
   flaggedVersions,
@@ -61,6 +62,7 @@ function endingCertificate({ member, context }: SiteFacts): readonly Finding[] {
 }
 
 function longOffline({ member, connection, context }: SiteFacts): readonly Finding[] {
+  if (member.site.report?.imported) return NOTHING;
   const since = offlineSince(member.site);
   if (connection !== "offline" || context.now - since <= LONG_OFFLINE_MS) return NOTHING;
   return [{ cause: "long-offline", since: formatTimestamp(since) }];
@@ -73,6 +75,18 @@ function hold({ member: { site } }: SiteFacts): readonly Finding[] {
   return [
     site.hold ? { cause: "held", words, since: formatTimestamp(site.hold.at) } : { cause: "held-at-site", words },
   ];
+}
+
+/** The finding `held-at-site` covers a version that waits for the owner's hold. */
+function ownerWaits({ member, context }: SiteFacts): readonly Finding[] {
+  const offers = member.site.report?.body.owner?.offers;
+  return (
+    offers?.flatMap(({ bundle, digest, waitsFor }): Finding[] =>
+      waitsFor === undefined || waitsFor === "hold"
+        ? []
+        : [{ cause: "owner", bundle, facts: { version: nameOf(digest, context), waitsFor } }],
+    ) ?? NOTHING
+  );
 }
 
 function suspensions({ member }: SiteFacts): readonly Finding[] {
@@ -160,6 +174,7 @@ const CAUSE_ITSELF: Readonly<Partial<Record<Finding["cause"], readonly Finding["
   "behind-step-failed": FAILURES,
   "behind-no-rollback": ["no-rollback"],
   "behind-held": ["held", "held-empty", "suspended", "cloned"],
+  "behind-owner": ["owner"],
   "behind-ahead": ["ahead"],
 };
 /** With these causes, the site gets no version at all, or the finding has the reason already. */

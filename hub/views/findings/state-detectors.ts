@@ -34,8 +34,16 @@ export const STATE_DETECTORS: readonly Detector[] = [
   otherRefusals,
 ];
 
+const SILENCES: ReadonlySet<Finding["cause"]> = new Set([
+  "offline",
+  "visited",
+  "never-connected",
+  "no-report",
+  "starting",
+]);
+
 export function isSilence({ cause }: Finding): boolean {
-  return cause === "offline" || cause === "never-connected" || cause === "no-report" || cause === "starting";
+  return SILENCES.has(cause);
 }
 
 /** An old report says nothing about the present. */
@@ -134,7 +142,16 @@ export function offlineSince({ heardAt, offlineAt = 0 }: Site): number {
   return Math.max(heardAt, offlineAt);
 }
 
+/** Says when a person wrote the site's newest report to a drive, or is null if the site sent it. */
+export function visitedAt({ report }: Site): string | null {
+  if (report?.imported !== true) return null;
+  // A site without a network often has no synchronised clock.
+  return formatTimestamp(report.body.synced ? Math.min(Date.parse(report.body.at), report.at) : report.at);
+}
+
 function silence({ member: { site }, connection, isStale }: SiteFacts): readonly Finding[] {
+  const since = visitedAt(site);
+  if (since !== null) return [{ cause: "visited", since }];
   if (connection === "offline") return [{ cause: "offline", since: formatTimestamp(offlineSince(site)) }];
   if (connection === "never") return [{ cause: "never-connected" }];
   if (site.report !== null && isStale) return [{ cause: "no-report", since: formatTimestamp(site.report.at) }];

@@ -31,6 +31,10 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
   const findRun = async (id: string) =>
     (await readWithArchived((run) => run.id === id)).runs.find(({ run }) => run.id === id);
   const isLimitedFor = (verb: Permission) => grantsFor(grants, verb).every(isLimited);
+  const forDrives = (): HubPort => {
+    if (isLimitedFor("drive")) throw forbidden("USB drives need a role for the whole fleet");
+    return hub;
+  };
   return {
     read,
     readWithArchived,
@@ -67,6 +71,8 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
       const lacksSites = command.verb === "resume" && !mayAcceptCrashes(seen.run.target.bundle, hub.read(), grants);
       return hub.act({ ...command, isLimited: isLimitedFor(command.verb), ...(lacksSites && { lacksSites }) });
     },
+    driveContent: async (site) => forDrives().driveContent(site),
+    importReport: async (request) => forDrives().importReport(request),
     actOnFleet: async (command) => {
       if (!isLimitedFor(command.verb)) return hub.actOnFleet(command);
       throw forbidden(`${command.verb} of the whole fleet needs a role without limits`);

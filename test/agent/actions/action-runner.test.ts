@@ -52,8 +52,11 @@ async function shop(template = job("ready"), changes: Partial<ActionDeclaration>
     return faults.send(() => site.kube.apply(object, options));
   };
   const kube = Object.assign(Object.create(site.kube) as Kube, { apply });
+  const owner: { ownerRefusal?: string } = {};
   const sources = () =>
-    site.cache.bundleStates().map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
+    site.cache
+      .bundleStates()
+      .map((state) => ({ ...operableBundleOf(state, site.reconciler().resolver, site.trust), ...owner }));
   /** Has the number of stored events at each time that the agent was told to send them. */
   const announced: number[] = [];
   const onChange = (): void => void announced.push(site.cache.unconfirmedEvents());
@@ -71,6 +74,7 @@ async function shop(template = job("ready"), changes: Partial<ActionDeclaration>
     sent,
     announced,
     faults,
+    owner,
     dataDir,
     skip: (ms: number) => (time += ms),
     restart: (folder = dataDir) => {
@@ -161,6 +165,12 @@ test("a value of the hub cannot complete a reference to a parameter", async () =
     JSON.stringify([site.hold(), site.cache.nextEventBatch(100)]).includes("cannot contain $("),
   );
   expect(site.hold()?.committed?.version).toBe("1.0.0");
+});
+
+test("no action runs while the site's owner keeps it back", async () => {
+  const { run, sent, owner } = await shop();
+  owner.ownerRefusal = "the site's owner has put the site on hold";
+  expect([await run("a"), sent]).toEqual([refusal("on hold"), []]);
 });
 
 test("only the committed version's actions for this site run, and none during an update", async () => {

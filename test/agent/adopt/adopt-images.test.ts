@@ -9,6 +9,7 @@ import type { StoredVersion } from "../../../agent/store/store.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
 import type { Source } from "../../../shared/source/source.ts";
+import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { commitToMirror } from "../../lab/mirror/folder.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -54,11 +55,13 @@ function siteWithStick() {
       {
         store,
         openSource,
-        isNamedByRecord: () => true,
+        site: "s-1",
+        trust: () => ({ root: {} as TrustedRoot, record: { number: 1, bundles: ["*"] } }),
         assignmentNumber: () => null,
         pullOnce: async () => {},
         copyImages: (source, images) => mirror.copyFrom(source, images),
-        holdMessage: () => null,
+        outlookOf: () => ({ change: "objects", block: null }),
+        pendingBundles: () => [],
       },
     );
     const stored = imageStoreIn(dataDir).completeImage({ digest: IMAGE.digest, platform: "linux/amd64" });
@@ -103,8 +106,9 @@ it("names a node that is not set up, and copies the images when it is", async ()
   expect(await site.adopt()).toMatchObject({ ...ADOPTED, hasImage: true });
 });
 
-it("needs no API server for a stick without images", async () => {
+it("says that a stick lacks the images, and needs no API server for it", async () => {
   const site = siteWithStick();
-  expect(await site.adopt()).toMatchObject(ADOPTED);
+  const lines = ["pos 1.0.0: waits for a registry, because the drive lacks shop/till:1"];
+  expect(await site.adopt()).toMatchObject({ ...ADOPTED, lines });
   expect(site.lists).toBe(0);
 });

@@ -142,6 +142,16 @@ it("says why the folder did not get to the agent", async () => {
   expect(await command([folder, "--stdin"])).toEqual(failure(2, "either a folder"));
 });
 
+it("goes back to the previous version, and no further", async () => {
+  const back = () => command(["--back", "pos", "--report-to", join(folder, "report.json"), "--config", site.config]);
+  stick.publish(v(2));
+  await command([folder, "--report", "--config", site.config]);
+  await runs("v2");
+  expect(await back()).toMatchObject({ code: 0, out: expect.stringContaining("pos 1.0.0: committed") });
+  await runs("v1");
+  expect(await back()).toMatchObject({ code: 1, out: expect.stringContaining("no earlier version") });
+});
+
 it("reports a folder that does not exist", async () => {
   expect(await adopt(join(folder, "nowhere"))).toMatchObject({ code: 1, out: expect.stringMatching(/^unreachable: /) });
 });

@@ -22,17 +22,19 @@ it("repeats a request that failed because of a full disk", async () => {
     if (isDiskFull) throw new AppError("storage", "the disk is full");
     return transaction(effect, work);
   };
-  const id = writeRequest(requestDir, "/mnt/stick");
+  const id = writeRequest(requestDir, { folder: "/mnt/stick" });
   const stop = watchAdoptRequests({
     requestDir,
     store,
     clock,
     journal: () => {},
     log: { ...quiet, error: ({ words }: { words?: unknown }) => void errors.push(words) },
-    isNamedByRecord: () => true,
+    site: "s-1",
+    trust: () => ({ root: null, record: null }),
     assignmentNumber: () => null,
-    copyImages: async () => [],
-    holdMessage: () => null,
+    copyImages: async () => ({ nodes: [], missing: [] }),
+    outlookOf: () => ({ change: "objects", block: null }),
+    pendingBundles: () => [],
     openSource: () => memorySource().source,
     pullOnce: async () => {
       pulls += 1;

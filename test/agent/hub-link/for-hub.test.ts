@@ -113,6 +113,16 @@ it.each([
 });
 
 it.each([
+  ["0.8.0", true],
+  ["0.7.0", false],
+])("hub %s learns of the owner's settings: %s", async (hub, learns) => {
+  const site = await connectedTo(hub);
+  const owner = { approve: true, offers: [], approvals: [] };
+  await site.talk.sendReport(reportWith({ owner }), HOUR);
+  expect(validate(report, site.said("up/report")[0]?.body, "report").owner).toEqual(learns ? owner : undefined);
+});
+
+it.each([
   ["0.7.0", "it is gone", true],
   ["0.6.0", undefined, undefined],
 ])("hub %s learns why a proxy has failed, and that a node needs a person", async (hub, proxyProblem, needsSetUp) => {

@@ -15,6 +15,7 @@ import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { toRelay } from "../../../shared/messages/relayed-documents.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
+import { directorySource } from "../../../shared/source/directory.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 import { keys, line, signedRoot } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
@@ -57,6 +58,7 @@ function joiningAt(file: string, deps: Partial<JoiningDeps> = {}): Joining {
     kube: { get: async () => null },
     connector: new SiteConnector({}),
     machine: () => TILL,
+    openSource: directorySource,
     openStore: () => openStore(join(config.dataDir, "agent.db"), noJournal, quiet, systemClock),
     ...deps,
   });

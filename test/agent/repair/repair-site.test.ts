@@ -69,6 +69,7 @@ it.each<[RepairRequest, Partial<OperableBundle>, JsonObject, string]>([
   [RESTART, { allowed: undefined }, {}, "pos 1.0.0 does not allow restarts"],
   [RESTART, { allowed: { sites: {}, suspendAtMost: "1h" } }, {}, "`repair.restart`"],
   [RESTART, { isMoving: true }, {}, "is under way"],
+  [RESTART, { ownerRefusal: "the site's owner has put the site on hold" }, {}, "on hold"],
   [RESTART, {}, { paused: true }, "it is paused"],
   [RESTART, {}, { updateStrategy: { type: "OnDelete" } }, "OnDelete"],
   [{ ...RESTART, bundles: ["signs"] }, {}, {}, "does not run signs"],

@@ -16,6 +16,7 @@ describe("the headline", () => {
     ["Updates are on hold", SCENES["held"], false],
     ["pos 1.4.1 is not healthy", SCENES["sick"], false],
     ["pos 1.5.0 has crashed in the last hour", SCENES["crashing"], true],
+    ["Healthy, and pos 1.5.0 waits for your approval", SCENES["approval"], true],
     ["Nothing is installed yet", SCENES["empty"], true],
     ["The agent is not running", siteAt({ running: null }), false],
     ["pos 1.5.0 is stuck", siteAt({ bundles: [bundleAt({ state: "stuck", version: "1.5.0" })] }), true],
@@ -74,6 +75,20 @@ describe("the page", () => {
       expect(page("sick")).toContain(text);
     expect(page("sick")).toContain("<dt>waiting</dt><dd>it failed here before, and no retry was requested</dd>");
     expect(page("sick")).not.toMatch(/failed-before|not-on-disk/);
+  });
+
+  it("leads with what the owner wants to know, and folds the numbers away", () => {
+    const [shown = "", folded] = page("approval").split("<details>");
+    expect(shown).toMatch(
+      /Müller Packaging.*waits for your approval.*may restart: till, scanner.*approve pos@1.5.0.*Hold updates/s,
+    );
+    expect(shown).not.toMatch(/floor|assignment|marks/);
+    expect(folded).toMatch(/assignment 1\.4.*floor 1\.6/s);
+  });
+
+  it("lists no bundle that was never meant for the site", () => {
+    const refusals = ["pos", "rival"].map((bundle) => ({ bundle, code: "scope" as const, words: "", at: "" }));
+    expect(renderPage(siteAt({ refusals }), "").match(/\w+(?= scope:)/g)).toEqual(["pos"]);
   });
 
   it("loads nothing, and runs only its own script", () => {

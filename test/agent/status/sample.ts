@@ -56,6 +56,20 @@ export const SCENES: Readonly<Record<string, Status>> = {
       }),
     ],
   }),
+  approval: siteAt({
+    name: "Müller Packaging, line 2",
+    owner: { approve: true, windows: [{ cron: "0 2 * * sun", for: "4h", zone: "Europe/Berlin" }] },
+    waiting: [
+      {
+        bundle: "pos",
+        version: "1.5.0",
+        changes: ["Programs that change, and may restart: till, scanner.", "Tasks that run once: migrate."],
+        dryRun: { problem: null },
+        waitsFor: "approval",
+        message: "the site's owner has not approved it yet",
+      },
+    ],
+  }),
   downloading: siteAt({
     bundles: [
       bundleAt({

@@ -10,6 +10,8 @@ import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { siteAt } from "./sample.ts";
 
+const visit = () => ({ waitsFor: "", atMostMs: 0 });
+
 interface Answer {
   status: number;
   headers: Record<string, unknown>;
@@ -36,6 +38,7 @@ async function servedSite() {
         },
         release: () => actions.push("release"),
         pull: () => actions.push("pull"),
+        visit,
         clock: systemClock,
         log: {
           ...quiet,
@@ -114,6 +117,7 @@ describe("the site page over HTTP", () => {
     ["a foreign host name", "/hold", { host: "evil.example.com" }, "right", 421],
     ["a form that is too long", "/hold", {}, `reason=${"x".repeat(10_000)}`, 413],
     ["a request that only commands may send", "/pull", {}, "right", 404],
+    ["a request for a signed report", "/visit", {}, "right", 404],
   ])("refuses %s", async (_title, path, headers, body, status) => {
     const { ask, token, actions } = await servedSite();
     const answer = await ask(
@@ -141,7 +145,7 @@ describe("the site page over HTTP", () => {
       clock: systemClock,
       log: { ...quiet, warn: (_: object, words: string) => warned.push(words) },
     };
-    const none = { status: () => siteAt(), metrics: () => "", hold() {}, release() {}, pull() {} };
+    const none = { status: () => siteAt(), metrics: () => "", hold() {}, release() {}, pull() {}, visit };
     serveStatus({ ...none, ...deps }, { listen: "127.0.0.1:99999", socket: "/dev/null/local/agent.sock" })();
     expect(warned).toEqual(["cannot listen; trying again", "cannot listen; trying again"]);
   });

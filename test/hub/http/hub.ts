@@ -59,6 +59,14 @@ export class ScriptedHub implements HubPort {
     return rows.toSorted((a, b) => b.row - a.row).slice(0, limit);
   }
 
+  async driveContent(site: string) {
+    return { site, record: 1, assignment: "", bundles: [], platforms: [] };
+  }
+
+  async importReport() {
+    return true;
+  }
+
   /** By site. */
   readonly changes = new Map<string, ConnectionChange[]>();
 

@@ -118,6 +118,11 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
     body: { bundle: "pos", action: "test" },
     ...VERB,
   },
+  "GET /api/v1/sites/:id/drive": { path: "/api/v1/sites/s-1/drive", answers: [401, 403, 200, 403, 200, 200, 403] },
+  "POST /api/v1/visits": {
+    body: { visit: { kind: "Report/v1", site: "s-1", hello: "AA==", report: "AA==", events: [] } },
+    answers: [401, 403, 200, 403, 200, 200, 403],
+  },
   "GET /api/v1/images": { answers: [200, 200, 200, 200, 200, 200, 403] },
   "POST /api/v1/images": {
     path: `/api/v1/images?path=${BLOB}&sha256=${"a".repeat(64)}&size=9&offset=5`,
@@ -234,7 +239,7 @@ it.each(cases)("$route: $path", async ({ route, path, body, answers }) => {
     try {
       const sent = { ...body, ...(caller === "shared" && "reason" in (body ?? {}) && { who: "ann" }) };
       const claims =
-        caller === "shared" && /^POST .*\/(?:joins|logs|result)$/.test(route) ? { ...sent, who: "ann" } : sent;
+        caller === "shared" && /^POST .*\/(?:joins|logs|result|visits)$/.test(route) ? { ...sent, who: "ann" } : sent;
       const headers = caller === "nobody" ? {} : { authorization: `Bearer ${tokenOf(caller)}` };
       const url = api.url + (caller === "shared" ? path : path?.replace("?who=ann", ""));
       const response = await fetch(url, {

@@ -1,0 +1,91 @@
+import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { type PathVersion, upgradePath } from "../../shared/verify/upgrade-path.ts";
+import { compareVersions, type NumberedVersion } from "../../shared/version-order.ts";
+import type { Adoption, BundleState, VersionMarks } from "../store/store.ts";
+
+/** A version from the drive, with the hub's values if the drive has an assignment. */
+export type OfferedVersion = PathVersion & Pick<Adoption, "digest" | "given">;
+
+/** What a drive has for one bundle. */
+export interface Offer {
+  bundle: string;
+  target: OfferedVersion;
+  /** These versions may serve as steps to the target. */
+  others: readonly OfferedVersion[];
+  /** This is set if the hub has chosen the target, and the site has heard nothing newer since. */
+  assigned?: { record: number; back: boolean; writtenAt: string };
+}
+
+/** What the site has of one bundle. */
+export interface SiteBundle {
+  state: BundleState | null;
+  marks: VersionMarks | null;
+  lastAdoption: Adoption | undefined;
+  /** The versions on the site's disk. */
+  known: readonly NumberedVersion[];
+  hasRecord(number: number): boolean;
+  newestRecord: number;
+}
+
+export type Choice =
+  | { do: "adopt"; version: string; steps: readonly string[]; adoption: Omit<Adoption, "id" | "against"> }
+  | { do: "nothing" | "refuse"; version: string; why: string };
+
+export const NOT_NEWER = "not newer than the version of this site";
+
+export function chooseAdoption({ bundle, target, others, assigned }: Offer, site: SiteBundle): Choice {
+  const { version, digest, given } = target;
+  const { state } = site;
+  const isRunning = state?.running.digest === digest;
+  // Only a person at the site can know that the data was restored after an irreversible phase.
+  if (state?.passed !== undefined && !isRunning && compareVersions(target, state.passed) < 0) {
+    const phase = `the irreversible phase ${state.passed.phase} of ${state.passed.version} is done`;
+    return { do: "refuse", version, why: `${phase}; restore the data, then run \`adopt --back ${bundle}\`` };
+  }
+  if (!isRunning && assigned?.back !== true && !isNewer(target, site, assigned !== undefined))
+    return { do: "nothing", version, why: NOT_NEWER };
+  const committed = state?.committed ?? null;
+  const choices = { usable: others, published: [...site.known, ...(committed === null ? [] : [committed])] };
+  const path = upgradePath(isRunning || committed?.digest === digest ? null : committed, target, choices);
+  if (path.kind === "missing") {
+    const step = path.missing ?? "a version in between";
+    return { do: "refuse", version, why: `${path.before} needs ${step} first, which is not on the drive` };
+  }
+  const steps = path.steps.map((step) => ({ digest: step.digest, ...(step.given && { given: step.given }) }));
+  const adoption = {
+    digest,
+    ...(given && { given }),
+    ...(steps.length > 0 && { steps }),
+    record: assigned === undefined ? site.newestRecord : recordFor(assigned, site),
+    ...(assigned && { writtenAt: assigned.writtenAt }),
+    ...(assigned?.back === true && { back: true as const }),
+  };
+  return { do: "adopt", version, steps: path.steps.map((step) => step.version), adoption };
+}
+
+function isNewer(target: OfferedVersion, { state, marks, lastAdoption }: SiteBundle, isAssigned: boolean): boolean {
+  if (state?.committed != null && compareVersions(target, state.committed) <= 0) return false;
+  const order = marks === null ? 1 : compareVersionOrder(target.pair, marks.pair);
+  // An old drive must not bring back a version that the hub has reverted.
+  const wasLeftByPerson = lastAdoption?.back === true && lastAdoption.writtenAt === undefined;
+  return order > 0 || (order === 0 && (isAssigned || state === null || wasLeftByPerson));
+}
+
+/** The hub may not know that the site has a newer record, or that it is a new machine. */
+function recordFor({ record, back }: NonNullable<Offer["assigned"]>, site: SiteBundle): number {
+  const wanted = back ? record : Math.max(record, site.state?.running.record ?? 0);
+  return site.hasRecord(wanted) ? wanted : site.newestRecord;
+}
+
+/** Goes back to the committed version, or to the previous version if the committed version runs. */
+export function chooseRollback({ state, newestRecord }: SiteBundle): Choice {
+  if (state === null) return { do: "refuse", version: "", why: "this site does not run the bundle" };
+  const { running, committed, previous } = state;
+  const revision = committed?.digest === running.digest ? previous : committed;
+  // After a rollback, the previous version is the one that the site has just left.
+  if (revision === null || (revision === previous && compareVersions(revision, running) > 0))
+    return { do: "refuse", version: running.version, why: "this site has no earlier version to go back to" };
+  const { version, digest, given } = revision;
+  const record = revision.record < (running.recordFloor ?? 0) ? newestRecord : revision.record;
+  return { do: "adopt", version, steps: [], adoption: { digest, given, record, back: true } };
+}

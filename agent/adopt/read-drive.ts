@@ -1,0 +1,161 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { compareVersionOrder, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { AppError, isRefusal } from "../../shared/errors.ts";
+import { openRegularFile } from "../../shared/files/regular-file.ts";
+import { decompressZstd } from "../../shared/files/zstd.ts";
+import { ASSIGN_MAX_BYTES } from "../../shared/messages/assignment.ts";
+import { DRIVE_PATHS, type DriveAssignment, driveAssignmentPath } from "../../shared/messages/drive.ts";
+import type { Source } from "../../shared/source/source.ts";
+import { verifyDriveAssignment } from "../../shared/verify/drive-assignment.ts";
+import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { compareVersions } from "../../shared/version-order.ts";
+import type { AgentStore, Refusal } from "../store/store.ts";
+import type { Offer, OfferedVersion } from "./choose-adoption.ts";
+
+export interface DriveDeps {
+  store: AgentStore;
+  site: string;
+  trust(): { root: TrustedRoot | null; record: { number: number; bundles: readonly string[] } | null };
+  /** Returns the term and the number of the current assignment set. */
+  assignmentNumber(): readonly [number, number] | null;
+  /** `needed` has digests by bundle. These versions are fetched however old they are. */
+  pullOnce(source: Source, needed: Map<string, string[]>): Promise<void>;
+}
+
+export interface DriveContent {
+  offers: Offer[];
+  /** These refusals keep the site from getting something that was meant for it. */
+  refusals: Refusal[];
+  /** Is true if the drive has no assignment, and has the newest record that the site knows. */
+  bringsRecord: boolean;
+}
+
+/** Verifies and stores what a drive has for this site. Throws `AppError`. */
+export async function readDrive(source: Source, folder: string, deps: DriveDeps): Promise<DriveContent> {
+  const { store, site } = deps;
+  // Since the last request, another drive or a repaired copy may have appeared at this path.
+  store.saveProcessedRefs(source.address, new Map());
+  for (const { bundle, id } of refusalsOf(store, source)) store.deleteRefusal(bundle, id);
+  await deps.pullOnce(source, new Map());
+  const { root, record } = deps.trust();
+  if (root === null || record === null) return { offers: [], refusals: refusalsOf(store, source), bringsRecord: false };
+
+  const assignment = await readAssignment(folder, site, root);
+  const listed =
+    assignment === null
+      ? await newVersionsIn(source, record.bundles, store)
+      : new Map(assignment.items.map(({ bundle, versions }) => [bundle, versions.map(({ digest }) => digest)]));
+  const onDisk = new Set(store.versions().map(({ digest }) => digest));
+  if (![...listed.values()].flat().every((digest) => onDisk.has(digest))) await deps.pullOnce(source, listed);
+  if (assignment !== null) store.confirmByDrive(assignment.stored);
+  const offers = assignment === null ? newestOf(listed, store) : assignedBy(assignment, deps);
+
+  const ofDrive = await source.record("", site);
+  const recordId = ofDrive && sha256Hex(ofDrive.body);
+  const hasOurRecord = recordId === sha256Hex(store.latestRecord()?.document.body ?? "");
+  const refusals = refusalsOf(store, source).filter(({ bundle, id, digest, code }) => {
+    // A new root can invalidate the stored record, which the record on the drive has replaced.
+    if (id.startsWith(`${source.address} record `)) return !hasOurRecord && id.endsWith(` ${recordId}`);
+    if (bundle === "") return true;
+    if (assignment === null && code === "scope" && store.bundleState(bundle) === null) return false;
+    const versions = listed.get(bundle) ?? [];
+    const position = versions.indexOf(digest ?? id.slice(source.address.length + 1));
+    // A mirror lists the newest version first, and older versions matter only as steps.
+    const chosen = assignment === null ? offers.find((offer) => offer.bundle === bundle)?.target : undefined;
+    return position !== -1 && (chosen === undefined || position < versions.indexOf(chosen.digest));
+  });
+  for (const { bundle, id } of refusalsOf(store, source))
+    if (!refusals.some((kept) => kept.bundle === bundle && kept.id === id)) store.deleteRefusal(bundle, id);
+  return { offers, refusals, bringsRecord: assignment === null && hasOurRecord };
+}
+
+function refusalsOf(store: AgentStore, { address }: Source): Refusal[] {
+  return store.refusals().filter(({ id }) => id.startsWith(`${address} `));
+}
+
+/** Returns null for a plain mirror, which `skerry drive write` has not written. */
+async function readAssignment(folder: string, site: string, root: TrustedRoot): Promise<DriveAssignment | null> {
+  if (!existsSync(join(folder, DRIVE_PATHS.assignments))) return null;
+  const where = driveAssignmentPath(site);
+  const fix = `write the drive with \`skerry drive write FOLDER ${site}\``;
+  const file = await openRegularFile(folder, where);
+  if (file === null) throw new AppError("not-found", `this drive was not written for the site ${site}`, { fix });
+  try {
+    const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(2 * ASSIGN_MAX_BYTES) });
+    return verifyDriveAssignment(decompressZstd(buffer.subarray(0, bytesRead), ASSIGN_MAX_BYTES), site, root);
+  } catch (cause) {
+    throw isRefusal(cause) ? new AppError(cause.code, cause.message, { where, fix, cause }) : cause;
+  } finally {
+    await file.close();
+  }
+}
+
+/** A site without the bundle needs no steps, and fetches this many of the newest versions. */
+const FIRST_VERSIONS = 2;
+
+/** Lists the digests of each bundle from the newest version down to the committed version. */
+async function newVersionsIn(
+  source: Source,
+  allowed: readonly string[],
+  store: AgentStore,
+): Promise<Map<string, string[]>> {
+  const listed = new Map<string, string[]>();
+  for (const [ref, head] of await source.heads()) {
+    const bundle = ref.slice("bundles/".length);
+    if (!ref.startsWith("bundles/") || !matchesAnyPattern(allowed, bundle)) continue;
+    // In a mirror, the id of a version is its digest.
+    const digests = (await source.versions(head)).map(({ id }) => id);
+    const committed = store.bundleState(bundle)?.committed?.digest;
+    const end = committed === undefined ? FIRST_VERSIONS : digests.indexOf(committed) + 1 || digests.length;
+    listed.set(bundle, digests.slice(0, end));
+  }
+  return listed;
+}
+
+/**
+ * Only versions in the folder may be adopted. The site's disk has other versions too, such as
+ * versions that failed or that wait for their wave.
+ */
+function newestOf(listed: ReadonlyMap<string, readonly string[]>, store: AgentStore): Offer[] {
+  return [...listed].flatMap(([bundle, digests]) => {
+    const others = digests.flatMap((digest) => offeredVersion(store, bundle, digest)).toSorted(compareVersions);
+    const target = others.pop();
+    return target === undefined ? [] : [{ bundle, target, others }];
+  });
+}
+
+function assignedBy({ items, lastSet, writtenAt }: DriveAssignment, { store, assignmentNumber }: DriveDeps): Offer[] {
+  const isOutdated =
+    compareVersionOrder(lastSet, assignmentNumber() ?? lastSet) < 0 ||
+    [...store.adoptions().values()].some((earlier) => (earlier.writtenAt ?? "") > writtenAt);
+  return items.flatMap(({ bundle, versions, record, back }) => {
+    const others = versions.flatMap(({ digest, values }) => offeredVersion(store, bundle, digest, { given: values }));
+    const target = others.pop();
+    if (target === undefined || target.digest !== versions.at(-1)?.digest) return [];
+    if (!isOutdated) return [{ bundle, target, others, assigned: { record, back, writtenAt } }];
+    // An outdated drive may still bring a newer version, but no older values.
+    const isRunning = store.bundleState(bundle)?.running.digest === target.digest;
+    return isRunning ? [] : [{ bundle, target, others }];
+  });
+}
+
+function offeredVersion(
+  store: AgentStore,
+  bundle: string,
+  digest: string,
+  values: Pick<OfferedVersion, "given"> = {},
+): OfferedVersion[] {
+  const manifest = storedManifest(store, digest);
+  if (manifest?.name !== bundle) return [];
+  const { version, epoch, seq, from } = manifest;
+  return [{ digest, version, pair: [epoch, seq], from, ...values }];
+}
+
+/** The site has already verified each version on its disk, so the manifest is only parsed here. */
+export function storedManifest(store: AgentStore, digest: string): BundleManifest | null {
+  const document = store.manifest(digest);
+  return document && bundleManifest.parse(JSON.parse(Buffer.from(document.body).toString()));
+}

@@ -1,0 +1,90 @@
+import { encodeFrame } from "../../shared/crypto/signed-message.ts";
+import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { type DriveAssignment, driveAssignmentChannel, type Visit } from "../../shared/messages/drive.ts";
+import { type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
+import type { DriveContent } from "../common/contract/drives.ts";
+import { type ImportedReport, importReport } from "../fleet/import-report.ts";
+import type { FleetMember } from "../fleet/site.ts";
+import { openMessage } from "../messages/open-message.ts";
+import type { Signer } from "../messages/sign-frame.ts";
+import { versionsForDrive } from "../rollout/desired/versions-for-drive.ts";
+import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
+import { notice } from "../store/notice.ts";
+import type { Batch } from "../store/store.ts";
+import type { EngineState } from "./engine-state.ts";
+
+/** Says and signs what the hub would assign to a site now. Nothing is stored. */
+export function driveContentFor(site: string, state: EngineState, signer: Signer, now: number): DriveContent {
+  const member = activeMember(site, state);
+  const hub = state.hubFacts();
+  const names = new Set([...hub.runs.values()].map(({ target }) => target.bundle));
+  const offers = [...names].toSorted().flatMap((bundle) => {
+    const offer = versionsForDrive(member, factsOfBundle(bundle, hub, now));
+    return offer === null ? [] : [{ bundle, ...offer }];
+  });
+  const { report, event } = member.site;
+  const assignment: DriveAssignment = {
+    writtenAt: formatTimestamp(now),
+    lastSet: [hub.term, state.assignments.get(site)?.set.number ?? 0],
+    stored: { report: report?.body.number ?? 0, event },
+    items: offers.flatMap(({ bundle, targets, record, back }) => {
+      const versions = targets.map(({ version, digest, given }) => ({ version, digest, values: given }));
+      return versions.length === 0 ? [] : [{ bundle, versions, record, back }];
+    }),
+  };
+  const channel = driveAssignmentChannel(signer.fleet, site);
+  const frame = encodeFrame({ ...channel, json: stringifySorted(assignment), format: "plain", key: signer.key });
+  const architectures = report?.body.facts?.nodes.map(({ architecture }) => architecture) ?? [];
+  return {
+    site,
+    record: member.record,
+    assignment: Buffer.from(frame).toString("base64"),
+    bundles: offers.map(({ bundle, targets, note }) => ({
+      bundle,
+      versions: targets.map(({ version, digest }) => ({ version, digest })),
+      ...(note !== null && { note }),
+    })),
+    platforms: [...new Set(architectures)].map((architecture) => `linux/${architecture}`),
+  };
+}
+
+/**
+ * Verifies the messages of a visit as if the site had sent them, and returns what to store. Returns
+ * null if the hub has this report or a newer one. Throws `not-found` and refusals.
+ */
+export function visitToStore(
+  { visit, who }: { visit: Extract<Visit, { kind: "Report/v1" }>; who: string },
+  { state, fleet }: { state: EngineState; fleet: string },
+  now: number,
+): Batch | null {
+  const { id, site: before } = activeMember(visit.site, state);
+  const open = (kind: TopicKind, frame: string) =>
+    openMessage(
+      { topic: topicOf(fleet, id, kind), client: id, frame: Buffer.from(frame, "base64") },
+      { fleet, keysOf: (site) => state.keysOf(site) },
+    );
+  const [hello, report] = [open("up/hello", visit.hello), open("up/report", visit.report)];
+  if (hello.kind !== "hello" || report.kind !== "report") throw new TypeError("a topic decides the kind of a message");
+  const batches = visit.events.map((frame) => open("up/event", frame));
+  const events = batches.flatMap((batch) => (batch.kind === "event" ? batch.body.events : []));
+  const content: ImportedReport = { agent: hello.body.agent, report: report.body, events };
+  const imported = importReport(before, content, now);
+  if (imported === null) return null;
+  return {
+    sites: [imported.site],
+    events: imported.events.map((event) => ({ site: id, at: now, event })),
+    notices: [notice(now, "run", `${id}: ${who} has imported its report from a USB drive`, { who })],
+  };
+}
+
+function activeMember(site: string, state: EngineState): FleetMember {
+  const member = state.members.get(site);
+  if (member === undefined)
+    throw new AppError("not-found", `there is no site ${site}`, {
+      fix: "see `skerry site ls`, and `skerry site accept`",
+    });
+  if (member.retired) throw new AppError("not-found", `the site ${site} is retired`);
+  return member;
+}

@@ -1,0 +1,120 @@
+import { describe, expect, it } from "vitest";
+import { remainingSteps } from "../../../agent/adopt/active-adoption.ts";
+import {
+  chooseAdoption,
+  chooseRollback,
+  type Offer,
+  type OfferedVersion,
+  type SiteBundle,
+} from "../../../agent/adopt/choose-adoption.ts";
+import type { BundleState, Revision } from "../../../agent/store/store.ts";
+
+const v = (minor: number, from?: number): OfferedVersion => ({
+  version: `1.${minor}.0`,
+  digest: `d${minor}`,
+  pair: [1, minor],
+  from: from === undefined ? undefined : [1, from],
+});
+const revision = (minor: number): Revision => ({ ...v(minor), floor: [1, 0], values: "", given: {}, record: 2 });
+const ASSIGNED = { record: 2, back: false, writtenAt: "2026-11-02T10:00:00Z" };
+
+/** The site has committed this version, and knows the records 2 and 5. */
+function siteAt(minor: number, state: Partial<BundleState> = {}, more: Partial<SiteBundle> = {}): SiteBundle {
+  const running = revision(minor);
+  return {
+    state: {
+      bundle: "pos",
+      running,
+      state: "committed",
+      since: "",
+      committed: running,
+      previous: null,
+      failed: [],
+      ...state,
+    },
+    marks: { pair: [1, minor], floor: [1, 0] },
+    lastAdoption: undefined,
+    known: [v(1), v(2), v(3), v(4)],
+    hasRecord: (number) => number === 2 || number === 5,
+    newestRecord: 5,
+    ...more,
+  };
+}
+const choose = (target: OfferedVersion, site: SiteBundle, more: Partial<Offer> = {}) =>
+  chooseAdoption({ bundle: "pos", target, others: [], ...more }, site);
+
+describe("a drive without an assignment", () => {
+  it("brings a newer version with the newest record", () => {
+    expect(choose(v(2), siteAt(1))).toMatchObject({ do: "adopt", adoption: { digest: "d2", record: 5 } });
+  });
+
+  it("brings no older version, even if it is a hotfix that was published later", () => {
+    expect(choose(v(1), siteAt(2)).do).toBe("nothing");
+    expect(choose({ ...v(1), version: "1.1.1", pair: [1, 9] }, siteAt(2)).do).toBe("nothing");
+  });
+
+  it("brings a version back only if a person has left it, or if the disk was lost", () => {
+    const marks = siteAt(2).marks;
+    const lastAdoption = { digest: "d1", id: "", against: null, back: true } as const;
+    expect(choose(v(2), siteAt(1, {}, { marks })).do).toBe("nothing");
+    expect(choose(v(2), siteAt(1, {}, { marks, lastAdoption: { ...lastAdoption, ...ASSIGNED, back: true } })).do).toBe(
+      "nothing",
+    );
+    expect(choose(v(2), siteAt(1, {}, { marks, lastAdoption })).do).toBe("adopt");
+    expect(choose(v(2), siteAt(2, {}, { state: null })).do).toBe("adopt");
+  });
+
+  it("takes the site through the steps, one commit after the other", () => {
+    const choice = choose(v(4, 3), siteAt(1), { others: [v(3, 2), v(2)] });
+    if (choice.do !== "adopt") throw new Error(choice.why);
+    expect(choice.steps).toEqual(["1.2.0", "1.3.0"]);
+    const left = (minor: number) =>
+      remainingSteps({ ...choice.adoption, id: "", against: null }, siteAt(minor).state).map(({ digest }) => digest);
+    expect([1, 2, 3, 4].map(left)).toEqual([["d2", "d3", "d4"], ["d3", "d4"], ["d4"], ["d4"]]);
+  });
+
+  it("names a missing step", () => {
+    expect(choose(v(3, 2), siteAt(1))).toMatchObject({
+      do: "refuse",
+      why: "1.3.0 needs 1.2.0 first, which is not on the drive",
+    });
+  });
+});
+
+describe("the hub's assignment", () => {
+  it.each([
+    ["the record that the hub names", 2, 2, false, 2],
+    ["the newest record, if the site lacks the named one", 2, 3, false, 5],
+    ["no record that is older than the running one", 5, 2, false, 5],
+    ["an older record in a rollback", 5, 2, true, 2],
+  ])("uses %s", (_title, running, record, back, expected) => {
+    const site = siteAt(1, { running: { ...revision(1), record: running } });
+    expect(choose(v(2), site, { assigned: { ...ASSIGNED, record, back } })).toMatchObject({
+      adoption: { record: expected },
+    });
+  });
+
+  it("rolls back, but not past an irreversible phase", () => {
+    const assigned = { ...ASSIGNED, back: true };
+    expect(choose(v(1), siteAt(2), { assigned })).toMatchObject({ do: "adopt", adoption: { back: true } });
+    const stuck = siteAt(1, { running: revision(2), state: "stuck", passed: { ...v(2), phase: "migrate" } });
+    expect(choose(v(1), stuck, { assigned })).toMatchObject({
+      do: "refuse",
+      why: expect.stringContaining("--back pos"),
+    });
+  });
+});
+
+it.each([
+  [
+    "the committed version",
+    siteAt(2, { running: revision(3), state: "stuck", previous: revision(1) }),
+    "1.2.0",
+    "adopt",
+  ],
+  ["the previous version", siteAt(2, { previous: revision(1) }), "1.1.0", "adopt"],
+  ["no version that the site has just left", siteAt(1, { previous: revision(2) }), "1.1.0", "refuse"],
+  ["nowhere from the first version", siteAt(1), "1.1.0", "refuse"],
+])("a person goes back to %s", (_title, site, version, what) => {
+  expect(chooseRollback(site)).toMatchObject({ do: what, version });
+});
