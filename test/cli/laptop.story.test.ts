@@ -5,12 +5,15 @@ import { once } from "node:events";
 import { globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
-import { join, win32 } from "node:path";
+import { dirname, join, win32 } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { findTool } from "../../cli/build/content/run-tool.ts";
+import { findRegistryLogin } from "../../cli/build/images/registry-login.ts";
 import { relativePath } from "../../cli/relative-path.ts";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { skipUnless } from "../support/skip-unless.ts";
+import { temporaryFile } from "../support/temporary-file.ts";
+import { waitFor } from "../support/wait.ts";
 import { startFakeRegistry } from "./build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "./fleet-fixture.ts";
 import { ADA, type ReleaseFleet, releaseFleet } from "./release/release-fleet.ts";
@@ -111,6 +114,28 @@ describe("on Windows", () => {
 
   test("paths in a repository have Git's separator", () => {
     expect(relativePath("C:/Users/ada/shops", "C:\\Users\\ada\\shops\\bundles\\pos", win32)).toBe("bundles/pos");
+  });
+
+  test("Docker's login is found through USERPROFILE", async () => {
+    const home = dirname(temporaryFile("home"));
+    mkdirSync(join(home, ".docker"));
+    const auths = { "r.test": { username: "ada", password: "secret" } };
+    writeFileSync(join(home, ".docker/config.json"), JSON.stringify({ auths }));
+    expect(await findRegistryLogin("r.test", { USERPROFILE: home })).toEqual({ user: "ada", password: "secret" });
+  });
+
+  test("`login` opens a browser without a shell", async () => {
+    const program = temporaryFile("rundll32");
+    writeFileSync(program, '#!/bin/sh\necho "$@" > "$0.asked"\n', { mode: 0o755 });
+    const module = JSON.stringify(new URL("../../cli/login/open-browser.ts", import.meta.url));
+    const script = `import { hasBrowser, openBrowser } from ${module};
+      if (hasBrowser({})) void openBrowser("https://hub.test/?a=1&b=2", process.env);`;
+    execFileSync(process.execPath, [...AS_WINDOWS, "--input-type=module", "-e", script], {
+      env: { PATH: dirname(program) },
+    });
+    await waitFor(() =>
+      expect(readFileSync(`${program}.asked`, "utf8")).toBe("url.dll,FileProtocolHandler https://hub.test/?a=1&b=2\n"),
+    );
   });
 
   test("kubectl.exe is found, and is called as kubectl", async () => {
