@@ -15,7 +15,7 @@ const EFFECT: RegExp =
  * none.
  */
 const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
-  "agent/adopt/command.ts": "a copy of a stick, which the next command makes again",
+  "agent/cli/adopt.ts": "a copy of a stick, which the next command makes again",
   "agent/adopt/unpack-mirror.ts": "a copy of a stick, which the next command makes again",
   "agent/adopt/request-files.ts": "request-watcher.ts around the answer; the request is a command",
   "agent/kube/circuit-breaker.ts": "port kube: passes on what execute-plan.ts and apply-object.ts journal",
@@ -28,6 +28,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "agent/images/image-store.ts": "an image counts when all its files are there; else it is downloaded again",
   "agent/install/set-up-node.ts": "a command that is run again; each file is written whole",
   "agent/join/ask-hub.ts": "a request that is repeated until the hub accepts the machine",
+  "agent/join/joining.ts": "refuses a drive, which changes nothing; without the answer, it does so again",
   "agent/join/machine-keys.ts": "deletes keys that nobody has accepted; site-keys.ts makes new ones",
   "agent/join/serve-joining.ts": "passes a hold to hold-files.ts",
   "agent/cli/hold.ts": "a command that writes one file atomically",
@@ -77,6 +78,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/sign/sign-file.ts": "temporary files for ssh-keygen",
   "cli/sign/signed-files.ts": "the commands that write signed files",
   "cli/commands/login.ts": "one file, written whole: without it, the person signs in again",
+  "cli/git/hooks.ts": "temporary files",
   "cli/git/write-commit.ts": "temporary files",
   "cli/build/content/helm.ts": "temporary files",
   "cli/build/content/files-above.ts": "temporary files",
