@@ -2,7 +2,7 @@ import { strict as assert } from "node:assert";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import { type Check, counts } from "./check.ts";
-import { crashing } from "./crash-scene.ts";
+import { crashing, healthyInVain } from "./crash-scene.ts";
 import { lookAt } from "./failure-checks.ts";
 import { calm, short } from "./scenes.ts";
 import type { Stage } from "./stage.ts";
@@ -51,6 +51,16 @@ export const CRASH_CHECKS: readonly Check[] = [
     await page.keyboard.press("Escape");
     await page.getByRole("link", { name: "pos crashes at 100 sites" }).click();
     await page.getByRole("button", { name: "100 crashing" }).waitFor();
+  }),
+  withCrashes("a failed Job and a stopped workload have cards, although all objects are healthy", async (stage) => {
+    stage.hub.show(healthyInVain(Date.now()));
+    const page = await stage.open();
+    await page.locator(".card", { hasText: "with a failed Job in shop/report (BackoffLimitExceeded" }).waitFor();
+    await page.locator(".card", { hasText: "shop/db was scaled to 0 replicas instead of 2" }).waitFor();
+    await stage.shot(page, "crashes-hidden", false);
+    const site = await stage.open({}, "sites/s-0002");
+    await site.getByText("kubectl -n shop scale deployment/db --replicas=2").first().waitFor({ state: "attached" });
+    await stage.shot(site, "crashes-hidden-site", false);
   }),
   withCrashes("a bundle's page has a bar for each version, and the one that crashes stands out", async (stage) => {
     const page = await stage.open({}, "bundles/pos");

@@ -8,7 +8,7 @@ import { releasedReason } from "../../hub/rollout/status/released-names.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { CrashDiary, DAY_MS, HOUR_MS, MINUTE_MS } from "../hub/crashes/crash-diary.ts";
-import { memberOf, NO_FACTS, reportOf, specOf, targetOf } from "../hub/rollout/samples.ts";
+import { memberOf, NO_FACTS, reportOf, specOf, targetOf, withReport } from "../hub/rollout/samples.ts";
 import { seen } from "../hub/views/sample.ts";
 import { calm, runFor, short } from "./scenes.ts";
 
@@ -43,6 +43,24 @@ export function crashing(now: number): Snapshot {
     }),
     crashes: [...entries].map(([bundle, list]) => ({ bundle, entries: list })),
   };
+}
+
+/** At s-0002, the Jobs of a CronJob fail, and somebody has stopped the database. */
+export function healthyInVain(now: number): Snapshot {
+  const period = (crashes: number) => ({ crashes, hours: crashes, watched: 21_600 });
+  const counts = { age: 21_600, total: 0, watched: 21_600, day: period(0), before: period(0) };
+  const job = { workload: "batch/v1 CronJob shop/report", container: "report", exitCode: 1, ago: 600 };
+  const last = { ...job, reason: "JobFailed", detail: "BackoffLimitExceeded" } as const;
+  const crashes = { ...counts, further: { ...counts, total: 6, day: period(6), last } };
+  const scaled = [{ object: "apps/v1 Deployment shop/db", replicas: 0, wanted: 2 }];
+  const base = calm(now);
+  const members = base.members.map((member) => {
+    const body = member.site.report?.body;
+    if (member.id !== "s-0002" || body === undefined) return member;
+    const items = body.items.map((item) => (item.bundle === "pos" ? { ...item, crashes, scaled } : item));
+    return withReport(member, { ...body, items }, now);
+  });
+  return { ...base, members, crashes: [] };
 }
 
 function shop(id: string, index: number, now: number): FleetMember {

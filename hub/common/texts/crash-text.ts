@@ -81,12 +81,13 @@ export function crashCount(count: number): string {
  * the label that replaces these, or null. `crash` is the bundle's last crash in the last day.
  */
 export function crashingLabel(
-  { apiVersion, kind, namespace, name, health, reason }: KubeObject,
+  { apiVersion, kind, namespace, name, health, pods }: KubeObject,
   crash: Crash | undefined,
 ): (Label & { tone: "bad" | "warn" }) | null {
   if (health === "failed") return null;
-  if (reason?.includes("CrashLoopBackOff")) return { text: "unhealthy", icon: "bang", tone: "bad" };
   const hasCrashed = crash?.workload === `${apiVersion} ${kind} ${namespace}/${name}`;
+  const isLooping = pods?.some((pod) => pod.restarts > 0 && (hasCrashed || pod.health === "failed"));
+  if (isLooping && health === "progressing") return { text: "unhealthy", icon: "bang", tone: "bad" };
   if (hasCrashed && crash.reason === "JobFailed") return { text: "a Job has failed", icon: "bang", tone: "warn" };
   return hasCrashed
     ? { text: health === "healthy" ? "runs, but has crashed" : "has crashed", icon: "bang", tone: "warn" }

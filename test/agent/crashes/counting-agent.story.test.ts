@@ -253,12 +253,13 @@ test.each(["Never", "OnFailure"])("a failed Job of a CronJob counts once, with r
 
 test("an eviction counts only if the Pod has exceeded its own limit", async () => {
   const agent = await countingAgent();
-  await agent.release(1, [app("till", "1"), app("spool", "1"), app("signs", "1")]);
+  await agent.release(1, [app("till", "1"), app("spool", "1"), app("signs", "1")], ALLOWED);
   await agent.untilWatching("Pod");
   const pressure = "The node was low on resource: ephemeral-storage. ";
   await agent.evict("till", { phase: "Failed", reason: "Evicted", message: pressure }, pressure);
   await agent.evict("spool", { phase: "Succeeded" }, `${FULL_VOLUME}. `);
   await agent.further(1, { workload: "apps/v1 Deployment shop/spool", reason: "Evicted", detail: FULL_VOLUME });
+  expect(await agent.logs()).toMatchObject({ logs: [{ container: "spool", lines: [`1: ${LAST_WORDS}`] }] });
   const message = "Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ";
   await agent.evict("signs", { phase: "Failed", reason: "Evicted", message }, message);
   await agent.further(2, { workload: "apps/v1 Deployment shop/signs" });

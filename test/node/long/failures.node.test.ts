@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
-import { type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { definition } from "../../agent/reconcile/recovery.ts";
 import { useShop } from "../shop.ts";
 import { eventually } from "../wait.ts";
@@ -46,9 +46,9 @@ test.concurrent.each([
 });
 
 test.concurrent.each([
-  ["spool", 0, "Succeeded"],
-  ["cache", 1, "Failed"],
-])("the eviction of %s, which then exits with %i, is counted", async (name, exitCode, phase) => {
+  ["spool", 0],
+  ["cache", 1],
+])("the eviction of %s, which then exits with %i, is counted", async (name, exitCode) => {
   const script = `trap "exit ${exitCode}" TERM; httpd -p 8080 -h /www; echo "${name} fills up"; while :; do sleep 1; done`;
   const container = { volumeMounts: [{ name, mountPath: "/data" }] };
   const pod = { terminationGracePeriodSeconds: 10, volumes: [{ name, emptyDir: { sizeLimit: "1Mi" } }] };
@@ -57,9 +57,9 @@ test.concurrent.each([
   await kubectl("exec", `svc/${name}`, "--", "dd", "if=/dev/zero", "of=/data/file", "bs=1M", "count=3");
   const detail = `Usage of EmptyDir volume "${name}" exceeds the limit "1Mi"`;
   await untilCounted(`app-${name}`, { reason: "Evicted", detail });
-  expect((await shop.pods(`app=${name}`)).map((each) => objectAt(each, "status")["phase"])).toContain(phase);
   await untilHubSays("site show s-1", `with an eviction in shop/${name} (${detail})`);
-  await untilHubSays(`site logs s-1 ${name} --crashed`, `${name} fills up`);
+  // The kubelet sometimes removes the container at once. The Pod has then failed, and has no log.
+  await untilHubSays(`site logs s-1 ${name} --crashed`, `kept when app-${name} 1.0.0 crashed`, `Evicted: ${detail}`);
 });
 
 test.concurrent("a crash of a Pod that an operator has created is counted, with its log", async () => {
