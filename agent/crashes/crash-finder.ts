@@ -198,8 +198,9 @@ export class CrashFinder {
     const { pod } = "run" in failure ? failure.run : failure;
     const { container } = "run" in failure ? failure.run : failure.kind === "exit" ? failure.exit : failure;
     const name = "run" in failure ? failure.run.cronJob : failure.pod.workload;
-    // A Job that is stopped at its deadline still runs, and has no earlier log.
-    const kind = "run" in failure && failure.run.exitCode === 0 ? "unready" : "crashed";
+    // The container of an evicted Pod, or of a Job at its deadline, has not been restarted since.
+    const mayHaveRestarted = "run" in failure ? failure.run.exitCode !== 0 : failure.kind === "exit";
+    const kind = mayHaveRestarted ? "crashed" : "unready";
     return readCause({ name, workload: object, pod, problem: { kind, container } }, this.deps);
   }
 }

@@ -31,7 +31,10 @@ const PATIENT = { health: { holdFor: "0", deadline: "999d" } };
 const ALLOWED = { logs: { sites: {} } };
 
 function app(name: string, version: string, fate = "ready"): KubeObject {
-  const env = [{ name: "PREVIOUS_LOG", value: `${version}: ${LAST_WORDS}` }];
+  const env = [
+    { name: "PREVIOUS_LOG", value: `${version}: ${LAST_WORDS}` },
+    { name: "LOG", value: "still running" },
+  ];
   const containers = [{ name, image: IMAGE, env, livenessProbe: { tcpSocket: { port: 80 } } }];
   const metadata = { labels: { app: name, "skerry.dev/test": fate } };
   return deployment(name, "ready", { template: { metadata, spec: { containers } } });
@@ -259,7 +262,7 @@ test("an eviction counts only if the Pod has exceeded its own limit", async () =
   await agent.evict("till", { phase: "Failed", reason: "Evicted", message: pressure }, pressure);
   await agent.evict("spool", { phase: "Succeeded" }, `${FULL_VOLUME}. `);
   await agent.further(1, { workload: "apps/v1 Deployment shop/spool", reason: "Evicted", detail: FULL_VOLUME });
-  expect(await agent.logs()).toMatchObject({ logs: [{ container: "spool", lines: [`1: ${LAST_WORDS}`] }] });
+  expect(await agent.logs()).toMatchObject({ logs: [{ container: "spool", lines: ["still running"] }] });
   const message = "Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ";
   await agent.evict("signs", { phase: "Failed", reason: "Evicted", message }, message);
   await agent.further(2, { workload: "apps/v1 Deployment shop/signs" });
