@@ -11,9 +11,6 @@ import { hasWantedFailed } from "./labels.ts";
  * `waits for wave rest of pos-3 ...`.
  */
 
-/** With these reasons, a person has chosen that the site has no version, or it is owed none yet. */
-export const NOT_MISSING: ReadonlySet<string> = new Set(["skipped", "held", "no-stable"]);
-
 interface RunFacts {
   bundle: BundleView;
   site: SiteView;
