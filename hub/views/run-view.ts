@@ -20,7 +20,7 @@ import type { RunSnapshot } from "./snapshot.ts";
 export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   const { members } = fleet;
   const { run, openWave, verbs, preview, blockers } = snapshot;
-  const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, members);
+  const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, fleet);
   const status = withNotes(snapshot.status, noteOf);
   const waves = wavesOf(snapshot, noteOf);
   const suspended = isFinal(run) ? [] : suspendedSites(run, members);

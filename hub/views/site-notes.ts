@@ -1,17 +1,21 @@
-import { isHealthy, isSettled } from "../../shared/messages/report.ts";
+import { isHealthy, isReportOf, isSettled } from "../../shared/messages/report.ts";
 import { suspensionsOf } from "../../shared/messages/suspension.ts";
+import { ownValue } from "../../shared/own-value.ts";
 import type { Failure, RunStatus, SiteNote, SiteSample } from "../common/contract/run-status.ts";
-import type { FleetMember } from "../fleet/site.ts";
 import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
+import type { FleetFacts } from "./run-summary.ts";
 
 /** Returns details about a site in a run that people need to know, but that no gate depends on. */
 export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote; node?: string };
 
-export function siteNotes(bundle: string, members: ReadonlyMap<string, FleetMember>): NoteOf {
+export function siteNotes(bundle: string, { members, healthOf }: Pick<FleetFacts, "members" | "healthOf">): NoteOf {
   const isTrue = (note: SiteNote, applies: boolean) => (applies ? { note } : {});
   return ({ site: id, outcome }) => {
-    const site = members.get(id)?.site;
-    if (site === undefined) return {};
+    const member = members.get(id);
+    if (member === undefined) return {};
+    const { site } = member;
+    // After a restart the hub has no presence of a site that stays away, but its state is offline.
+    const isOffline = (): boolean => site.presence === "offline" || healthOf(id) === "offline";
     const node = itemOf(site, bundle)?.awaitedNode;
     if (node !== undefined && (outcome === "applying" || outcome === "verifying")) return { note: "node-down", node };
     switch (outcome) {
@@ -19,13 +23,19 @@ export function siteNotes(bundle: string, members: ReadonlyMap<string, FleetMemb
         return isTrue("suspended", holdReason(site) === null && suspensionsOf(site.report?.body, bundle).length > 0);
       case "notified":
       case "preparing":
-        return isTrue("disconnected", site.presence === "offline" || site.heardAt === 0);
+        return isTrue("disconnected", isOffline() || site.heardAt === 0);
       case "applying":
-        return isTrue("disconnected", site.presence === "offline");
+        return isTrue("disconnected", isOffline());
       case "verifying": {
         const item = itemOf(site, bundle);
         if (item !== undefined && isSettled(item) && !isHealthy(item)) return { note: "unhealthy" };
-        return isTrue("disconnected", site.presence === "offline");
+        return isTrue("disconnected", isOffline());
+      }
+      case "timedOut": {
+        // A site that has committed the version, and then stays unhealthy, times out too.
+        const [item, wanted] = [itemOf(site, bundle), ownValue(member.assigned, bundle)];
+        const hasCommitted = item?.state === "committed" && wanted !== undefined && isReportOf(item, wanted);
+        return isTrue("unhealthy", hasCommitted && !isHealthy(item));
       }
       default:
         return {};

@@ -8,6 +8,7 @@ import { landPath, type Outline } from "./outlines.ts";
 import { areaText } from "./position.ts";
 
 const CELL_PX = 46;
+const LABEL_PX = 44;
 const TONES: readonly Tone[] = ["bad", "warn", "unknown", "away", "moving", "good", "none"];
 
 interface Props {
@@ -32,9 +33,11 @@ export function SiteMap({ sites, maxHeight, hrefOfArea }: Props) {
             {gridLines(projection.area.west, projection.area.east, width / 110, 180).map((lon) => (
               <g key={lon}>
                 <path d={`M${projection.x(lon)} 0V${height}`} />
-                <text x={projection.x(lon) + 4} y={height - 6}>
-                  {degreeText(lon, "E", "W")}
-                </text>
+                {projection.x(lon) < width - LABEL_PX && (
+                  <text x={projection.x(lon) + 4} y={height - 6}>
+                    {degreeText(lon, "E", "W")}
+                  </text>
+                )}
               </g>
             ))}
             {gridLines(projection.area.south, projection.area.north, height / 80, 90).map((lat) => (

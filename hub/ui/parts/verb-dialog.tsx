@@ -173,6 +173,12 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
     <VerbForm {...{ verb, close, request }} submitLabel={title} title={`${title} ${run.bundle} ${version}`}>
       <p>{verbEffect(run, verb)}</p>
       {verb === "revert" && <RevertPreview />}
+      {verb === "revert" && !run.back && run.recordsOnly !== true && (
+        <p class="quiet way-back">
+          You need not change the rollout file. The hub does not roll this version out again by itself, and your next
+          release starts a new run.
+        </p>
+      )}
       {verb === "resume" && (
         <WaitingSites rollout={run.rollout} reasons={resumesLateSites(run) ? ["failures", "upgrade"] : ["restore"]} />
       )}

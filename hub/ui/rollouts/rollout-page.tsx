@@ -73,7 +73,7 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
           {run.back && "Return to an earlier version. "}
           {formatCount(sites, "site")} in {formatCount(run.waves.length, "wave")}, started{" "}
           <TimeAgo at={run.startedAt} />
-          {run.since !== run.startedAt && (
+          {run.since !== run.startedAt && run.phase !== "rolling" && (
             <>
               , {PHASE[run.phase].text} <TimeAgo at={run.since} />
             </>

@@ -8,7 +8,7 @@ import { SiteLogs } from "./site-logs.tsx";
 export function CrashCounts({ crashes }: { crashes: Crashes | undefined }) {
   return (
     <div>
-      <dt>Crashes</dt>
+      <dt>Crashes of this version</dt>
       {crashes === undefined ? (
         <dd>not counted</dd>
       ) : (

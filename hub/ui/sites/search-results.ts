@@ -21,8 +21,9 @@ export function searchResults(fleet: FleetView, bundles: readonly string[], text
   if (terms.length === 0) return [];
   const isNamed = ({ name, detail = "" }: Pick<SearchResult, "name" | "detail">): boolean =>
     terms.every((term) => `${name} ${detail}`.toLowerCase().includes(term));
+  const isExact = ({ name, detail }: SearchResult): boolean => [name, detail?.toLowerCase()].includes(terms.join(" "));
   const exactFirst = (results: SearchResult[]): SearchResult[] =>
-    results.toSorted((a, b) => Number(b.name === terms.join(" ")) - Number(a.name === terms.join(" ")));
+    results.toSorted((a, b) => Number(isExact(b)) - Number(isExact(a)));
   const best = (results: SearchResult[]): SearchResult[] => exactFirst(results).slice(0, MAX_OF_A_KIND);
   const sites = searchSites(fleet, text);
   const isFew = sites.length <= MAX_OF_A_KIND;

@@ -103,8 +103,12 @@ http: { host: 127.0.0.1, port: ${httpPort} }
     release: (name, version, rules) => {
       const seq = (releases.get(name) ?? 0) + 1;
       releases.set(name, seq);
+      const commit = sha256Hex(version).slice(0, 40);
+      const source = { repo: "https://git.example.com/shops.git", commit, path: `bundles/${name}`, inputs: {} };
       const createdAt = formatTimestamp(clock.now());
-      const bundle = signedBundle({ name, version, seq, floor: [1, 1], createdAt }, [deploymentOf(name, version)]);
+      const bundle = signedBundle({ name, version, seq, floor: [1, 1], createdAt, source }, [
+        deploymentOf(name, version),
+      ]);
       commitFiles(bare, `bundles/${name}`, filesOfBundle(bundle), version);
       files[`rollouts/${name}.yaml`] = `kind: Rollout/v1\nbundle: ${name}\nversion: ${version}\nsites: {}\n${rules}`;
       commitFiles(bare, "main", files, `Roll out ${name} ${version}`);
@@ -130,7 +134,7 @@ function publishTrust(bare: string, count: number): string {
 
 function deploymentOf(name: string, version: string): KubeObject {
   const labels = { app: name };
-  const containers = [{ name, image: `registry.example.com/${name}:${version}` }];
+  const containers = [{ name, image: `registry.example.com/${name}`, env: [{ name: "VERSION", value: version }] }];
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
