@@ -15,8 +15,8 @@ import { startControls } from "./controls.ts";
 import { leak } from "./leak.ts";
 import { shopAt } from "./shops.ts";
 import { simulatedFleet } from "./simulated-fleet.ts";
-import { setStage } from "./stage.ts";
-import { check, type Part, ROLLOUT, STORY } from "./story.ts";
+import { setStage, until } from "./stage.ts";
+import { PATIENCE_MS, type Part, ROLLOUT, STORY } from "./story.ts";
 import { badVersion, playPast, TROUBLE_GUIDE } from "./trouble.ts";
 import { Undo } from "./undo.ts";
 import { admitVisitor, type Visitor } from "./visitor.ts";
@@ -69,11 +69,10 @@ async function showRealAgents(): Promise<void> {
     onCommand: (command) => say(`$ ${command}`),
     undo,
   });
-  const sites = (await stage.hub.view()).sites;
-  check(
-    sites.every(({ labels }) => "lat" in labels),
-    "each site has a place on the map",
-  );
+  await until("each site has a place on the map", PATIENCE_MS, async () => {
+    const { sites } = await stage.hub.view();
+    return sites.filter(({ labels }) => "lat" in labels && "lon" in labels).length === siteCount;
+  });
   cpSync(stage.fleet.keys, join(stage.dir, "config/skerry/fleets/demo/keys"), { recursive: true });
   const visitor = admitVisitor(stage.dir, stage.hub);
   await play(values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2), stage, visitor);
