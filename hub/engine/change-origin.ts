@@ -3,13 +3,13 @@ import type { SiteEvent } from "../../shared/messages/event.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { ChangeOrigin, OriginKind } from "../common/contract/change-origin.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { Run } from "../rollout/model/run.ts";
+import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { describeRevert } from "../rollout/status/pause-text.ts";
 import type { HubEvent } from "../store/store.ts";
 import type { EngineState } from "./engine-state.ts";
 
 type Origin = ChangeOrigin & { kind: OriginKind };
-type Facts = Pick<EngineState, "runs" | "members" | "rolloutFiles">;
+type Facts = Pick<EngineState, "runs" | "archive" | "members" | "rolloutFiles">;
 
 /**
  * Adds to the event with which a site begins an update who has asked for that update. The answer is
@@ -31,7 +31,8 @@ function originOf({ bundle = "", digest, words }: SiteEvent, member: FleetMember
   if (sent !== undefined && isIt(sent)) {
     if (order !== undefined && compareVersionOrder(order.set, sent.introduced) === 0)
       return { kind: order.verb === "revert" ? "site-revert" : order.verb, who: order.who, reason: order.reason };
-    const run = sent.kind === "repeat" ? undefined : facts.runs.get(sent.run);
+    // A late site may take a step through the version of an archived run.
+    const run = sent.kind === "repeat" ? undefined : (facts.runs.get(sent.run) ?? facts.archive.get(sent.run));
     if (run !== undefined) return sent.kind === "rollback" ? ofRevert(run, facts) : ofRun(run, member.id, words);
   }
   // The site may have been offline since it began, and may have another assignment by now.
@@ -43,17 +44,17 @@ function originOf({ bundle = "", digest, words }: SiteEvent, member: FleetMember
   return undefined;
 }
 
-function ofRun(
-  { id: run, startedBy: who, reason, commit, sites, requests }: Run,
-  site: string,
-  words?: string,
-): Origin {
-  const retriedAt = words === "retry" ? sites.get(site)?.retriedAt : undefined;
-  if (retriedAt !== undefined) return { kind: "retry", run, who: requests.find(({ at }) => at === retriedAt)?.who };
+function ofRun(found: AnyRun, site: string, words?: string): Origin {
+  const { id: run, startedBy: who, reason, commit } = found;
+  if (words === "retry" && "sites" in found) {
+    const retriedAt = found.sites.get(site)?.retriedAt;
+    if (retriedAt !== undefined)
+      return { kind: "retry", run, who: found.requests.find(({ at }) => at === retriedAt)?.who };
+  }
   return reason === undefined ? { kind: "release", run, who, commit } : { kind: "start", run, who, reason };
 }
 
-function ofRevert({ id: run, rollout, revert, superseded }: Run, { runs, rolloutFiles }: Facts): Origin | undefined {
+function ofRevert({ id: run, rollout, revert, superseded }: AnyRun, { runs, rolloutFiles }: Facts): Origin | undefined {
   if (revert === undefined) return undefined;
   const { because } = revert;
   if (because.kind === "person") return { kind: "revert", run, who: because.who, reason: because.reason };

@@ -13,6 +13,7 @@ import { versionsForDrive } from "../rollout/desired/versions-for-drive.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
+import { withOrigin } from "./change-origin.ts";
 import type { EngineState } from "./engine-state.ts";
 
 /** Says and signs what the hub would assign to a site now. Nothing is stored. */
@@ -74,7 +75,7 @@ export function visitToStore(
   if (imported === null) return null;
   return {
     sites: [imported.site],
-    events: imported.events.map((event) => ({ site: id, at: now, event })),
+    events: imported.events.map((event) => ({ site: id, at: now, event: withOrigin(event, id, state) })),
     notices: [notice(now, "run", `${id}: ${who} has imported its report from a USB drive`, { who })],
   };
 }

@@ -436,7 +436,7 @@ export const CASES: readonly Case[] = [
     name: "a restored hub does not take sites for offline that already have the assignment of a return",
     sequence: "completed, revertAll: git revert, restore, fleet resume",
     ends: { others: "v2" },
-    shows: /pos v2 completed: \d+ of \d+ sites are updated\.\n(?![^]*of its sites (is|are) offline)/,
+    shows: /pos v2 completed: \d+ of \d+ sites are updated.*\n(?![^]*of its sites (is|are) offline)/,
   },
   {
     name: "ending a rollout does not bring back a revert that it had lifted",

@@ -15,8 +15,15 @@ const ORIGINS: Readonly<Record<OriginKind, string>> = {
   local: "installed from a drive or folder at the site",
 };
 
+const ROLLBACKS: ReadonlySet<string> = new Set<OriginKind>(["revert", "step-back", "failures", "site-revert"]);
+
+/** An event names only the version to which the site goes, and that one was not reverted. */
+export function eventOriginText(origin: ChangeOrigin): string {
+  return `${ROLLBACKS.has(origin.kind) ? "the last update was " : ""}${originText(origin)}`;
+}
+
 /** For example: `reverted by ada: "memory leak" (run pos-4)`. */
-export function originText({ kind, run, who, reason, commit }: ChangeOrigin): string {
+function originText({ kind, run, who, reason, commit }: ChangeOrigin): string {
   const why = reason === undefined ? "" : who === undefined ? ` ${reason}` : `: "${reason}"`;
   return [
     ORIGINS[kind as OriginKind] ?? kind,

@@ -1,6 +1,7 @@
 import { formatExactDuration } from "../../../shared/format-duration.ts";
 import type { RunView, WaveView } from "../contract/fleet.ts";
 import { formatCount, formatDuration } from "./labels.ts";
+import { isOrAre } from "./site-health.ts";
 
 type Away = { count: number };
 
@@ -33,10 +34,10 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
       const next = nextWave(run, wave);
       const then = next === null ? "the run completes" : `wave ${next} opens`;
       return [
-        `${healthy} of the ${formatCount(of, "site")} that count in wave ${wave} are healthy.`,
+        `${healthy} of the ${formatCount(of, "site")} that ${of === 1 ? "counts" : "count"} in wave ${wave} ${isOrAre(healthy)} healthy.`,
         healthy < needed
           ? `${needed - healthy} more must be healthy before ${then}.`
-          : `That is enough: ${needed} are needed.`,
+          : `That is enough: ${needed} ${isOrAre(needed)} needed.`,
         ...(because.kind === "soaking"
           ? [
               `The newest of them has been healthy for ${formatDuration(because.shortestSeconds)}; after ${formatExactDuration(because.soakSeconds)}, ${then}.`,
@@ -47,7 +48,7 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
     }
     case "quorum":
       return [
-        `${because.counted} of ${formatCount(because.of, "site")} can be counted now; ${because.needed} are needed to decide.`,
+        `${because.counted} of ${formatCount(because.of, "site")} can be counted now; ${because.needed} ${isOrAre(because.needed)} needed to decide.`,
         ...notCounted(because),
       ];
     case "approval": {

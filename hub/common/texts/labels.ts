@@ -14,7 +14,7 @@ import type {
 import type { RunSummary } from "../contract/rollout.ts";
 import type { Failure, SiteNote } from "../contract/run-status.ts";
 import type { SiteObjectList } from "../contract/site.ts";
-import { originText } from "./change-text.ts";
+import { eventOriginText } from "./change-text.ts";
 import { verdictOf } from "./verdict.ts";
 
 type Pod = SiteObjectList["bundles"][number]["objects"][number]["pods"][number];
@@ -258,7 +258,7 @@ export function formatCount(count: number, noun: string): string {
 /** Returns the message of an event without its error code, because the code is shown separately. */
 export function eventText(event: Pick<EventView, "kind" | "code" | "words" | "origin">): string | null {
   const { kind, code, words, origin } = event;
-  if (origin !== undefined) return originText(origin);
+  if (origin !== undefined) return eventOriginText(origin);
   // Agents send only the number of the assignment, which means nothing to a reader.
   if (kind === "assigned") return "received new instructions from the hub";
   return code === null ? words : (words?.replace(new RegExp(`(^|: )${code}: `), "$1") ?? null);

@@ -23,10 +23,15 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
   const progress = removes
     ? `${bundle} is removed from ${sitesOf(done, all)}`
     : `${sitesOf(done, all)} ${isOrAre(done)} updated`;
+  const failed = waves.reduce(
+    (sum, { counts }) => sum + (counts.failed ?? 0) + (counts.reverted ?? 0) + (counts.timedOut ?? 0),
+    0,
+  );
+  const failures = failed === 0 ? undefined : `${failed.toLocaleString("en")} ${failed === 1 ? "has" : "have"} failed`;
   const text = isTakenBack
     ? (trouble ?? `No site reports that ${bundle} is unhealthy`)
-    : [progress, trouble ?? []].flat().join(", and ");
-  const isDoubtful = hasFailed(run) || isTakenBack || run.crashes !== undefined;
+    : [progress, trouble ?? failures ?? []].flat().join(", and ");
+  const isDoubtful = hasFailed(run) || isTakenBack || failed > 0 || run.crashes !== undefined;
   return { text: `${text}.`, tone: own ? "bad" : isDoubtful ? "warn" : done === 0 ? "none" : "good" };
 }
 

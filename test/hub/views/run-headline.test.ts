@@ -35,6 +35,16 @@ test("a run's headline is about its own bundle, and other trouble is a remark th
   });
 });
 
+test("the headline of a run with a failure is not green, also if the site has rolled back", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-2").sick.add("1.1.0");
+  await lab.release("1.1.0", { waves: [{ name: "rest", success: "50%" }], failure: { over: "50%" } });
+  expect(runHeadline(lab.view("pos-2") as RunView)).toEqual({
+    text: "3 of 4 sites are updated, and 1 has failed.",
+    tone: "warn",
+  });
+});
+
 test("a soak is shown in the units that people use", async () => {
   const lab = await ShopLab.running();
   await lab.release("1.1.0", {

@@ -53,7 +53,7 @@ test("a site's history names who released and who reverted a version, the run, a
   expect((await changes())[0]?.steps.map(({ kind }) => kind)).toEqual(["applying", "committed"]);
   expect((await skerry("site", "show", "s-1")).out.join("\n")).toContain(`  pos 1.1.0 -> 1.0.0  ${reverted}\n`);
   expect((await skerry("fleet", "events", "--site", "s-1", "--who", "ada")).out).toEqual([
-    expect.stringContaining(`applying   s-1: pos 1.0.0: ${reverted}`),
+    expect.stringContaining(`applying   s-1: pos 1.0.0: the last update was ${reverted}`),
   ]);
 });
 
