@@ -21,13 +21,24 @@ export type HubVersion = string | null;
 
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
-  let known = report;
+  let known = hub === null ? withUntestedAsVerifying(report) : report;
   if (!isAtLeast(hub ?? "", "0.8.0")) known = withoutOwner(itemsBefore080(withoutDiskWaits(known)));
   if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutNetworkCauses(withoutItemField(known, "crashes")));
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
   if (!isAtLeast(hub ?? "", "0.4.0")) known = before040(withoutItemField(known, "awaitedNode"));
   if (!isAtLeast(hub ?? "", "0.3.0")) known = before030(known);
   return known;
+}
+
+/**
+ * The first report of a connection cannot say yet that the Pods of a version have not run. A wave
+ * would pass on that report alone, so it does not call the version committed.
+ */
+function withUntestedAsVerifying(report: UnnumberedReport): UnnumberedReport {
+  const isUntested = ({ state, scaled }: ReportItem) =>
+    state === "committed" && scaled?.some(({ untested }) => untested);
+  if (!report.items.some(isUntested)) return report;
+  return { ...report, items: report.items.map((item) => (isUntested(item) ? { ...item, state: "verifying" } : item)) };
 }
 
 function itemsBefore080(report: UnnumberedReport): UnnumberedReport {
