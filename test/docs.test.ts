@@ -64,7 +64,7 @@ const QUOTED: Readonly<Record<string, readonly string[]>> = {
     "of its delegation; keeps running",
     "up to date (head ",
     "updates may be withheld since ",
-    "gets no new versions:",
+    "gets no new versions",
     "newer than",
     "too few sites are available",
     "no site can show that the version works",

@@ -104,7 +104,7 @@ function rolloutRows(fleet: FleetView): Cell[][] {
   return [["ROLLOUT", "VERSION", "UPDATED", "STATE"], ...rows];
 }
 
-/** A site that has become unhealthy since its update is still updated. Retired sites are left out. */
+/** A site that has become unhealthy since its update still counts. Retired sites are left out. */
 function updatedText({ id, waves }: RunView, { sites }: FleetView): string {
   const outcomes = new Map(waves.flatMap((wave) => wave.sites.map(({ site, outcome }) => [site, outcome] as const)));
   const isSettled = ({ state, digest, values, record, wanted }: BundleView): boolean =>

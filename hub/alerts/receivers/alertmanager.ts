@@ -29,7 +29,7 @@ export function alertmanagerAlerts(
   { id, kind, fleet, title, lines, since, endedAt, page }: Notification,
   now: number,
 ): object[] {
-  const name = `${kind[0]?.toUpperCase()}${kind.slice(1)}`;
+  const name = kind.replaceAll(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase());
   return [
     {
       labels: { alertname: `Skerry${name}`, fleet, alert: id, severity: isWarning(kind) ? "warning" : "critical" },

@@ -149,5 +149,10 @@ export function seen(
   status: RunStatus = { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") },
 ): RunSnapshot {
   const paused = status.kind === "paused" && inPhase({ kind: "paused", because: status.why, since: NOW });
-  return { run, status, blockers: blockersOf({ ...paused, ...run }), ...availableVerbs(run, blockersOf(run)) };
+  return {
+    run,
+    status,
+    blockers: blockersOf(run.pauses.length > 0 ? run : { ...run, ...paused }),
+    ...availableVerbs(run, blockersOf(run)),
+  };
 }
