@@ -9,8 +9,11 @@ import type { AdoptAnswer, AdoptRequest } from "./request-files.ts";
 
 /** What the site would do with an adoption. */
 export interface Outlook {
-  /** With `record`, the site record or the values differ, but no object does. */
-  change: "none" | "record" | "objects";
+  /**
+   * With `record`, the site record or the values differ, but no object does. With `retry`, the site
+   * would start the same objects again, which have failed.
+   */
+  change: "none" | "record" | "retry" | "objects";
   block: Pick<BlockedVersion, "reason" | "message"> | null;
 }
 
@@ -108,7 +111,7 @@ function resultsOf(choices: ReadonlyMap<string, Choice>, id: string, deps: Adopt
     const adoption = { ...choice.adoption, id, against: deps.assignmentNumber() };
     const { change, block } = deps.outlookOf(bundle, adoption);
     // An assignment of what the site runs replaces an earlier adoption that has not started.
-    if (adoption.writtenAt !== undefined && change !== "objects")
+    if (adoption.writtenAt !== undefined && (change === "none" || change === "record"))
       return { bundle, line: `${title}: runs already`, adoption };
     if (change === "none" || (change === "record" && !adoption.back)) return { bundle, line: `${title}: ${NOT_NEWER}` };
     const images = [...(adoption.steps ?? []), adoption].flatMap(({ digest }) => imagesOf(store, digest));
@@ -121,7 +124,7 @@ function resultsOf(choices: ReadonlyMap<string, Choice>, id: string, deps: Adopt
       return { bundle, line, adoption, title, images, ...(isStuck && { isFailure: true }) };
     }
     const isSameVersion = store.bundleState(bundle)?.running.digest === adoption.digest;
-    const record = isSameVersion ? ` with site record ${adoption.record}` : "";
+    const record = isSameVersion && change !== "retry" ? ` with site record ${adoption.record}` : "";
     const steps = choice.steps.length === 0 ? "" : `; the site installs ${choice.steps.join(", then ")} first`;
     return { bundle, line: `${title}: adopted${record}${steps}`, adoption, title, images };
   });

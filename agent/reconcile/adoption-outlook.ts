@@ -17,9 +17,10 @@ export function adoptionOutlook(
   const bundleState = store.bundleState(bundle);
   const versionMarks = store.versionMarks().get(bundle) ?? null;
   const hasFailed = bundleState?.state === "failed" || bundleState?.state === "stuck";
-  const running = hasFailed ? undefined : bundleState?.running;
-  if (running !== undefined && isSameRevision(running, desired)) return { change: "none", block: null };
+  const running = bundleState?.running;
+  if (running !== undefined && !hasFailed && isSameRevision(running, desired)) return { change: "none", block: null };
   const hasSameObjects = running && resolver.objectsHash(running, trust) === resolver.objectsHash(desired, trust);
   const blocker = firstBlocker(desired, { ...context, bundleState, versionMarks, record: trust.record });
-  return { change: hasSameObjects ? "record" : "objects", block: blocker && blockOf(blocker) };
+  const withSameObjects = hasFailed ? "retry" : "record";
+  return { change: hasSameObjects ? withSameObjects : "objects", block: blocker && blockOf(blocker) };
 }
