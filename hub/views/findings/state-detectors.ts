@@ -97,7 +97,8 @@ function failure({ bundle, digest }: FailedVersion, { member, items, context }: 
   const hasRolledBack = code === undefined && item?.failed?.digest === digest;
   const known = code ?? item?.failed?.code;
   // If a rollback is stuck, the site runs a different version from the one that failed.
-  const lastRefusal = item?.state === "stuck" ? member.site.refusals?.findLast((each) => each.bundle === bundle) : null;
+  const isBroken = item?.state === "stuck" || item?.state === "failed";
+  const lastRefusal = isBroken ? member.site.refusals?.findLast((each) => each.bundle === bundle) : null;
   const words =
     withEarlierTrouble(member, bundle, digest, context) ??
     (hasRolledBack ? undefined : whyNotStarted(member, bundle)) ??
