@@ -53,7 +53,9 @@ export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: strin
 function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
   const file = fileOfNewest(run, fleet);
   const remark = otherTrouble(run);
-  const ownCards = file === undefined ? [] : cards.value.filter((card) => isAbout(card, run));
+  const ownCards = cards.value
+    .filter((card) => file !== undefined && isAbout(card, run))
+    .map((card) => ({ ...card, explains: card.explains.filter((explained) => explained.run !== run.id) }));
   const sites = run.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
   const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
   const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
