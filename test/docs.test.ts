@@ -58,7 +58,7 @@ test.each(Object.entries(LAYERS))(
 /** Messages of the programs that the pages quote, without their variable parts. */
 const QUOTED: Readonly<Record<string, readonly string[]>> = {
   "docs/bundles/build.md": ["left out:"],
-  "docs/sites/drift.md": ["cannot be put back"],
+  "docs/reference/drift-rules.md": ["cannot be put back"],
   "docs/troubleshooting.md": [
     "signed by a key that the root no longer has; keeps running",
     "of its delegation; keeps running",

@@ -8,6 +8,11 @@ pages:
   rollout: Which sites get a version, and in which order.
   rollout-rules: What the hub gives each site, and what it guarantees.
   crash-rules: When the hub lists a version that crashes, and when it blames it.
+  agent-rules: How an agent is installed and upgraded, what it does without a network, and its limits.
+  site-rules: How a site joins, is held, survives the loss of a node, and keeps its images.
+  drift-rules: Which changes in a cluster the agent corrects, keeps and reports.
+  network-rules: How the agent uses proxies, and adapts to its network.
+  trust-rules: What is signed, and what commands and sites verify.
   remote-sites: What is on a USB drive, and what the owner of a site decides.
   hub-rules: How a hub behaves, what it keeps, and its limits.
   findings: The states of a site, everything that the hub can notice, and the alerts for it.

@@ -72,7 +72,7 @@ keys:
   keepalive: >-
     The time between pings on an idle connection to the hub, up to 18 hours. With `60s`, a
     WebSocket gets 45 s, because many proxies cut it after a minute. The site uses a
-    [shorter time](../sites/network.md#keep-alive) only if its network cuts idle connections.
+    [shorter time](network-rules.md#keep-alive) only if its network cuts idle connections.
   clock.syncedFile: A file that exists while the clock of the host is synchronised. The agent also asks the kernel.
   wire: "`plain` sends messages uncompressed, so that `mosquitto_sub` shows them. Both forms are signed."
   log: The lowest level of messages in the log.
