@@ -48,10 +48,12 @@ function failureText(run: RunView): Partial<FleetText> {
   const failed = results.filter(({ outcome }) => FAILED_OUTCOMES.has(outcome));
   if (failed.length === 0) return { lines, steps };
   const ended = failed.length + results.filter(({ outcome }) => outcome === "succeeded").length;
+  // A wave that cannot pass counts all its sites. A limited role may not see that number.
+  const of = why.kind === "cannotPass" && !("partial" in run.because) ? Math.max(why.counted, ended) : ended;
   const isVersionBad = run.verbs.includes("revert") && failed.every(({ code }) => code === "unhealthy");
   const next = isVersionBad ? `Release a fix, or run ${command(`rollout revert ${run.rollout}`)}.` : run.next;
   return {
-    because: `because it failed at ${sitesOf(failed.length, ended)} in wave ${why.wave}`,
+    because: `because it failed at ${sitesOf(failed.length, of)} in wave ${why.wave}`,
     lines,
     brief: { sites: failed.map(({ site }) => site), next },
     steps,
