@@ -57,7 +57,7 @@ test.each(Object.entries(LAYERS))(
 
 /** Messages of the programs that the pages quote, without their variable parts. */
 const QUOTED: Readonly<Record<string, readonly string[]>> = {
-  "docs/bundles/build.md": ["left out:"],
+  "docs/reference/build-rules.md": ["left out:"],
   "docs/reference/drift-rules.md": ["cannot be put back"],
   "docs/troubleshooting.md": [
     "signed by a key that the root no longer has; keeps running",

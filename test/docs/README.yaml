@@ -5,6 +5,14 @@ pages:
   root: The fleet's keys, roles and delegations.
   site: Who a site is, and what it may run.
   bundle: What a version of a bundle consists of.
+  build-rules: What a build reads, checks and refuses.
+  chart-rules: How a build renders a chart, and where it differs from Helm.
+  health-rules: When an object is healthy, and what counts as a crash.
+  update-rules: How a site applies a version, runs Jobs, deletes objects and rolls back.
+  secret-rules: Which sites get a secret, and how it is protected.
+  policy-rules: How `skerry` runs Kyverno, conftest and cosign.
+  mirror-rules: How versions and images are stored, and how sites download them.
+  import-rules: What becomes of the settings of Flux, Argo CD and Rancher Fleet.
   rollout: Which sites get a version, and in which order.
   rollout-rules: What the hub gives each site, and what it guarantees.
   crash-rules: When the hub lists a version that crashes, and when it blames it.

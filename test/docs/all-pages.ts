@@ -36,6 +36,14 @@ function indexPage(): string {
   const titles = PAGES.map((page) => ({ name: page.name, of: textsOf(page).title }));
   const pageRows = [
     ...titles,
+    { name: "build-rules", of: "Rules for builds" },
+    { name: "chart-rules", of: "Rules for Helm charts" },
+    { name: "health-rules", of: "Rules for health" },
+    { name: "update-rules", of: "Rules for updates" },
+    { name: "secret-rules", of: "Rules for secrets" },
+    { name: "policy-rules", of: "Rules for policies and signed images" },
+    { name: "mirror-rules", of: "Rules for Git branches and mirrors" },
+    { name: "import-rules", of: "Rules for imports and takeovers" },
     { name: "rollout-rules", of: "The rules of rollouts" },
     { name: "crash-rules", of: "Rules for crashes" },
     { name: "hub-rules", of: "The rules of the hub" },

@@ -180,7 +180,7 @@ keys:
   requires[].bundle: Another bundle that a site must run before it starts this version.
   requires[].atLeast: The lowest version of that bundle.
   movesTo: "The bundle to which all objects [move](../operate/reorganize.md#rename-a-bundle). The build gives each object the annotation `skerry.dev/moves-to`, unless it has one."
-  rerunOnSecretChange: "By the name of a Job: whether it [runs again](../bundles/health.md#a-job-that-reads-a-password) when a secret variable that it reads gets a new value. Default: `true` for a hook of a chart, unless its phase has `noReturn`."
+  rerunOnSecretChange: "By the name of a Job: whether it [runs again](../bundles/phases.md#a-job-that-reads-a-password) when a secret variable that it reads gets a new value. Default: `true` for a hook of a chart, unless its phase has `noReturn`."
   restartOnChange: "If `true`, Pods [restart](../bundles/health.md#a-changed-configuration) when an update changes a ConfigMap or Secret that they read. Default: `true` with `secretVariables`, else `false`."
   recreate: Objects that a site may delete and create again if the API server refuses to change a field.
   prune.share: The largest share of the bundle's objects that one version may delete.

@@ -5,8 +5,8 @@ import { type Change, uidOf } from "../../lab/kube/store.ts";
 import { MIGRATIONS, PHASES, seqOf } from "./phased-bundle.ts";
 
 /**
- * Checks the promises of docs/bundles/health.md. It reads only the writes to the datastore, and
- * knows nothing of the agent.
+ * Checks the promises of docs/reference/update-rules.md. It reads only the writes to the
+ * datastore, and knows nothing of the agent.
  */
 export class Judge {
   readonly broken: string[] = [];

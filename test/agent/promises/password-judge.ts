@@ -5,8 +5,8 @@ import { type Change, uidOf } from "../../lab/kube/store.ts";
 import { seqOf } from "./phased-bundle.ts";
 
 /**
- * Checks what docs/bundles/health.md promises about Jobs that read a password, and about pruned
- * objects. It reads only the writes to the datastore, and knows nothing of the agent.
+ * Checks what docs/reference/update-rules.md promises about Jobs that read a password, and about
+ * pruned objects. It reads only the writes to the datastore, and knows nothing of the agent.
  */
 export class PasswordJudge {
   readonly broken: string[] = [];

@@ -5,7 +5,16 @@ import { fleetFixture } from "../fleet-fixture.ts";
 /** These need tools, so `test/k8s/build-tools.k8s.test.ts` and the tests of charts build them. */
 const WITH_TOOLS = new Set(["Kustomize", "Helm", "Helm values for groups of sites"]);
 
-const examples = ["bundles/build.md", "bundles/site-values.md", "bundles/health.md"].flatMap((page) =>
+const PAGES = [
+  "bundles/build.md",
+  "bundles/delete-objects.md",
+  "bundles/health.md",
+  "bundles/phases.md",
+  "bundles/site-values.md",
+  "reference/build-rules.md",
+];
+
+const examples = PAGES.flatMap((page) =>
   examplesOf(page).flatMap((example) => (WITH_TOOLS.has(example.section) ? [] : { page, ...example })),
 );
 

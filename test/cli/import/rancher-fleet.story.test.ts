@@ -9,7 +9,7 @@ const IMPORT = ["import", "../old"];
 const GIT_REPO = object("GitRepo fleet.cattle.io/v1alpha1", "shops", "spec: { paths: [gitops/menu] }");
 
 function example(folder: string): Record<string, string> {
-  const all = examplesOf("start/migrate.md").flatMap(({ files }) => Object.entries(files));
+  const all = examplesOf("start/rancher-fleet.md").flatMap(({ files }) => Object.entries(files));
   return Object.fromEntries(all.filter(([path]) => path.startsWith(folder)));
 }
 
@@ -27,7 +27,7 @@ test("the import recognises Rancher Fleet, alone and beside Flux", async () => {
   ]);
 });
 
-test("docs/start/migrate.md: each site gets only the first customization that matches it", async () => {
+test("docs/start/rancher-fleet.md: each site gets only the first customization that matches it", async () => {
   const { ada, fleet, atSite } = await oldFleet({});
   await addSites(fleet, { "s-4": "ring: shop, region: south" });
   writeFiles(fleet.folder, example("bundles/menu/"));

@@ -15,6 +15,7 @@ const PATH = [
 ].join(delimiter);
 const CHECK = ["bundle", "check", "bundles/pos"];
 const example = (start: string) => blockOf("bundles/policies.md", start);
+const referenceExample = (start: string) => blockOf("reference/policy-rules.md", start);
 const REGO = example("# policies/replicas.rego");
 const STRICT = { "skerry-policies.yaml": example("# skerry-policies.yaml") };
 const PASSES = "passes the policies";
@@ -193,7 +194,7 @@ test("Kyverno: each rule warns or refuses as it says, with exceptions, values an
   const ada = await withFiles(fleet, {
     "bundles/pos/manifests/scale.yaml":
       "apiVersion: example.com/v1\nkind: Printer\nmetadata: { name: a, namespace: shop }\nspec: {}\n",
-    "policies/values.yaml": example("# policies/values.yaml"),
+    "policies/values.yaml": referenceExample("# policies/values.yaml"),
     "policies/a.yaml": policy(
       "a",
       { name: "repair", match: matching("Deployment"), mutate: { patchStrategicMerge: { spec: { replicas: 1 } } } },
@@ -390,7 +391,7 @@ test("Kyverno: rules see Pods, and neither missing data nor a test's exception i
   const files = {
     "policies/selector.yaml": policy("selector", forPods({ selector }), { ...forPods(), name: "b", validate: owned }),
     "policies/cel.yaml": cel,
-    "policies/context.yaml": example("# policies/context.yaml").replace("ConfigMap", "Oven"),
+    "policies/context.yaml": referenceExample("# policies/context.yaml").replace("ConfigMap", "Oven"),
     "policies/data.yaml": policy("data", { ...FROM_CLUSTER, preconditions }, rule("labels", {}, OF_PAYMENT)),
     "policies/plural.yaml": policy("plural", rule("a", {}, { match: matching("Deployments") })),
     "policies/nowhere.yaml": { ...policy("nowhere", rule("a")), kind: "Policy" },
@@ -422,7 +423,7 @@ test("Kyverno: a ValidatingPolicy reads objects of the cluster from a context fi
     "policies/a.yaml": celPolicy("a", "Deny", "apps", "deployments", expression),
   });
   expect(await ada.refused(CHECK)).toContain("policies/context.yaml");
-  await fleet.write("policies/context.yaml", example("# policies/context.yaml"));
+  await fleet.write("policies/context.yaml", referenceExample("# policies/context.yaml"));
   expect(await ada.ok(CHECK)).toContain(`a of policies/a.yaml:1 judged 1 object\npos ${PASSES}`);
 });
 
@@ -511,7 +512,7 @@ exception contains ["exempt"] if input.metadata.namespace == "shop"
 `,
   });
   const output = await ada.ok(CHECK);
-  expect(output).toContain(example("shops.deny of"));
+  expect(output).toContain(referenceExample("shops.deny of"));
   expect(output).toMatch(/shops\.deny_owner .* cannot check .* depends on owner\n/);
   expect(output).toContain("an exception exempts 1 object from shops.deny_exempt");
   expect(output).not.toMatch(/judged \d/);

@@ -144,7 +144,7 @@ test("a plain file points into Secrets, dotenv files, Helm values and whole file
     await expect(read({ ...db, ...change })).rejects.toMatchObject({ message });
   }
 
-  await fleet.write("secret-sources.yaml", example("# secret-sources.yaml"));
+  await fleet.write("secret-sources.yaml", blockOf("reference/secret-rules.md", "# secret-sources.yaml"));
   await fleet.write(
     "../old/db.sops.yaml",
     fleet.read("../old/db.sops.yaml").replace("namespace: lab", "namespace: edited"),

@@ -10,9 +10,9 @@ import { buildAndSign, type FleetFixture, fleetFixture } from "../../cli/fleet-f
 import { type StaticServer, startStaticServer } from "../../lab/mirror/server.ts";
 import { skipUnless } from "../../support/skip-unless.ts";
 
-/** Runs the commands of `docs/bundles/mirror.md` against a mirror over HTTP. */
+/** Runs the commands of `docs/reference/mirror-rules.md` against a mirror over HTTP. */
 
-const page = readFileSync(join(import.meta.dirname, "../../../docs/bundles/mirror.md"), "utf8");
+const page = readFileSync(join(import.meta.dirname, "../../../docs/reference/mirror-rules.md"), "utf8");
 const section = page.split(/^## /m).find((text) => text.startsWith("Follow it by hand\n")) ?? "";
 const script = [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, commands = ""]) => commands).join("");
 const tools = ["curl", "zstd", "jq", "sha256sum", "ssh-keygen", "cmp"];
