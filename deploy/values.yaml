@@ -1,4 +1,4 @@
-# docs/hub/production.md explains how to use this chart.
+# docs/hub/helm.md explains how to use this chart.
 
 # Required. The hub's image with its tag or digest, such as registry.example.com/skerry-hub:0.8.0.
 image: ""

@@ -39,9 +39,9 @@ test.each(pages)("%s: the files of this repository that it names are there", (pa
   expect(named.flatMap(([, path = ""]) => (existsSync(join(ROOT, path)) ? [] : path))).toEqual([]);
 });
 
-test("the README leads to each page of the manual", () => {
-  const manual = pages.filter((page) => /^docs\/(?!reference\/|decisions\/)/.test(page));
-  expect(manual.filter((page) => !textOf("README.md").includes(`(${page})`))).toEqual([]);
+test("the index leads to each page of the manual", () => {
+  const manual = pages.filter((page) => /^docs\/(?!reference\/|decisions\/|README\.md)/.test(page));
+  expect(manual.filter((page) => !textOf("docs/README.md").includes(`(${relative("docs", page)})`))).toEqual([]);
 });
 
 test.each(Object.entries(LAYERS))(
@@ -59,17 +59,16 @@ test.each(Object.entries(LAYERS))(
 const QUOTED: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/build-rules.md": ["left out:"],
   "docs/reference/drift-rules.md": ["cannot be put back"],
-  "docs/troubleshooting.md": [
+  "docs/reference/site-messages.md": [
     "signed by a key that the root no longer has; keeps running",
     "of its delegation; keeps running",
     "up to date (head ",
     "updates may be withheld since ",
     "gets no new versions",
     "newer than",
-    "too few sites are available",
-    "no site can show that the version works",
   ],
-  "docs/hub/people.md": [
+  "docs/troubleshooting.md": ["too few sites are available", "no site can show that the version works"],
+  "docs/reference/login-rules.md": [
     "(by the hub's token)",
     "the identity provider cannot be reached",
     "the clocks of the hub and the identity provider differ",

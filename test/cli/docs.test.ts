@@ -1,9 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
+import { blockOf } from "../support/page-blocks.ts";
 import { dailyFleet } from "./daily-fleet.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../docs/operate/daily-work.md"), "utf8");
+const PAGE = ["daily-work.md", "pause.md"]
+  .map((name) => readFileSync(join(import.meta.dirname, "../../docs/operate", name), "utf8"))
+  .join("");
 /** Each begins with its command. */
 const EXAMPLES = [...PAGE.matchAll(/^```console\n\$ skerry (.*)\n([\s\S]*?)^```$/gm)].map(
   ([, command = "", answer = ""]) => ({ command, answer }),
@@ -20,4 +24,9 @@ test("the answers on the page are those of a hub, in a terminal of 100 columns",
   await fleet.end();
   expect(answers.length).toBeGreaterThan(5);
   expect(EXAMPLES).toEqual(answers);
+});
+
+test.each(["operate/safe-release.md", "operate/rollout.md"])("the rollout file in %s is valid", (page) => {
+  const file = "rollouts/pos.yaml";
+  expect(openRolloutFile(Buffer.from(blockOf(page, `# ${file}`)), file).spec.bundle).toBe("pos");
 });

@@ -17,9 +17,9 @@ test.each(["deploy/grafana.json", "deploy/alerts.yaml"])("the hub answers with e
   expect(used.filter((name) => !answer.has(name))).toEqual([]);
 });
 
-test("docs/operate/monitoring.md explains each metric, and no other", async () => {
+test("docs/reference/monitoring-rules.md explains each metric, and no other", async () => {
   const names = [...(await hubAnswer()).matchAll(/^# TYPE skerry_hub_(\w+)/gm)].map(([, name = ""]) => name);
-  const [, table = ""] = /## Metrics\n([\s\S]*?)\n## /.exec(read("docs/operate/monitoring.md")) ?? [];
+  const [, table = ""] = /## Metrics\n([\s\S]*?)\n## /.exec(read("docs/reference/monitoring-rules.md")) ?? [];
   const explained = [...table.matchAll(/^\| (`[^|]*`) \|/gm)].flatMap(([, cell = ""]) => cell.match(/\w+/g) ?? []);
   expect(explained.toSorted()).toEqual(names.toSorted());
 });

@@ -23,6 +23,13 @@ pages:
   trust-rules: What is signed, and what commands and sites verify.
   remote-sites: What is on a USB drive, and what the owner of a site decides.
   hub-rules: How a hub behaves, what it keeps, and its limits.
+  login-rules: Identity providers, sessions, limited roles, approvals and the audit log.
+  brokers: The configuration of RabbitMQ, EMQX and other brokers, and what happens when one fails.
+  scale: What a hub needs for tens of thousands of sites.
+  release-rules: What `skerry release` signs, writes and refuses.
+  operation-rules: The rules and limits of lists, logs, repairs, actions and the web UI.
+  monitoring-rules: Every metric and alert, the health of the hub, and the facts of machines.
+  site-messages: What the remarks and events of a site mean.
   findings: The states of a site, everything that the hub can notice, and the alerts for it.
   agent: The configuration of an agent.
   hub: The configuration of a hub.

@@ -109,7 +109,7 @@ codes:
     - cause: A rollout file was changed after its order was signed.
       cure: Run `skerry rollout sign NAME --key KEY` again.
     - cause: Your build of a version differs from what another person has signed, although the sources are the same.
-      cure: "[Use the same tools](../operate/laptops.md#sign-on-different-machines) as that person."
+      cure: "[Use the same tools](release-rules.md#sign-on-different-machines) as that person."
   privilege:
     - cause: The delegation does not allow a namespace, a kind or a pod setting of the bundle.
       cure: Change the object, or the delegation in [root.yaml](root.md#bundles).

@@ -52,7 +52,7 @@ rules: |
   |---|---|---|
   | `updating`, `rolling-back`, `offline` | has not finished an update or a rollback, or is offline | no |
   | `window`, `pace`, `deferred`, `not-ready` | waits for its window, its turn, a signed delay, a required bundle or its dry run. `opensAt` says when the window opens | no |
-  | `candidate`, `paused`, `mirror` | waits for the candidate, for the end of the fleet's pause, or for the [hub's mirror](../operate/monitoring.md#if-the-mirror-lacks-a-version) | no |
+  | `candidate`, `paused`, `mirror` | waits for the candidate, for the end of the fleet's pause, or for the [hub's mirror](monitoring-rules.md#if-the-mirror-lacks-a-version) | no |
   | `step` | first commits a [version in between](rollout-rules.md#steps) | no |
   | `step-failed`, `no-step` | needs a version in between, which has failed there or is missing | yes |
   | `owner`, `drive` | waits for [its owner, or for a USB drive](remote-sites.md) | no |

@@ -167,7 +167,7 @@ keys:
   tls.https.port: Their port. `0` takes a free one.
   tls.mqtts.host: The address that MQTT with TLS listens on.
   tls.mqtts.port: Its port. `0` takes a free one.
-  monitoring.host: The address for [probes and metrics](../hub/production.md#probes-and-metrics), on which a standby listens too. `::` means all addresses.
+  monitoring.host: The address for [probes and metrics](hub-rules.md#probes-and-metrics), on which a standby listens too. `::` means all addresses.
   monitoring.port: Their port, which has no TLS and no login. `0` takes a free one.
   leaderUrl: The HTTP(S) address at which a standby reaches the leader, to copy images.
   lease: If the hub does not renew its lease for this long, another hub with the same store may take over.

@@ -35,14 +35,14 @@ async function fleet(hubPrograms?: string) {
     );
     return { out: stdout, err: stderr };
   };
-  /** Runs an example of the page. Its `trivy` prints its arguments, and ends with `code`. */
+  /** Runs an example of scan.md. Its `trivy` prints its arguments, and ends with `code`. */
   const scan = async (start: string, code: number): Promise<string> => {
     const programs = { skerry: `exec "${process.execPath}" "${SKERRY}" "$@"`, trivy: `echo "$@"; exit ${code}` };
     const bin = mkdtempSync(join(stage.dir, "bin-"));
     for (const [name, script] of Object.entries(programs))
       writeFileSync(join(bin, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     const options = { env: { ...env, PATH: `${bin}:${process.env["PATH"]}` }, cwd: stage.fleet.dir };
-    return (await run("sh", ["-ec", blockOf("operate/daily-work.md", start)], options)).stdout;
+    return (await run("sh", ["-ec", blockOf("operate/scan.md", start)], options)).stdout;
   };
   return { skerry, scan };
 }

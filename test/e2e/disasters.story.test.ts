@@ -45,7 +45,9 @@ async function run(line: string): Promise<string> {
 
 /** The commands of a section of the page, without those that run at other machines. */
 function commandsOf(section: string): string[] {
-  const page = readFileSync(join(import.meta.dirname, "../../docs/disasters.md"), "utf8");
+  const page = ["disasters.md", "hub/recover.md"]
+    .map((name) => readFileSync(join(import.meta.dirname, "../../docs", name), "utf8"))
+    .join("");
   const text = page.split(/^#+ /m).find((part) => part.startsWith(`${section}\n`)) ?? "";
   const blocks = [...text.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, block = ""]) => block);
   expect(blocks).not.toEqual([]);

@@ -11,7 +11,7 @@ import { waitFor } from "./wait.ts";
 /** The folder in which conda-forge's package `rabbitmq-server` is installed; undefined without it. */
 export const rabbitFolder = process.env["SKERRY_RABBITMQ"];
 
-const DOCS = join(import.meta.dirname, "../../docs/hub/mqtt-cluster.md");
+const DOCS = join(import.meta.dirname, "../../docs/reference/brokers.md");
 
 export interface RabbitNode {
   /** Of MQTT with TLS. */

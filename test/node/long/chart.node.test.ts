@@ -1,5 +1,5 @@
 /**
- * Runs the commands that `skerry init` prints and those of docs/hub/production.md. The cluster of
+ * Runs the commands that `skerry init` prints and those of docs/hub/helm.md. The cluster of
  * the hub is also its only site. The tests build on each other.
  */
 import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from "node:fs";
@@ -19,7 +19,7 @@ const shop = useShop({ fleet: false });
 const { node, registry } = shop;
 const HUB = join(node.folder, ".config/skerry/fleets/shops/hub");
 const CHART = join(CHECKOUT, "deploy");
-const PAGE = readFileSync(join(CHECKOUT, "docs/hub/production.md"), "utf8");
+const PAGE = readFileSync(join(CHECKOUT, "docs/hub/helm.md"), "utf8");
 const HUB_PODS = "app.kubernetes.io/name=skerry-hub";
 
 const [INSTALL = ""] = commandsOf("Install");

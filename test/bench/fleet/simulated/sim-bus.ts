@@ -5,7 +5,7 @@ import type { Schedule } from "./sim-time.ts";
 
 /** One way, ms. */
 const LATENCY_MS = 20;
-/** The cluster of docs/hub/mqtt-cluster.md gives the hub only this many unacknowledged messages. */
+/** The cluster of docs/reference/brokers.md gives the hub only this many unacknowledged messages. */
 const PREFETCH = 500;
 
 interface Session {
