@@ -68,3 +68,12 @@ pace: { ramp: 2 } # two sites may update for each one that is healthy on the ver
 ${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; the hub and each skerry need ${CRASHES_SINCE}
 `;
 }
+
+/** A soak long enough for slow faults depends on the application, so a person must choose it. */
+export function shortSoakWarnings(file: string, { sites }: FleetOfNewRollout): string[] {
+  if (sites < SOAK_FROM_SITES) return [];
+  return [
+    `${file} soaks for only 10 min, so a slow fault such as a memory leak can reach all ${sites} sites; ` +
+      "choose waves and a soak as docs/operate/safe-release.md shows",
+  ];
+}

@@ -35,7 +35,7 @@ import { requireReviewedContent, requireUnchangedFiles } from "./committed-conte
 import { saveDraft } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
-import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml } from "./first-files.ts";
+import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml, shortSoakWarnings } from "./first-files.ts";
 import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
 import { diffNotes } from "./moves/diff-notes.ts";
 import { type CompareValues, confirmMoves, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
@@ -186,8 +186,10 @@ async function printRollouts(
   const { context } = signing;
   const { version, draft } = plan;
   await printCommit(signing, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
-  for (const { file, deployed } of plan.outdated)
+  for (const { file, deployed, text, firstText } of plan.outdated) {
     context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
+    if (text === null && firstText === undefined) context.printNotes("warning", shortSoakWarnings(file, fleet));
+  }
   for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
     const lines = nextRollout(plan, rollout, fleet).trimEnd().split(/\r?\n/);
     context.print(

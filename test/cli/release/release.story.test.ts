@@ -5,7 +5,7 @@ import { openRepository } from "../../../cli/git/repository.ts";
 import { findVersion } from "../../../cli/inspect/versions.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { BUNDLE_YAML, ROOT_YAML, TILL_YAML } from "../fleet-fixture.ts";
-import { ADA, BOB, ONE_SIGNER, type ReleaseFleet, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";
+import { ADA, addSites, BOB, ONE_SIGNER, type ReleaseFleet, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";
 
 const TILL = "bundles/pos/manifests/till.yaml";
 const ROLLOUT = "rollouts/pos.yaml";
@@ -71,6 +71,25 @@ test("manifests alone get a delegation, a bundle.yaml and a rollout file", async
   expect(JSON.parse(fleet.read("root/3.json"))).toMatchObject({ bundles });
   expect(fleet.read("root.yaml")).toMatch(/^# Ask Ada/);
   expect(await fleet.ok("release", "signage")).toEqual(["signage@0.1.0: nothing is new"]);
+});
+
+test("a release that writes a rollout file for ten sites warns once of its short soak", async () => {
+  const fleet = await releaseFleet();
+  const warnings = async (...args: string[]) => {
+    const { code, err } = await fleet.skerry("release", "pos", ...args);
+    expect(code).toBe(0);
+    return err.filter((line) => line.includes("soak"));
+  };
+  await addSites(fleet, Object.fromEntries(Array.from({ length: 9 }, (_, index) => [`s-${index}`, "ring: lab"])));
+  expect(await warnings("--dry-run")).toEqual([]);
+
+  await addSites(fleet, { "s-9": "ring: lab" });
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/operate/safe-release.md"), "utf8");
+  expect(await warnings(...ADA)).toEqual([/^warning: .* all 10 sites.*$/m.exec(page)?.[0]]);
+  expect(fleet.pushed("main", ROLLOUT)).toContain("soak: 10m");
+
+  await scale(fleet, 3);
+  expect(await warnings("--dry-run")).toEqual([]);
 });
 
 test("a release after a new epoch says why it signs the same content again @long", async () => {
