@@ -44,6 +44,17 @@ test("the index leads to each page of the manual", () => {
   expect(manual.filter((page) => !textOf("docs/README.md").includes(`(${relative("docs", page)})`))).toEqual([]);
 });
 
+test("no guide names an old release of Skerry", () => {
+  const [, ...older] = textOf("CHANGELOG.md").matchAll(/^## (\d+\.\d+\.\d+)/gm);
+  const releases = new Set(older.map(([, name]) => name));
+  expect(releases).toContain("0.1.0");
+  const guides = pages.filter((page) => /^docs\/(?!reference\/|decisions\/|develop\/|upgrading\.md)/.test(page));
+  const named = guides.flatMap((page) =>
+    (textOf(page).match(/\d+(?:\.\d+){2,}/g) ?? []).filter((name) => releases.has(name)).map((name) => [page, name]),
+  );
+  expect(named).toEqual([]);
+});
+
 test.each(Object.entries(LAYERS))(
   "docs/develop/architecture.md lists the modules of %s in their order",
   (program, modules) => {
