@@ -45,7 +45,7 @@ export function crashingVersions({ crashes = [] }: Pick<FleetState, "crashes">):
     // A rise without blame concerns the bundle, so all its versions share one card.
     ...(verdict !== "risen" && { version }),
     since: listedAt,
-    facts: { digest, values },
+    facts: { version, digest, values },
   }));
 }
 

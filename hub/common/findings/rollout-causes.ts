@@ -79,12 +79,12 @@ function lastRun(runs: Overview["runs"], name: string | undefined): RunView | un
   return runs.findLast(({ rollout }) => rollout === name);
 }
 
-function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ digest: string; values: string }> {
+function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ version: string; digest: string; values: string }> {
   return {
     ...row,
-    text: ({ bundle, version, facts }, { crashes = [], runs }, now) => {
+    text: ({ bundle, facts }, { crashes = [], runs }, now) => {
       const view = crashes.find(({ digest, values }) => digest === facts.digest && values === facts.values);
-      if (view === undefined) return { title: `${[bundle, version].join(" ").trim()}: ${row.label}` };
+      if (view === undefined) return { title: `${bundle} ${facts.version}: ${row.label}` };
       const risen = crashes.filter((each) => each.bundle === bundle && each.verdict === "risen");
       const ofVersion = view.rollouts
         .map((name) => lastRun(runs, name))

@@ -85,6 +85,7 @@ describe("the blame", () => {
     await lab.release("1.2.0", settings);
     await lab.crash(ALL, 4);
     expect(lab.verdicts().toSorted()).toEqual(["1.1.0 risen", "1.2.0 risen"]);
+    expect([...lab.alerts().crashes.keys()].toSorted()).toEqual(["pos 1.1.0", "pos 1.2.0"]);
     expect(lab.attention()).toMatchObject([
       { title: "Crashes of pos have risen", next: expect.stringContaining("such as a backend") },
     ]);
