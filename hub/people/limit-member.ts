@@ -39,10 +39,13 @@ type Report = NonNullable<FleetMember["site"]["report"]>["body"];
 function limitReport(body: Report, isVisible: (bundle: string) => boolean): Report {
   const isKept = (entry: number | { bundle?: string | undefined }) =>
     typeof entry === "number" || entry.bundle === undefined || isVisible(entry.bundle);
-  const lists = Object.entries(body).flatMap(([key, value]) =>
-    Array.isArray(value) ? [[key, value.filter(isKept)]] : [],
-  );
-  return { ...body, ...Object.fromEntries(lists) };
+  const withOwnEntries = <Part extends object>(part: Part): Part => {
+    const lists = Object.entries(part).flatMap(([key, value]) =>
+      Array.isArray(value) ? [[key, value.filter(isKept)]] : [],
+    );
+    return { ...part, ...Object.fromEntries(lists) };
+  };
+  return { ...withOwnEntries(body), ...(body.owner && { owner: withOwnEntries(body.owner) }) };
 }
 
 /** Whether a bundle can match both patterns. */

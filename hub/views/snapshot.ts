@@ -65,8 +65,11 @@ export interface Snapshot {
   freezes?: readonly Freeze[];
   /** Says why a restored hub starts nothing yet. */
   restored?: string;
-  /** Is set while the hub suspects its own clock, and therefore opens no window. */
-  wrongClock?: WrongClock;
+  /**
+   * Is set while the hub suspects its own clock, and therefore opens no window. A limited role does
+   * not get the numbers of sites.
+   */
+  wrongClock?: Pick<WrongClock, "aheadMs"> & Partial<WrongClock>;
   /** Lists what the hub has read in the fleet repository, and no longer finds there. */
   lostHistory?: readonly LostHistory[];
   /** Is set if the hub's database file was deleted or replaced while the hub has it open. */

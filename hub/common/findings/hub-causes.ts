@@ -39,14 +39,14 @@ export const HUB_CAUSES = {
       next: "If the file was moved, move it back. Otherwise note all pauses, reverts and holds, stop the hub, and run `skerry-hub restore FILE` with the newest backup.",
     }),
   }),
-  "hub-clock": fleetRow<{ aheadSeconds: number; sites: number; of: number }>({
+  "hub-clock": fleetRow<{ aheadSeconds: number; sites?: number; of?: number }>({
     severity: "critical",
     label: "wrong clock of the hub",
     alert: { title: "The hub's clock seems to be wrong", afterMinutes: 5 },
     text: ({ facts: { aheadSeconds, sites, of } }) => ({
       title: "The hub's clock seems to be wrong",
       lines: [
-        `It is ${formatDuration(Math.abs(aheadSeconds))} ${aheadSeconds > 0 ? "ahead of" : "behind"} ${sites} of the ${of} online sites, so no window opens. Reverts and emergency runs go on.`,
+        `It is ${formatDuration(Math.abs(aheadSeconds))} ${aheadSeconds > 0 ? "ahead of" : "behind"} ${of === undefined ? "the" : `${sites} of the ${of}`} online sites, so no window opens. Reverts and emergency runs go on.`,
       ],
       next: "Correct the hub's clock. If the sites are wrong instead, run `skerry fleet resume --trust-hub-clock --reason TEXT`.",
     }),

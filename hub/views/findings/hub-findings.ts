@@ -15,8 +15,8 @@ const DETECTORS: readonly ((snapshot: Snapshot) => readonly Finding[])[] = [
   ({ isDatabaseGone }) => (isDatabaseGone ? [{ cause: "database-gone" }] : []),
   ({ wrongClock }) => {
     if (wrongClock === undefined) return [];
-    const { aheadMs, sites, of } = wrongClock;
-    return [{ cause: "hub-clock", facts: { aheadSeconds: Math.round(aheadMs / 60_000) * 60, sites, of } }];
+    const { aheadMs, ...counts } = wrongClock;
+    return [{ cause: "hub-clock", facts: { aheadSeconds: Math.round(aheadMs / 60_000) * 60, ...counts } }];
   },
   ({ lostHistory = [] }) =>
     lostHistory.map(({ branch, lacks, at }) => ({

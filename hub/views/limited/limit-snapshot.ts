@@ -36,6 +36,7 @@ export function limitSnapshot(
   return {
     ...snapshot,
     upkeep: undefined,
+    ...(snapshot.wrongClock && { wrongClock: { aheadMs: snapshot.wrongClock.aheadMs } }),
     dependencies: (snapshot.dependencies ?? []).map(limitDependency),
     lostHistory: (snapshot.lostHistory ?? []).filter(
       ({ branch }) => !branch.startsWith("bundles/") || isVisibleBundle(branch.slice("bundles/".length)),

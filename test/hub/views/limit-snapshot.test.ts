@@ -11,6 +11,7 @@ import type { SiteEvent } from "../../../shared/messages/event.ts";
 import { ScriptedHub } from "../http/hub.ts";
 import { digestOf, sampleOf, targetOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
+import { attentionOf } from "./shown.ts";
 
 const NORTH: Grant[] = [{ roles: ["operator"], bundles: ["pos*"], sites: { team: "north" } }];
 
@@ -28,7 +29,14 @@ function fleet(runs: Snapshot["runs"] = [seen(shared())]): Snapshot {
   const images = [
     { bundle: "xray", digest: digestOf(9).slice(0, 32), state: "downloading" as const, message: "1 of 2" },
   ];
-  const both = { ...report, body: { ...report.body, items: [item, xray], refused, images, prepared } };
+  const owner = {
+    approve: true,
+    offers: [item, xray].map(({ bundle, digest, values, record }) => {
+      return { bundle, digest, values, record, waitsFor: "approval" as const };
+    }),
+    approvals: ["pos", "xray"].map((bundle) => ({ bundle, version: "1.0.0", who: "eve", at: item.since })),
+  };
+  const both = { ...report, body: { ...report.body, items: [item, xray], refused, images, prepared, owner } };
   const members = [
     {
       ...site,
@@ -109,6 +117,19 @@ it("a run shows the own sites with their counts, their diff, and the verbs that 
   });
   expect(run?.verbs).toEqual(["skip"]);
   expect(run?.notNow).toContainEqual({ verb: "pause", why: "pause needs a role for all sites of the run" });
+});
+
+it("a site's owner is shown with the offers and approvals of the own bundles", () => {
+  const [site] = fleetView(limitSnapshot(fleet(), NORTH)).sites;
+  expect(site?.findings?.filter(({ cause }) => cause === "owner").map(({ bundle }) => bundle)).toEqual(["pos"]);
+  expect(site?.owner?.approvals.map(({ bundle }) => bundle)).toEqual(["pos"]);
+});
+
+it("a wrong clock of the hub is shown without the numbers of sites", () => {
+  const wrongClock = { aheadMs: 8 * 3_600_000, sites: 77, of: 77 };
+  const view = fleetView(limitSnapshot({ ...fleet(), wrongClock }, NORTH));
+  expect(attentionOf(view)[0]?.reason).toMatch(/^It is 8 h ahead of the online sites, /);
+  expect(JSON.stringify(view.findings)).not.toContain("77");
 });
 
 it("a run of the other team does not exist, and one with only own sites is whole", () => {
