@@ -3,6 +3,7 @@ import { MACHINE_WARNINGS } from "../common/contract/facts.ts";
 import { SITE_STATES } from "../common/contract/finding.ts";
 import { CONDITIONS, SITE_CAUSES } from "../common/contract/fleet.ts";
 import { type Cause, FLEET_ROWS, SITE_ROWS } from "../common/findings/causes.ts";
+import { CRASH_CAUSES } from "../common/findings/site-filter.ts";
 import { fleetContext } from "../views/findings/detector.ts";
 import { hubFindings } from "../views/findings/hub-findings.ts";
 import { machineWarningOf, releasedCauses } from "../views/findings/released-fields.ts";
@@ -61,7 +62,7 @@ export function findingMetrics(snapshot: Snapshot): string[] {
     metric("sites_held", "gauge", "Sites where people hold updates back.", having("held", "held-at-site", "cloned")),
     metric("sites_suspended", "gauge", "Sites with a suspended bundle.", having("suspended")),
     metric("sites_withheld", "gauge", "Sites whose sources may withhold updates.", having("withheld")),
-    metric("sites_crashing", "gauge", "Sites with a crash in the last day.", having("crashing", "crashed")),
+    metric("sites_crashing", "gauge", "Sites with a crash in the last day.", having(...CRASH_CAUSES)),
     metric("sites_reconnecting", "gauge", "Sites that reconnect all the time.", having("reconnecting")),
   ];
 }

@@ -1,13 +1,16 @@
 /** The API, `skerry site ls` and the page select sites with this filter. */
 import { type FindingView, SITE_STATES } from "../contract/finding.ts";
 import { CONDITIONS, type SiteView } from "../contract/fleet.ts";
-import { SITE_ROWS } from "./causes.ts";
+import { type Cause, SITE_ROWS } from "./causes.ts";
 
 /** The conditions `failed` and `moving` are not shown as states, but they still select sites. */
 export const STATE_WORDS: readonly string[] = [...new Set([...SITE_STATES, ...CONDITIONS])];
 
 /** `behind` stands for all causes that begin with it. */
 export const CAUSE_WORDS: readonly string[] = [...SITE_ROWS.keys(), "behind"];
+
+/** `--state crashing` and the metric `sites_crashing` take every site with one of these causes. */
+export const CRASH_CAUSES: readonly Cause[] = ["crashing", "crashed", "hidden-failures"];
 
 /** A field that is left out matches every site, and a list matches if any of its words does. */
 export interface SiteFilter {
@@ -29,7 +32,7 @@ export function matchesFilter(site: Site, { states, causes, offlineFor, bundle }
   // The word `crashing` was released for all sites with a crash in the last day.
   const isIn = (word: string): boolean =>
     word === "crashing"
-      ? has(({ cause }) => cause === "crashing" || cause === "crashed" || cause === "hidden-failures")
+      ? has(({ cause }) => CRASH_CAUSES.includes(cause as Cause))
       : site.state === word || site.condition === word;
   const hasCause = (word: string): boolean =>
     has(({ cause }) => cause === word || (word === "behind" && cause.startsWith("behind-")));

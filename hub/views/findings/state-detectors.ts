@@ -223,10 +223,12 @@ function crashes({ member, items, context }: SiteFacts): readonly Finding[] {
     const explainedBy = context.explanations.get(versionKey(item));
     if (explainedBy !== undefined) return [{ cause: "crashing", bundle: item.bundle, facts, explainedBy }];
     const hidden = furtherFailures(member.site, item, context.now);
+    const crashed: Finding = { cause: "crashed", bundle: item.bundle, facts };
+    if (hidden === null) return [crashed];
+    // A failed Job must not hide that containers have crashed as well.
     return [
-      hidden
-        ? { cause: "hidden-failures", bundle: item.bundle, facts: hidden }
-        : { cause: "crashed", bundle: item.bundle, facts },
+      { cause: "hidden-failures", bundle: item.bundle, facts: hidden },
+      ...(facts.count > hidden.count ? [crashed] : []),
     ];
   });
 }

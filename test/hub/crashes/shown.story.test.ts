@@ -102,6 +102,19 @@ test("the state `crashing` lists the sites with a crash in the last day", async 
   expect(crashing()).toEqual([]);
 });
 
+test("a failed Job hides no crashes, and the metric counts the sites that `crashing` lists", async () => {
+  const lab = await CrashLab.counting();
+  lab.countJobs(true);
+  await lab.crash(["s-2"], 2);
+  await lab.failJobs(["s-2", "s-5"], 1);
+  const listed = (filter: object) =>
+    siteList(lab.hub.read(), new Map(), { selector: {}, waiting: false, limit: 9, ...filter }).sites.map(
+      ({ id }) => id,
+    );
+  expect([listed({ states: ["crashing"] }), lab.metric("sites_crashing")]).toEqual([["s-2", "s-5"], 2]);
+  expect([listed({ causes: ["crashed"] }), listed({ causes: ["hidden-failures"] })]).toEqual([["s-2"], ["s-2", "s-5"]]);
+});
+
 test("the entry says what the crashing sites have in common", async () => {
   const lab = await CrashLab.counting();
   const more = ["s-7", "s-8", "s-9", "s-10", "s-11", "s-12"];
