@@ -30,6 +30,8 @@ export async function querySites(hub: HubClient, query: SiteQuery): Promise<Site
     if (!(error instanceof AppError)) throw error;
     const hasNewerFilter = (states ?? causes ?? offlineFor ?? image) !== undefined;
     if (error.code !== "unsupported" && !(error.code === "usage" && hasNewerFilter)) throw error;
+    if (states?.includes("crashing") && (error.code === "unsupported" || (await lacksCrashes(hub))))
+      throw new AppError("unsupported", "this hub is too old for --state crashing", { fix: "upgrade the hub" });
     // An older hub refuses a filter that it does not know, so the sites are filtered here.
     const sites = error.code === "usage" ? await listSites(hub, others) : await sitesOfFirstRelease(hub, others);
     if (image === undefined) return sites.filter((site) => matchesFilter(site, query, Date.now()));
@@ -37,6 +39,14 @@ export async function querySites(hub: HubClient, query: SiteQuery): Promise<Site
       return (await querySites(hub, { ...others, image })).filter((site) => matchesFilter(site, query, Date.now()));
     throw new AppError("unsupported", "this hub is too old for --image", { fix: "upgrade the hub" });
   }
+}
+
+/** A hub before 0.7.0 counts no crashes, so an empty list would wrongly say that there are none. */
+function lacksCrashes(hub: HubClient): Promise<boolean> {
+  return listSites(hub, { states: ["crashing"], atMost: 1 }).then(
+    () => false,
+    (error: unknown) => error instanceof AppError && error.code === "usage",
+  );
 }
 
 async function listSites(hub: HubClient, query: SiteQuery): Promise<SiteRow[]> {

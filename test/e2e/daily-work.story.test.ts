@@ -74,6 +74,7 @@ test("a fleet with this hub", async () => {
 
 test("a hub of 0.6.0 is named as too old for what it does not know @long", async () => {
   const { skerry } = await fleet(releasedPrograms("0.6.0", undo));
+  expect((await skerry("site ls --state crashing")).err).toMatch(/^unsupported: .* too old for --state crashing/);
   expect((await skerry("site ls --state healthy,rolled-back")).out).toMatch(/\ns-1 .*\ns-2 .*\n$/);
   expect((await skerry("bundle remove pos --selector ring=lab")).err).toMatch(/^unsupported: .* a hub of version 0\.7/);
   expect((await skerry("fleet status")).out).toMatch(/\n2 sites: 2 healthy\n.*2 of 2 +completed/s);
