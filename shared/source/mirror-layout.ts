@@ -20,9 +20,10 @@ import { PACKED_DOCUMENT_MAX_BYTES, packDocument, unpackDocument } from "./packe
 import { deltaName } from "./source.ts";
 
 /**
- * The files of a mirror, which any web server may serve (docs/bundles/mirror.md). Programs read the
- * `.zst` files; the `.json` and `.sig` files next to them are copies for people. All content is
- * untrusted. Names and versions become part of a path only through `pathPart`, which checks them.
+ * The files of a mirror, which any web server may serve (docs/reference/mirror-rules.md). Programs
+ * read the `.zst` files; the `.json` and `.sig` files next to them are copies for people. All
+ * content is untrusted. Names and versions become part of a path only through `pathPart`, which
+ * checks them.
  */
 
 const shortId = textPattern("must be 12 digits from 0 to 9 and a to f", /^[0-9a-f]{12}$/);

@@ -2,8 +2,8 @@ import * as z from "zod/mini";
 import { count, sha256, textPattern, timestamp } from "../../../shared/documents/schema-types.ts";
 
 /**
- * These schemas describe the image files in the hub's mirror. `docs/bundles/mirror.md` explains
- * their paths.
+ * These schemas describe the image files in the hub's mirror. Their paths are explained in
+ * `docs/reference/mirror-rules.md`.
  */
 
 /** By default, nginx accepts no larger request body. */
