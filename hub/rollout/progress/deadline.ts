@@ -1,7 +1,7 @@
 import { DOWNLOADING } from "../../../shared/documents/rollout.ts";
 import { isHealthy, isReportOf } from "../../../shared/messages/report.ts";
 import type { SiteState } from "../facts/evidence.ts";
-import { type SiteProgress, type SiteVerdict, UPDATING } from "../model/site-progress.ts";
+import { NO_PODS, type SiteProgress, type SiteVerdict, UPDATING } from "../model/site-progress.ts";
 import { isReportValid } from "./follow-assignment.ts";
 import type { SiteContext } from "./site-context.ts";
 
@@ -55,7 +55,8 @@ function deadlineOf(
   if (before.dueAt !== null && isSameStep) return before.dueAt;
   // A healthy site did not have to report before its wave opened, or while the hub was down.
   const wasWatched = takeSlot !== null && phase.kind === "rolling" && phase.wave === before.wave;
-  const isOnlySilent = before.outcome === "succeeded" && item !== undefined && isHealthy(item);
+  const hadFinished = before.outcome === "succeeded" || (before.outcome === "deferred" && before.code === NO_PODS);
+  const isOnlySilent = hadFinished && item !== undefined && isHealthy(item);
   // A machine that had to wait for its version, such as an empty machine during a hold, is not
   // late.
   const startsNow = isNotified || before.assignedAt === null || (isOnlySilent && !wasWatched);

@@ -250,6 +250,19 @@ describe("a site with a stopped workload whose Pods the version changes", () => 
     expect(after(scenario, "report s-1 committed v2 sick=db", "+2h")).toContain("Paused");
   });
 
+  it("does not time out for the reports that it could not send while the hub was down", () => {
+    const scenario = fleetOf(1, 0);
+    after(scenario, `rollout v2;   ${REVERTS}`);
+    after(scenario, each(["s-1"], STOPPED));
+    scenario.hub.overrides.returning = { reconnected: 0, of: 1, missing: ["s-1"] };
+    expect(scenario.run("step +3h")).not.toContain("timedOut");
+    scenario.hub.overrides.returning = null;
+    expect(after(scenario, each(["s-1"], STOPPED))).toContain(
+      "s-1 (waiting for a stopped workload to run) is deferred",
+    );
+    expect(scenario.hub.itemOf("s-1")?.version).toBe("1.2.0");
+  });
+
   it("does not hold up a wave in which enough other sites have run the version", () => {
     const scenario = fleetOf(10, 0);
     after(scenario, "rollout v2");
