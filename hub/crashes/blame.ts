@@ -39,11 +39,15 @@ export function blameOf(
 
 /** Says where the sites of other versions place the cause, or returns null if they are too few. */
 function compare(
-  { version, blame, isCleared, since }: CrashEntry,
+  { version, blame, isCleared, since, crashedAt }: CrashEntry,
   sites: readonly CountingSite[],
   all: readonly CountingSite[],
   now: number,
 ): "version" | "outside" | null {
+  // Hubs before 0.8.0 let any number of sites clear a version, and stored no `crashedAt`. Their
+  // verdict stands, so that the upgrade of the hub pauses no run.
+  const isInherited = crashedAt === undefined && since < now && blame === undefined;
+  if (isInherited && all.length > 0 && shareOfOthers(sites, all, now) >= 1 / 2) return "outside";
   // A site that got its version after the rise began may just have missed an outage.
   const others = all.filter(({ age }) => age * 1000 >= now - since);
   if (others.length < Math.min(MIN_SITES, sites.length)) return null;

@@ -1,4 +1,8 @@
 import { describe, expect, test } from "vitest";
+import { verdictOf } from "../../../hub/crashes/crash-entry.ts";
+import { nextEntries } from "../../../hub/crashes/next-entries.ts";
+import { factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
+import { NO_FACTS } from "../rollout/samples.ts";
 import { ALL, CANARIES, CrashLab, PAUSING } from "./crash-lab.ts";
 
 const ONE_CANARY = { crashes: "pause", waves: [{ name: "canary", sites: { sick: "yes" }, soak: "6h" }] };
@@ -91,6 +95,23 @@ describe("the blame", () => {
     ]);
     await lab.hours(8);
     expect([lab.sitesWith("1.2.0"), lab.verdicts()]).toEqual([ALL, ["1.2.0 risen"]]);
+  });
+
+  test("does not come with the upgrade of a hub that let two other sites clear the version", async () => {
+    const lab = await CrashLab.counting();
+    await lab.release("1.1.0", firstWaveWithout("s-5", "s-6"));
+    await lab.crash(ALL, 4);
+    const [{ entries = [] } = {}] = (await lab.store.load()).crashes;
+    // A hub of 0.7.0 has stored the entry without a verdict, and without the time of the last crash.
+    const stored = entries.map(({ blame: _blame, pausedRuns: _runs, crashedAt: _at, ...entry }) => entry);
+    const members = new Map(lab.hub.read().members.map((member) => [member.id, member]));
+    const facts = factsOfBundle("pos", { ...NO_FACTS, members }, lab.clock.now());
+    const upgraded = nextEntries(stored, facts);
+    expect([entries, upgraded, nextEntries(upgraded, facts)].map((each) => each.map(verdictOf))).toEqual([
+      ["blamed"],
+      ["risen"],
+      ["risen"],
+    ]);
   });
 
   test("stays on a version whose fix crashes as much", async () => {
