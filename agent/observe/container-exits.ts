@@ -7,7 +7,7 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import { condition, isTrue, numberAt } from "./conditions.ts";
 import { isJob, mayWaitFor, type OtherPod } from "./observe-pod.ts";
-import { containerStatuses, isDown, lastExitOf } from "./pod-problem.ts";
+import { containerStatuses, isDown, lastExitOf, wasRestartedWithPod } from "./pod-problem.ts";
 
 /** An application that gives up waiting for something usually does so within this time. */
 const SHORT_RUN_MS = 300_000;
@@ -51,15 +51,13 @@ export function newExits(
   const containers = new Map(known?.containers);
   const exits: ContainerExit[] = [];
   for (const status of containerStatuses(pod)) {
-    const { containerID, finishedAt, exitCode, reason } = lastExitOf(status);
+    const { containerID, finishedAt, exitCode } = lastExitOf(status);
     if (exitCode === undefined) continue;
     const [name, id] = [String(status["name"]), String(containerID ?? finishedAt)];
     const ends = numberAt(status, "restartCount") + Number(isDown(pod, status));
     const before = containers.get(name) ?? { id: "", ends: 0 };
     containers.set(name, { id, ends: before.id === id ? Math.max(before.ends, ends) : ends });
-    // After one container's crash, the rule `RestartAllContainers` ends all with this reason.
-    if (before.id !== id && reason !== "RestartingAllContainers")
-      exits.push(exitOf(status, Math.max(1, ends - before.ends)));
+    if (before.id !== id && !wasRestartedWithPod(status)) exits.push(exitOf(status, Math.max(1, ends - before.ends)));
   }
   if (known === undefined) return { known: { mayHaveRebooted: exits.length > 0, containers }, exits: [] };
   const unexplained = exits.filter((exit) => exit.isOomKilled || !isReboot(pod, exit));

@@ -12,7 +12,7 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import type { KindRef } from "../kube/kube.ts";
 import { condition, isTrue, numberAt } from "./conditions.ts";
-import { containerStatuses, describeExit, isDown, lastExitOf, podProblem } from "./pod-problem.ts";
+import { containerStatuses, describeExit, isDown, lastExitOf, podProblem, wasRestartedWithPod } from "./pod-problem.ts";
 
 /** The `podRevision` of a workload whose Pods are all current. */
 export const EVERY_REVISION = "*";
@@ -151,7 +151,7 @@ export function observePod(
   const workload = workloadOf(pod);
   const start = startOf(pod, workload, previous, now);
   // Containers that are stopped because their Pod is deleted have not crashed.
-  const crashes = start.deleting ? (previous?.crashes ?? null) : crashesOf(pod);
+  const crashes = start.deleting ? (previous?.crashes ?? null) : crashesOf(pod, previous?.crashes);
   const count = crashes?.count ?? 0;
   const createdAt = previous?.createdAt ?? (count === 0 ? now : Number.NEGATIVE_INFINITY);
   const hasCrashed = previous !== undefined && (crashes?.total ?? 0) > (previous.crashes?.total ?? 0);
@@ -198,14 +198,20 @@ export function mayWaitFor(others: Iterable<OtherPod>, workload: string, created
   );
 }
 
-function crashesOf(pod: KubeObject): ObservedPod["crashes"] {
+function crashesOf(pod: KubeObject, before: ObservedPod["crashes"] | undefined): ObservedPod["crashes"] {
   const crashed = containerStatuses(pod)
     .map((status) => ({ status, count: numberAt(status, "restartCount") + Number(isDown(pod, status)) }))
     .filter(({ count }) => count > 0);
   const endOf = ({ status }: { status: JsonObject }): string => textAt(lastExitOf(status), "finishedAt") ?? "";
-  const last = crashed.toSorted((a, b) => Number(endOf(a) > endOf(b)) - Number(endOf(a) < endOf(b))).at(-1);
+  const byEnd = crashed.toSorted((a, b) => Number(endOf(a) > endOf(b)) - Number(endOf(a) < endOf(b)));
+  const culprits = byEnd.filter(({ status }) => !wasRestartedWithPod(status));
+  const last = culprits.at(-1) ?? byEnd.at(-1);
   if (last === undefined) return null;
-  const total = crashed.reduce((sum, { count }) => sum + count, 0);
+  // If the kubelet restarts all containers, each of them counts the same crash, and the status no
+  // longer says which one has crashed.
+  const counts = crashed.map(({ count }) => count);
+  const total = culprits.length < crashed.length ? Math.max(...counts) : counts.reduce((sum, count) => sum + count);
+  if (culprits.length === 0 && before) return { ...before, total, count: total };
   return { total, count: last.count, container: String(last.status["name"]), message: describeExit(last.status) };
 }
 

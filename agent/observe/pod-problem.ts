@@ -54,6 +54,11 @@ export function lastExitOf(container: JsonObject): JsonObject {
   return objectAt("terminated" in state ? state : objectAt(container, "lastState"), "terminated");
 }
 
+/** After the crash of one container, the rule `RestartAllContainers` ends all of the Pod. */
+export function wasRestartedWithPod(container: JsonObject): boolean {
+  return lastExitOf(container)["reason"] === "RestartingAllContainers";
+}
+
 function containerProblem(pod: KubeObject, status: JsonObject): PodProblem | null {
   const container = String(status["name"]);
   const hasRestarted = numberAt(status, "restartCount") > 0;

@@ -67,15 +67,34 @@ describe("a crash is", () => {
 
   it("counted once, although the kubelet then restarts all containers of the Pod", () => {
     const reason = "RestartingAllContainers";
-    const removed = {
-      restartCount: 1,
+    const removed = (restartCount: number) => ({
+      restartCount,
       state: { waiting: { reason } },
       lastState: { terminated: { exitCode: 137, reason } },
+    });
+    const withLogs = (own: JsonObject, logs: JsonObject) => {
+      const containerStatuses = [
+        { name: "till", ...own },
+        { name: "logs", ...logs },
+      ];
+      return till({}, { containerStatuses });
     };
-    const containerStatuses = ["till", "logs"].map((name) => ({ name, ...removed }));
-    const exits = exitsIn([till(RUNNING), till(down(0, 1)), till({}, { containerStatuses }), till(down(1, 1))]);
+    const pods = [
+      withLogs(RUNNING, RUNNING),
+      withLogs(down(0, 1), RUNNING),
+      withLogs(removed(1), removed(1)),
+      withLogs(down(1, 1), { ...removed(1), state: RUNNING.state }),
+      withLogs(removed(2), removed(2)),
+    ];
     const crash = { container: "till", exitCode: 1, times: 1 };
-    expect(exits).toMatchObject([crash, crash]);
+    expect(exitsIn(pods)).toMatchObject([crash, crash]);
+    // The health of the workload rests on the same two crashes.
+    let observed: ObservedPod | undefined;
+    for (const [second, pod] of pods.entries()) observed = observePod(pod, observed, [], second * 1000);
+    expect(observed).toMatchObject({
+      crashesAlone: 2,
+      crashes: { count: 2, container: "till", message: "container till exited with code 1" },
+    });
   });
 
   it("counted although the watch has missed it, or the kubelet has lost its count", () => {
