@@ -4,7 +4,7 @@ import { runningProblem } from "../../shared/messages/blocked.ts";
 import { describeProblem } from "../../shared/messages/report.ts";
 import { STYLE } from "./page-style.ts";
 import { type BundleStatus, headlineOf, printable, type Status } from "./status.ts";
-import { bundleRows, type Row, refusalRows, siteRows, timeOf, waitingRows } from "./text.ts";
+import { bundleRows, type Row, refusalRows, siteRows, timeOf, waitingRows, whyNoVersion } from "./text.ts";
 
 /**
  * Renders the site page. The page loads nothing from elsewhere, and needs JavaScript only to
@@ -117,7 +117,12 @@ function applicationsSection(status: Status): string {
     const { blocked: _, ...running } = { ...bundle, wanted: null, waitingOn: runningProblem(bundle) };
     const rows = bundleRows(isExplained ? running : bundle).filter(([label]) => TROUBLE.has(label));
     const label = ` <span class="state ${state}">${STATE_LABELS[state]}</span>`;
-    return card(bundle.bundle, version ?? "not installed", label, since === null ? rows : [["since", since], ...rows]);
+    return card(
+      bundle.bundle,
+      version ?? whyNoVersion(bundle),
+      label,
+      since === null ? rows : [["since", since], ...rows],
+    );
   });
   const notes = [
     ...(status.problem === undefined ? [] : [`The agent ${describeProblem(status.problem)}`]),
@@ -138,7 +143,9 @@ function technicalDetails(status: Status): string {
   const refusals = status.refusals.filter(
     ({ bundle, code }) => code !== "scope" || bundles.some((known) => known.bundle === bundle),
   );
-  const cards = bundles.map((bundle) => card(bundle.bundle, bundle.version ?? "not installed", "", bundleRows(bundle)));
+  const cards = bundles.map((bundle) =>
+    card(bundle.bundle, bundle.version ?? whyNoVersion(bundle), "", bundleRows(bundle)),
+  );
   return `<details><summary>Technical details</summary><div id="details">
 ${section("site", "Site", list([["site", `${site} (fleet ${fleet})`], ...siteRows(status)]))}
 ${cards.length === 0 ? "" : section("versions", "Bundles", cards.join("\n"))}

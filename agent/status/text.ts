@@ -45,7 +45,8 @@ export function resultText(status: Status): string {
   const lines = status.bundles.map((bundle) => {
     const { version, state, wanted, blocked } = bundle;
     const problem = runningProblem(bundle);
-    const runs = version === null ? ": not installed" : ` ${version}: ${state}${problem ? ` (${problem})` : ""}`;
+    const runs =
+      version === null ? `: ${whyNoVersion(bundle)}` : ` ${version}: ${state}${problem ? ` (${problem})` : ""}`;
     const next = blocked === undefined ? "" : `; ${wanted ?? "a change"} does not start: ${describeBlocked(blocked)}`;
     return `${bundle.bundle}${runs}${next}`;
   });
@@ -154,8 +155,13 @@ const SOURCE_STATES = {
   "set-aside": "quarantined, because it served wrong content",
 } as const;
 
-function bundleTitle({ bundle, version, state, since }: BundleStatus): string {
-  return version === null ? `${bundle}: not installed` : `${bundle} ${version}: ${state} since ${since}`;
+/** A bundle with marks has run here, so the agent's disk is new or an old copy. */
+export function whyNoVersion({ marks }: Pick<BundleStatus, "marks">): string {
+  return marks === null ? "not installed" : "version unknown";
+}
+
+function bundleTitle({ bundle, version, state, since, marks }: BundleStatus): string {
+  return version === null ? `${bundle}: ${whyNoVersion({ marks })}` : `${bundle} ${version}: ${state} since ${since}`;
 }
 
 export function bundleRows(bundle: BundleStatus): Row[] {

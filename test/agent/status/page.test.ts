@@ -3,7 +3,7 @@ import { newCounters } from "../../../agent/status/counters.ts";
 import { metricsText } from "../../../agent/status/metrics.ts";
 import { renderPage } from "../../../agent/status/page.ts";
 import { headlineOf, isAtRest } from "../../../agent/status/status.ts";
-import { statusText } from "../../../agent/status/text.ts";
+import { resultText, statusText } from "../../../agent/status/text.ts";
 import { formatDuration } from "../../../shared/format-duration.ts";
 import { describeBlocked, RUNNING_NOT_ON_DISK } from "../../../shared/messages/blocked.ts";
 import { bundleAt, SCENES, siteAt } from "./sample.ts";
@@ -67,6 +67,14 @@ base: not installed
 refused
   2026-11-02T07:00:00Z pos threshold: 1 of 2 keys that the delegation pos* asks for signed it
 `);
+});
+
+it("a bundle that the cluster has run is not called missing if the agent's disk is an old copy", () => {
+  const status = siteAt({ bundles: [bundleAt({ version: null, state: "absent", since: null, objects: null })] });
+  for (const text of [statusText(status), resultText(status), renderPage(status, "t0k3n")]) {
+    expect(text).toContain("version unknown");
+    expect(text).not.toContain("not installed");
+  }
 });
 
 describe("the page", () => {
