@@ -10,7 +10,10 @@ export const scaledWorkload = z.strictObject({
   replicas: count,
   /** The number that the running version asks for. */
   wanted: count,
-  /** The workload has no replicas, and a version has changed its Pods since they last ran. */
+  /**
+   * The workload has no replicas, and a version has changed its Pods. It was stopped before that
+   * update, or at any time while the updated version ran.
+   */
   untested: z.optional(z.literal(true)),
 });
 
@@ -19,7 +22,7 @@ export type ScaledWorkload = z.infer<typeof scaledWorkload>;
 /** Returns a text such as `shop/till was scaled to 0 replicas instead of 2`. */
 export function describeScaled({ object, replicas, wanted, untested }: ScaledWorkload): string {
   const scaled = `${object.split(" ").at(-1)} was scaled to ${replicas} ${replicas === 1 ? "replica" : "replicas"}`;
-  return `${scaled} instead of ${wanted}${untested ? ", so its new Pods have not run" : ""}`;
+  return `${scaled} instead of ${wanted}${untested ? ", so its new Pods do not run" : ""}`;
 }
 
 /** Returns the command that gives the number back to the bundle. It must be run at the site. */
