@@ -254,6 +254,12 @@ export const REGION_CASES: readonly Case[] = [
     ends: { n1: "v1.2.0", n2: "v1.2.0", n3: "v1.2.0", n4: "v1.2.0", others: "v1.1.0" },
   },
   {
+    name: "a return that was aborted stays halted when its file is renamed",
+    sequence:
+      "regions, pause: north releases, wait, n3 leaves, north goes back, north aborts, wait, north is renamed, wait",
+    ends: { n1: "v1.2.0 > v1.1.0", n2: "v1.2.0 > v1.1.0", n3: "v1.2.0", others: "v1.1.0" },
+  },
+  {
     name: "a renamed file ignores the same late shops, and skips the same shops",
     sequence:
       "regions, pause: north ignores late shops, north releases, north skips shop 3, wait, n4 opens, north is renamed",

@@ -108,6 +108,15 @@
     - rule: Revert continues a halted return
       when: north names v1, abort north, revert north
       expect: { a gets: v1, news: /return continued/, north allows: start }
+    - rule: A halted return stays halted when its file is renamed
+      when: north names v1, abort north, north is renamed east
+      expect: { a gets: nothing, a is behind: no-rollback }
+    - rule: Revert continues a halted return under its new name
+      when: north names v1, abort north, north is renamed east, revert east
+      expect: { a gets: v1, news: /return continued/ }
+    - rule: A return that a person has continued after a restore goes on under a new name
+      when: north names v1, abort north, the hub is restored, revert north, north is renamed east, a accepts
+      expect: { a gets: v1 }
     - rule: A return that is under way cannot be reverted
       when: north names v1, revert north
       expect: { refusal: /name a lower version/ }
