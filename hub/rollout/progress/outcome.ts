@@ -9,8 +9,9 @@ import type { Desired } from "../desired/desired-version.ts";
 import type { RollbackPlan } from "../desired/revert-destination.ts";
 import type { Revision } from "../desired/revision.ts";
 import type { Wait } from "../desired/wait.ts";
-import type { SiteState } from "../facts/evidence.ts";
+import { hasAcknowledged, type SiteState } from "../facts/evidence.ts";
 import { stopsReaching } from "../facts/history.ts";
+import { offlineWithoutAnswerAt } from "../facts/offline.ts";
 import { isReturn } from "../model/purpose.ts";
 import { lastOpenedWave } from "../model/run.ts";
 import { PENDING, pendingProgress, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
@@ -167,9 +168,10 @@ function wait(situation: Situation): SiteProgress {
 }
 
 /** A site shows what it waits for once its turn has come. Until then it prepares, or is pending. */
-function whileWaiting({ before, event, site, context }: Situation): SiteVerdict {
+function whileWaiting(situation: Situation): SiteVerdict {
+  const { before, event, site, context } = situation;
   const [{ run }, waits] = [context, event.waits as Wait];
-  const waiting = verdictOfWait(waits);
+  const waiting = verdictOfWait(hasMissedStep(situation) ? { ...waits, reason: "offline" } : waits);
   const isPlanned = run.stage.kind === "planned";
   // Before the run begins, it is too early to tell that a site is ahead.
   if (EXCLUDED.has(waits.reason) && !(isPlanned && waits.reason === "ahead")) return waiting;
@@ -183,4 +185,11 @@ function whileWaiting({ before, event, site, context }: Situation): SiteVerdict 
   const isWaveClosed = isPlanned || (before.wave > lastOpenedWave(run) && !preparesFirst(run));
   // In a return, sites may skip the waves.
   return isWaveClosed && !isReturn(run) ? PENDING : waiting;
+}
+
+/** A site that does not answer when it gets a step is offline in the run that it climbs to, too. */
+function hasMissedStep({ event, site: { member, sent }, context: { facts, timeouts, now } }: Situation): boolean {
+  if (sent === undefined || sent.run !== event.waits?.step || hasAcknowledged(member.site, sent)) return false;
+  const assignedAt = facts.runs.get(sent.run)?.run.sites.get(member.id)?.assignedAt ?? now;
+  return now >= offlineWithoutAnswerAt(member.site, assignedAt, timeouts.offlineAfter);
 }

@@ -8,6 +8,15 @@
     - rule: The run names the versions
       when: north names v3, c returns
       expect: { c has reason: it needs 1.2.0 before 1.3.0 }
+    - rule: A site that does not answer when it gets its step is offline
+      when: north names v3, 6m pass
+      expect: { c gets: v2, c is: offline, c has reason: it needs 1.2.0 before 1.3.0 }
+    - rule: It is no longer offline when it begins the step
+      when: north names v3, 6m pass, c returns, c begins
+      expect: { c is: deferred }
+    - rule: It gets the version after its step, although it was offline and the run has a pace
+      when: north names v3 one-by-one, sites follow, 6m pass, c returns, c commits
+      expect: { c gets: v3 }
     - rule: A site takes no step before its wave
       when: north names v3 soaking, c returns
       expect: { c gets: nothing, c is: pending }
