@@ -44,9 +44,13 @@ export function chooseAdoption({ bundle, target, others, assigned }: Offer, site
   }
   if (!isRunning && assigned?.back !== true && !isNewer(target, site, assigned !== undefined))
     return { do: "nothing", version, why: NOT_NEWER };
-  const committed = state?.committed ?? null;
-  const choices = { usable: others, published: [...site.known, ...(committed === null ? [] : [committed])] };
-  const path = upgradePath(isRunning || committed?.digest === digest ? null : committed, target, choices);
+  const committed = committedVersion(site);
+  const standIns = assigned === undefined ? [] : standInsAmong([...others, target]);
+  const choices = {
+    usable: others,
+    published: [...site.known, ...(state?.committed ? [state.committed] : []), ...standIns],
+  };
+  const path = upgradePath(isRunning || state?.committed?.digest === digest ? null : committed, target, choices);
   if (path.kind === "missing") {
     const step = path.missing ?? "a version in between";
     return { do: "refuse", version, why: `${path.before} needs ${step} first, which is not on the drive` };
@@ -61,6 +65,24 @@ export function chooseAdoption({ bundle, target, others, assigned }: Offer, site
     ...(assigned?.back === true && { back: true as const }),
   };
   return { do: "adopt", version, steps: path.steps.map((step) => step.version), adoption };
+}
+
+/** The cluster of a machine that has lost its disk still has the data of its last commit. */
+function committedVersion({ state, marks, known }: SiteBundle): NumberedVersion | null {
+  if (state?.committed != null || marks === null) return state?.committed ?? null;
+  // Without a number, only the order of publication can decide.
+  return known.find(({ pair }) => compareVersionOrder(pair, marks.pair) === 0) ?? { version: "", pair: marks.pair };
+}
+
+/**
+ * If the version that `from` names is stopped, the hub writes a higher step to the drive instead.
+ * The site may never have seen the stopped version, so the step lends it its number.
+ */
+function standInsAmong(way: readonly OfferedVersion[]): NumberedVersion[] {
+  return way.flatMap(({ version }, index) => {
+    const from = way[index + 1]?.from;
+    return from === undefined ? [] : [{ version, pair: from }];
+  });
 }
 
 function isNewer(target: OfferedVersion, { state, marks, lastAdoption }: SiteBundle, isAssigned: boolean): boolean {

@@ -73,6 +73,12 @@ describe("a drive without an assignment", () => {
     expect([1, 2, 3, 4].map(left)).toEqual([["d2", "d3", "d4"], ["d3", "d4"], ["d4"], ["d4"]]);
   });
 
+  it("takes a machine that has lost its disk through the steps for the data in its cluster", () => {
+    const stepsAt = (minor: number) =>
+      choose(v(4, 3), siteAt(minor, {}, { state: null, known: [v(3), v(4)] }), { others: [v(3)] });
+    expect([1, 3, 4].map(stepsAt)).toMatchObject([{ steps: ["1.3.0"] }, { steps: [] }, { steps: [] }]);
+  });
+
   it("names a missing step", () => {
     expect(choose(v(3, 2), siteAt(1))).toMatchObject({
       do: "refuse",
@@ -92,6 +98,13 @@ describe("the hub's assignment", () => {
     expect(choose(v(2), site, { assigned: { ...ASSIGNED, record, back } })).toMatchObject({
       adoption: { record: expected },
     });
+  });
+
+  it("takes the hub's step in place of a stopped version that the site has never seen", () => {
+    const [site, others] = [siteAt(1, {}, { known: [v(1), v(3), v(4)] }), [v(3)]];
+    expect(choose(v(4, 2), site, { others, assigned: ASSIGNED })).toMatchObject({ do: "adopt", steps: ["1.3.0"] });
+    // Without the hub's word, that version could be a hotfix for 1.1.0.
+    expect(choose(v(4, 2), site, { others }).do).toBe("refuse");
   });
 
   it("rolls back, but not past an irreversible phase", () => {
