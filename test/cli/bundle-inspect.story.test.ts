@@ -11,7 +11,10 @@ beforeAll(async () => {
   fleet = await fleetFixture();
   await buildAndSign(fleet, "1.4.2");
   await fleet.skerry("bundle", "publish", "pos@1.4.2");
-  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML.replace("1.4.2", "1.5.0")}prune: { share: 30% }\n`);
+  await fleet.write(
+    "bundles/pos/bundle.yaml",
+    `${BUNDLE_YAML.replace("1.4.2", "1.5.0")}prune: { share: 30% }\nfrom: 1.4.2\n`,
+  );
   const config = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: new, namespace: shop }\n";
   const changed = TILL_YAML.replace("replicas: 2", "replicas: 3").replace("/till:1.4.2", "/till:1.5.0");
   await fleet.write("bundles/pos/manifests/till.yaml", `${changed.slice(0, changed.indexOf("---"))}---\n${config}`);
@@ -46,6 +49,7 @@ describe("show", () => {
     expect(published).toContain("file       00-deployment-till.json (359 bytes)");
     const built = (await fleet.skerry("bundle", "show", "pos@1.5.0")).out;
     expect(built).toContain("version    pos@1.5.0 1.2, built");
+    expect(built).toEqual(expect.arrayContaining(["floor      1.4.2", "from       1.4.2"]));
     expect(built).toContain("signed by  ada (root 1 requires 2)");
   });
 
@@ -103,6 +107,7 @@ test("diff lists changed objects and fields", async () => {
     "    /spec/replicas: 2 -> 3",
     `    /spec/template/spec/containers/0/image: ${image("1.4.2")} -> ${image("1.5.0")}`,
     "~ bundle.json",
+    '    /from: (none) -> "1.4.2"',
     '    /prune/share: "50%" -> "30%"',
     "+ v1 ConfigMap shop/new",
     "- v1 ConfigMap shop/till",

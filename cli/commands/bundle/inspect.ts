@@ -1,13 +1,15 @@
 import type { Command } from "commander";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
+import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import type { NumberedVersion } from "../../../shared/version-order.ts";
 import { parseVersion } from "../../bundle-version.ts";
 import type { CliContext } from "../../context.ts";
 import { withoutUnreadable } from "../../error-details.ts";
-import { listBundles } from "../../git/bundle-history.ts";
-import { openRepository } from "../../git/repository.ts";
+import { allVersions, listBundles, readHistory, versionOrder } from "../../git/bundle-history.ts";
+import { openRepository, type Repository } from "../../git/repository.ts";
 import { changesBetween, diffBundles } from "../../inspect/diff-bundles.ts";
 import { renderForSite } from "../../inspect/render-for-site.ts";
 import { findVersion, listVersions, readSigners, type VersionContent } from "../../inspect/versions.ts";
@@ -47,7 +49,7 @@ export function addInspectCommands(command: Command, context: CliContext): void 
       const version = await findVersion(repository, ...parseVersion(reference));
       if (options.output === "json") context.print(plainJson(canonicalJson(versionData(version, newest)).trimEnd()));
       else if (wantsData(options.output)) context.printData(versionData(version, newest));
-      else context.printDetails(versionRows(version, newest));
+      else context.printDetails(versionRows(version, newest, await publishedWith(repository, version)));
     });
   command
     .command("render <name@version>")
@@ -72,9 +74,15 @@ export function addInspectCommands(command: Command, context: CliContext): void 
       const before = await findVersion(repository, ...parseVersion(one));
       const after = await findVersion(repository, ...parseVersion(two));
       if (wantsData(options.output)) return context.printData(changesBetween(before, after));
-      const lines = diffBundles(before, after);
+      const lines = diffBundles(before, after, { published: await publishedWith(repository, after) });
       context.print(lines.length === 0 ? ["no differences"] : lines);
     });
+}
+
+/** Lists the versions that `floor` and `from` can name. The version itself may be only built. */
+async function publishedWith(repository: Repository, { manifest }: VersionContent): Promise<NumberedVersion[]> {
+  const own = { version: manifest.version, pair: versionOrder(manifest) };
+  return [own, ...allVersions(await readHistory(repository, manifest.name))];
 }
 
 function versionData(version: VersionContent, root: TrustedRoot) {
@@ -82,11 +90,13 @@ function versionData(version: VersionContent, root: TrustedRoot) {
   return { state, digest, signedBy: readSigners(version, root), manifest };
 }
 
-function versionRows(version: VersionContent, root: TrustedRoot): string[][] {
+function versionRows(version: VersionContent, root: TrustedRoot, known: readonly NumberedVersion[]): string[][] {
   const { manifest, state, digest } = version;
   const { keys, threshold } = readSigners(version, root);
   const { source } = manifest;
   const tools = Object.entries(source.inputs).map(([tool, toolVersion]) => `${tool} ${toolVersion}`);
+  const nameOf = (order: VersionOrder): string =>
+    known.find(({ pair }) => compareVersionOrder(pair, order) === 0)?.version ?? order.join(".");
   return [
     ["version", `${manifest.name}@${manifest.version} ${manifest.epoch}.${manifest.seq}, ${state}`],
     ["digest", `sha256:${digest}`],
@@ -94,8 +104,8 @@ function versionRows(version: VersionContent, root: TrustedRoot): string[][] {
     ["commit", `${source.commit} ${source.path} of ${source.repo || "a repository without origin"}`],
     ["created", manifest.createdAt],
     ...(tools.length > 0 ? [["built with", tools.join(", ")]] : []),
-    ["floor", manifest.floor.join(".")],
-    ...(manifest.from === undefined ? [] : [["from", manifest.from.join(".")]]),
+    ["floor", nameOf(manifest.floor)],
+    ...(manifest.from === undefined ? [] : [["from", nameOf(manifest.from)]]),
     ...manifest.scope.map(({ sites, after }) => ["scope", `${JSON.stringify(sites)}${after ? ` after ${after}` : ""}`]),
     ...(manifest.requires ?? []).map(({ bundle, atLeast }) => ["requires", `${bundle} ${atLeast} or later`]),
     ...Object.keys(manifest.variables ?? {}).map((name) => ["variable", name]),
