@@ -11,6 +11,11 @@ import { type Stop, stopsBy } from "./stops.ts";
 /**
  * Holds what belongs to a rollout, and not to one of its runs. The record is computed from the
  * rollout's runs and from those that it has inherited, so a renamed file has the same record.
+ *
+ * Three facts stay on runs, because a rollout can have several of each. The stable version and each
+ * step have their own pause of the catching up. A place in the queue ends with its run. Each stop
+ * has the run that people revert or abort, and each part of a split file takes these commands
+ * separately.
  */
 export interface RolloutRecord {
   name: string;
