@@ -55,7 +55,13 @@ export function chooseAdoption({ bundle, target, others, assigned }: Offer, site
     const step = path.missing ?? "a version in between";
     return { do: "refuse", version, why: `${path.before} needs ${step} first, which is not on the drive` };
   }
-  const steps = path.steps.map((step) => ({ digest: step.digest, ...(step.given && { given: step.given }) }));
+  // A site that runs a hotfix may need a step that was published before the hotfix.
+  const isOlder = ({ pair }: OfferedVersion) => site.marks !== null && compareVersionOrder(pair, site.marks.pair) < 0;
+  const steps = path.steps.map((step) => ({
+    digest: step.digest,
+    ...(step.given && { given: step.given }),
+    ...(assigned && isOlder(step) && { back: true as const }),
+  }));
   const adoption = {
     digest,
     ...(given && { given }),
@@ -86,8 +92,9 @@ function standInsAmong(way: readonly OfferedVersion[]): NumberedVersion[] {
 }
 
 function isNewer(target: OfferedVersion, { state, marks, lastAdoption }: SiteBundle, isAssigned: boolean): boolean {
-  if (state?.committed != null && compareVersions(target, state.committed) <= 0) return false;
   const order = marks === null ? 1 : compareVersionOrder(target.pair, marks.pair);
+  // Only a rollout file can ask for a later version with a lower number.
+  if (state?.committed != null && compareVersions(target, state.committed) <= 0) return isAssigned && order > 0;
   // An old drive must not bring back a version that the hub has reverted.
   const wasLeftByPerson = lastAdoption?.back === true && lastAdoption.writtenAt === undefined;
   return order > 0 || (order === 0 && (isAssigned || state === null || wasLeftByPerson));

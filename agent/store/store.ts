@@ -248,7 +248,7 @@ export interface Adoption {
   /** The number of the site record. Agents before 0.8.0 stored none, and used the newest. */
   record?: number;
   /** The site commits these versions first, in this order. */
-  steps?: readonly Pick<Adoption, "digest" | "given">[];
+  steps?: readonly Pick<Adoption, "digest" | "given" | "back">[];
   /** Allows a version that is older than the highest committed version. */
   back?: true;
   /** When the hub wrote the drive that the version came from. */

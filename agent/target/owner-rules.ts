@@ -83,8 +83,11 @@ export function ownerBlock(
 function covers(approval: Approval | undefined, candidate: Candidate, committed: Revision | null): boolean {
   if (approval === undefined) return false;
   if (approval.objects === candidate.objects) return true;
-  if (committed === null || isUpgradableFrom(approval.from ?? undefined, committed.pair)) return false;
-  return compareVersions(committed, candidate) < 0 && compareVersions(candidate, approval) < 0;
+  const { from } = approval;
+  if (committed === null || from === null) return false;
+  // A hotfix with a lower number needs the version that `from` names, however late it came out.
+  const isStep = !isUpgradableFrom(from, committed.pair) || compareVersionOrder(candidate.pair, from) === 0;
+  return isStep && compareVersions(committed, candidate) < 0 && compareVersions(candidate, approval) < 0;
 }
 
 const NO_CLOCK = "the clock is not synchronised, and the owner's window counts as closed";

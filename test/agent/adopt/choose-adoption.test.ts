@@ -107,6 +107,27 @@ describe("the hub's assignment", () => {
     expect(choose(v(4, 2), site, { others }).do).toBe("refuse");
   });
 
+  it("brings a hotfix with a lower number, as it does at a connected site", () => {
+    const hotfix: OfferedVersion = { ...v(9), version: "1.1.1" };
+    expect(choose(hotfix, siteAt(2), { assigned: ASSIGNED }).do).toBe("adopt");
+    expect(choose(v(1), siteAt(2), { assigned: ASSIGNED }).do).toBe("nothing");
+    // Without the last report, the hub still names the hotfix that the site has since left.
+    const hasLeft = siteAt(2, {}, { marks: { pair: hotfix.pair, floor: [1, 0] } });
+    expect(choose(hotfix, hasLeft, { assigned: ASSIGNED }).do).toBe("nothing");
+  });
+
+  it("takes a site from a hotfix through a step that was published before it", () => {
+    const hotfix = { ...revision(3), version: "1.1.1" };
+    const site = siteAt(3, { running: hotfix, committed: hotfix });
+    const choice = choose(v(4, 2), site, { others: [v(2)], assigned: ASSIGNED });
+    if (choice.do !== "adopt") throw new Error(choice.why);
+    const left = remainingSteps({ ...choice.adoption, id: "", against: null }, site.state);
+    expect(left.map(({ digest, back = false }) => [digest, back])).toEqual([
+      ["d2", true],
+      ["d4", false],
+    ]);
+  });
+
   it("rolls back, but not past an irreversible phase", () => {
     const assigned = { ...ASSIGNED, back: true };
     expect(choose(v(1), siteAt(2), { assigned })).toMatchObject({ do: "adopt", adoption: { back: true } });

@@ -75,6 +75,13 @@ it.each<[string, Candidate, Partial<OwnerState>, string | null]>([
   expect(waitsFor(candidate, owner)).toBe(expected);
 });
 
+it("an approval covers the step from a hotfix that was published after the step", () => {
+  const hotfix = { ...revision(5), version: "1.2.1" };
+  const state = { ...stateOf(2, 1), running: hotfix, committed: hotfix };
+  expect(waitsFor(v(3), approved(6, [1, 3]), state)).toBeNull();
+  expect(waitsFor(v(4), approved(6, [1, 3]), state)).toBe("approval");
+});
+
 it("going forward again after a rollback is no return", () => {
   expect(waitsFor(v(2), {}, stateOf(1, 2))).toBe("approval");
 });
