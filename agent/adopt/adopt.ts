@@ -29,6 +29,9 @@ export interface AdoptDeps extends DriveDeps {
 /** A version with one of these blocks starts later, without another drive. */
 const TEMPORARY: ReadonlySet<BlockReason> = new Set(["held", "rushed", "marks-unread"]);
 
+const OUTDATED =
+  "warning: the site has heard from the hub or read another drive since this drive was written, so it takes no rollback and no values for a running version from it; write the drive again";
+
 interface Result {
   bundle: string;
   line: string;
@@ -54,12 +57,13 @@ export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<Ado
   const source = deps.openSource(request.folder);
   let results: Result[];
   try {
-    const { offers, refusals, bringsRecord } = await readDrive(source, request.folder, deps);
+    const { offers, refusals, bringsRecord, isOutdated } = await readDrive(source, request.folder, deps);
     const choices = new Map(
       offers.map((offer) => [offer.bundle, chooseAdoption(offer, siteBundle(offer.bundle, deps))]),
     );
     if (bringsRecord) addNewRecord(choices, id, deps);
     results = await withImages(resultsOf(choices, id, deps), source, deps);
+    if (isOutdated) results.push({ bundle: "", line: OUTDATED });
     for (const { bundle, code, words } of refusals)
       results.push({ bundle, line: `refused: ${bundle} ${code}: ${words}`, isFailure: true });
   } catch (error) {
@@ -115,17 +119,17 @@ function resultsOf(choices: ReadonlyMap<string, Choice>, id: string, deps: Adopt
       return { bundle, line: `${title}: runs already`, adoption };
     if (change === "none" || (change === "record" && !adoption.back)) return { bundle, line: `${title}: ${NOT_NEWER}` };
     const images = [...(adoption.steps ?? []), adoption].flatMap(({ digest }) => imagesOf(store, digest));
+    const steps = choice.steps.length === 0 ? "" : `; the site installs ${choice.steps.join(", then ")} first`;
     if (block !== null) {
       // The required bundle may be on this drive. If it is not, the next drive can bring it.
       const isPatient = TEMPORARY.has(block.reason) || block.reason === "requires";
       if (!isPatient) return refusal(describeBlocked(block));
       const isStuck = block.reason === "requires" && !isOneOfSeveral;
-      const line = `${title}: waits: ${describeBlocked(block)}`;
+      const line = `${title}: waits: ${describeBlocked(block)}${steps}`;
       return { bundle, line, adoption, title, images, ...(isStuck && { isFailure: true }) };
     }
     const isSameVersion = store.bundleState(bundle)?.running.digest === adoption.digest;
     const record = isSameVersion && change !== "retry" ? ` with site record ${adoption.record}` : "";
-    const steps = choice.steps.length === 0 ? "" : `; the site installs ${choice.steps.join(", then ")} first`;
     return { bundle, line: `${title}: adopted${record}${steps}`, adoption, title, images };
   });
 }

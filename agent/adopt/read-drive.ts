@@ -31,6 +31,8 @@ export interface DriveContent {
   refusals: Refusal[];
   /** Is true if the drive has no assignment, and has the newest record that the site knows. */
   bringsRecord: boolean;
+  /** Is true if the site has read a newer drive, or has got a newer assignment from the hub. */
+  isOutdated?: boolean;
 }
 
 /** Verifies and stores what a drive has for this site. Throws `AppError`. */
@@ -51,7 +53,8 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
   const onDisk = new Set(store.versions().map(({ digest }) => digest));
   if (![...listed.values()].flat().every((digest) => onDisk.has(digest))) await deps.pullOnce(source, listed);
   if (assignment !== null) store.confirmByDrive(assignment.stored);
-  const offers = assignment === null ? newestOf(listed, store) : assignedBy(assignment, deps);
+  const isOutdated = assignment !== null && hasNewerThan(assignment, deps);
+  const offers = assignment === null ? newestOf(listed, store) : assignedBy(assignment, isOutdated, store);
 
   const ofDrive = await source.record("", site);
   const recordId = ofDrive && sha256Hex(ofDrive.body);
@@ -69,7 +72,7 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
   });
   for (const { bundle, id } of refusalsOf(store, source))
     if (!refusals.some((kept) => kept.bundle === bundle && kept.id === id)) store.deleteRefusal(bundle, id);
-  return { offers, refusals, bringsRecord: assignment === null && hasOurRecord };
+  return { offers, refusals, bringsRecord: assignment === null && hasOurRecord, isOutdated };
 }
 
 function refusalsOf(store: AgentStore, { address }: Source): Refusal[] {
@@ -127,10 +130,14 @@ function newestOf(listed: ReadonlyMap<string, readonly string[]>, store: AgentSt
   });
 }
 
-function assignedBy({ items, lastSet, writtenAt }: DriveAssignment, { store, assignmentNumber }: DriveDeps): Offer[] {
-  const isOutdated =
+function hasNewerThan({ lastSet, writtenAt }: DriveAssignment, { store, assignmentNumber }: DriveDeps): boolean {
+  return (
     compareVersionOrder(lastSet, assignmentNumber() ?? lastSet) < 0 ||
-    [...store.adoptions().values()].some((earlier) => (earlier.writtenAt ?? "") > writtenAt);
+    [...store.adoptions().values()].some((earlier) => (earlier.writtenAt ?? "") > writtenAt)
+  );
+}
+
+function assignedBy({ items, writtenAt }: DriveAssignment, isOutdated: boolean, store: AgentStore): Offer[] {
   return items.flatMap(({ bundle, versions, record, back }) => {
     const others = versions.flatMap(({ digest, values }) => offeredVersion(store, bundle, digest, { given: values }));
     const target = others.pop();

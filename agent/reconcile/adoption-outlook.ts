@@ -1,8 +1,9 @@
+import { remainingSteps } from "../adopt/active-adoption.ts";
 import type { Outlook } from "../adopt/adopt.ts";
 import { blockOf } from "../hub-link/waiting-on.ts";
 import type { AgentStore } from "../store/store.ts";
 import { isSameRevision } from "../target/bundle-state.ts";
-import { firstBlocker } from "../target/start-checks.ts";
+import { blockerAfterSteps, firstBlocker } from "../target/start-checks.ts";
 import type { BundleResolver, DecisionContext } from "./bundle-resolver.ts";
 
 /** Runs the checks of a start for the adoption in `context`, and changes nothing. */
@@ -12,7 +13,9 @@ export function adoptionOutlook(
   context: DecisionContext,
 ): Outlook {
   const { trust } = context;
-  const desired = resolver.resolve({ ...context, assignment: null, adopt: false });
+  const resolve = (adoption: DecisionContext["adoption"]) =>
+    resolver.resolve({ ...context, adoption, assignment: null, adopt: false });
+  const desired = resolve(context.adoption);
   if (desired === null) return { change: "objects", block: { reason: "not-on-disk" } };
   const bundleState = store.bundleState(bundle);
   const versionMarks = store.versionMarks().get(bundle) ?? null;
@@ -20,7 +23,13 @@ export function adoptionOutlook(
   const running = bundleState?.running;
   if (running !== undefined && !hasFailed && isSameRevision(running, desired)) return { change: "none", block: null };
   const hasSameObjects = running && resolver.objectsHash(running, trust) === resolver.objectsHash(desired, trust);
-  const blocker = firstBlocker(desired, { ...context, bundleState, versionMarks, record: trust.record });
+  const later = context.adoption === null ? [] : remainingSteps(context.adoption, bundleState).slice(1);
+  const ofLater = later.flatMap((adoption) => blockerAfterSteps(resolve(adoption)) ?? []);
+  // A required bundle can still arrive, so that block must not hide one that lasts.
+  const blocker =
+    ofLater.find(({ reason }) => reason !== "requires") ??
+    firstBlocker(desired, { ...context, bundleState, versionMarks, record: trust.record }) ??
+    ofLater[0];
   const withSameObjects = hasFailed ? "retry" : "record";
-  return { change: hasSameObjects ? withSameObjects : "objects", block: blocker && blockOf(blocker) };
+  return { change: hasSameObjects ? withSameObjects : "objects", block: blockOf(blocker ?? null) };
 }

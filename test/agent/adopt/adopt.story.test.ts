@@ -142,6 +142,16 @@ it("says why the folder did not get to the agent", async () => {
   expect(await command([folder, "--stdin"])).toEqual(failure(2, "either a folder"));
 });
 
+it("checks the version at the end of the steps before it says that it is adopted", async () => {
+  stick.publish(v(2));
+  stick.publish(v(3, { from: [1, 2], requires: [{ bundle: "base", atLeast: "1.0.0" }] }));
+  expect(await adopt()).toEqual({
+    code: 1,
+    out: expect.stringMatching(/^pos 1.2.0: waits: .*base.*; the site installs 1.1.0 first\n$/),
+  });
+  await runs("v2");
+});
+
 it("goes back to the previous version, and no further", async () => {
   const back = () => command(["--back", "pos", "--report-to", join(folder, "report.json"), "--config", site.config]);
   stick.publish(v(2));
