@@ -230,7 +230,10 @@ describe("a ship and a plant", LONG, () => {
     await waitFor(async () => expect(await plant.runs()).toBe("1.2.0 second"));
     await writeDrive("pos 1.2.0\n");
     expect((await ship.run("adopt", drive, "--report")).out).toContain("pos 1.2.0: adopted with site record");
-    expect(await ship.run("adopt", `${drive}-old`, "--report")).toMatchObject({ code: 1 });
+    expect(await ship.run("adopt", `${drive}-old`, "--report")).toMatchObject({
+      code: 1,
+      out: expect.stringContaining("since this drive was written"),
+    });
     expect(await ship.runs()).toBe("1.2.0 second");
   });
 
@@ -259,5 +262,20 @@ describe("a ship and a plant", LONG, () => {
     await waitFor(async () =>
       expect([await plant.runs(), await ship.runs()]).toEqual(["1.3.0 second", "1.3.0 second"]),
     );
+  });
+
+  test("a version waits for the owner's window, and the run does not", async () => {
+    const windowIn = (hours: number) => {
+      const cron = `0 ${(new Date().getUTCHours() + hours) % 24} * * *`;
+      return { owner: { windows: [{ cron, for: "4h", zone: "UTC" }] } };
+    };
+    await plant.start(windowIn(12));
+    await release("1.5.0");
+    await untilCompleted("1.5.0");
+    await waitFor(async () => expect(await skerry("site", "show", "plant")).toContain("waits for the owner's window"));
+    expect((await plant.run("status")).out).toMatch(/^Healthy, and pos 1.5.0 waits for the next window.*opens on /s);
+    expect(await plant.runs()).toBe("1.3.0 second");
+    await plant.start(windowIn(23));
+    await waitFor(async () => expect(await plant.runs()).toBe("1.5.0 second"));
   });
 });

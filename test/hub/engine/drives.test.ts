@@ -1,4 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import type { Visit } from "../../../shared/messages/drive.ts";
+import type { TopicKind } from "../../../shared/messages/protocol.ts";
 import { ShopLab, SOAKING } from "../views/shop-lab.ts";
 
 async function onDrive(lab: ShopLab, site: string): Promise<string[]> {
@@ -31,4 +33,40 @@ test("a drive takes a site back from a reverted version", async () => {
   await lab.disconnect("s-4");
   await lab.ask("revert", "pos-2");
   expect(await onDrive(lab, "s-4")).toEqual(["1.0.0", "a rollback"]);
+});
+
+/** Lets the site write its next report to a drive, and gives that to the hub. */
+async function importReportOf(lab: ShopLab, id: string): Promise<boolean> {
+  const site = lab.site(id);
+  const frames = new Map<TopicKind, string>();
+  const say = vi.spyOn(site, "say").mockImplementation(async (kind, body) => {
+    frames.set(kind, Buffer.from(site.frame(kind, body)).toString("base64"));
+  });
+  await site.hello();
+  await site.report();
+  say.mockRestore();
+  const [hello = "", report = ""] = [frames.get("up/hello"), frames.get("up/report")];
+  const visit: Visit = { kind: "Report/v1", site: id, hello, report, events: [] };
+  return await lab.hub.importReport({ visit, who: "ada" });
+}
+
+test("imported reports pass no gate and leave the site offline, also after a restart of the hub", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-1").waits = true;
+  await lab.release("1.1.0", { waves: [{ name: "lab", sites: { ring: "lab" }, soak: "2s" }, { name: "rest" }] });
+  await lab.disconnect("s-1");
+  lab.site("s-1").waits = false;
+  for (let visits = 0; visits < 5; visits += 1) {
+    expect(await importReportOf(lab, "s-1")).toBe(true);
+    await lab.pass(2);
+  }
+  const ship = () => lab.fleet().sites.find(({ id }) => id === "s-1");
+  const visited = { connection: "offline", visitedAt: expect.any(String), bundles: [{ version: "1.1.0" }] };
+  expect(ship()).toMatchObject(visited);
+  await lab.kill();
+  await lab.start();
+  await lab.pass(30);
+  expect(ship()).toMatchObject({ visitedAt: visited.visitedAt, bundles: visited.bundles });
+  expect(lab.site("s-2").version("pos")).toBe("1.0.0");
+  expect(await onDrive(lab, "s-1")).toEqual(["1.1.0"]);
 });
