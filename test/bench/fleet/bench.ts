@@ -3,17 +3,17 @@ import { parseArgs } from "node:util";
 import { type BenchResult, machine, percentile } from "../figures.ts";
 import { cpuOf } from "../processor-time.ts";
 import { memoryOf } from "../solo-site.ts";
-import { atRest, begunAfterPause, timed, withPages } from "./measure.ts";
+import { atRest, begunAfterPause, statusCost, timed, withPages } from "./measure.ts";
 import { Samples } from "./samples.ts";
 import { growth, simulated } from "./simulated/bench.ts";
 import { BUNDLES, reportKeyOf, type SiteKind } from "./site.ts";
-import { type FleetStage, fleetStage, PROCESSES, type RunningHub } from "./stage.ts";
+import { type FleetStage, fleetStage, HUB, PROCESSES, type RunningHub } from "./stage.ts";
 
 const REPORTS = 3;
 const PATIENCE_MS = 900_000;
 
-export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--bundles N] [--rollout | --reports | --joined]
-                       [--hub FILE] [--json]
+export const FLEET_HELP = `npm run bench -- fleet [--sites N] [--runs N] [--bundles N]
+                       [--rollout | --reports | --joined | --people] [--hub FILE] [--json]
 npm run bench -- fleet --simulated [--sites N] [--runs N] [--bundles N] [--json]
 
 The defaults are 10000 sites with one bundle and 3 runs, or 100000 simulated sites with ten bundles and one run.
@@ -42,6 +42,7 @@ The last figure is the hub's time for each site, with 1,000 and with 30,000 simu
 
 --rollout measures only the two rollouts.
 --reports measures only the rollout and the reports of plain sites.
+--people measures only what one open page and \`skerry fleet status\` cost the hub.
 --joined measures only what compares joined sites with plain ones: rollouts, memory and restarts.
 It adds a second rollout, of a version that the sites have downloaded beforehand.
 --hub measures this build of the hub, such as that of a release, and leaves out the simulated sites.
@@ -60,6 +61,7 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       hub: { type: "string" },
       rollout: { type: "boolean", default: false },
       reports: { type: "boolean", default: false },
+      people: { type: "boolean", default: false },
       joined: { type: "boolean", default: false },
       simulated: { type: "boolean", default: false },
     },
@@ -70,17 +72,19 @@ export async function fleet(args: string[]): Promise<BenchResult> {
   if (values.simulated) return simulated(count, bundles, runs);
   const before = machine();
   const samples = new Samples();
-  const kinds: SiteKind[] = values.reports ? ["plain"] : ["plain", "joined"];
+  const kinds: SiteKind[] = values.reports || values.people ? ["plain"] : ["plain", "joined"];
   for (let run = 0; run < runs; run += 1) {
     for (const kind of kinds) {
       const stage = await fleetStage(count, kind, bundles, values.hub);
       try {
         const hub = await measureRollout(stage, kind, BUNDLES.slice(1, bundles), samples);
-        if (values.rollout) continue;
+        if (values.people) await measurePeople(stage, hub, values.hub, samples);
+        if (values.rollout || values.people) continue;
         if (kind === "plain" && !values.joined) {
           await measureReports(stage, hub, count, samples);
           if (values.reports) continue;
-          await measurePages(stage, hub, samples);
+          await measurePeople(stage, hub, values.hub, samples);
+          samples.add("pages", (await withPages(stage, hub, 20)).p99);
           samples.add("late", await begunAfterPause(stage, hub, "pos-2"));
           samples.add("peak", memoryOf(hub.program.pid).peak);
         }
@@ -93,7 +97,8 @@ export async function fleet(args: string[]): Promise<BenchResult> {
       }
     }
   }
-  if (!values.rollout && !values.reports && !values.joined && values.hub === undefined) samples.add("growth", growth());
+  const isWhole = !values.rollout && !values.reports && !values.joined && !values.people;
+  if (isWhole && values.hub === undefined) samples.add("growth", growth());
   return {
     name: `fleet (${count} sites, bundles at each: ${bundles})`,
     machine: before,
@@ -174,12 +179,17 @@ async function measureReports(stage: FleetStage, hub: RunningHub, count: number,
   }
 }
 
-async function measurePages(stage: FleetStage, hub: RunningHub, samples: Samples): Promise<void> {
+async function measurePeople(
+  stage: FleetStage,
+  hub: RunningHub,
+  hubFile: string | undefined,
+  samples: Samples,
+): Promise<void> {
+  samples.add("status", await statusCost(hub, hubFile ?? HUB));
   const none = await withPages(stage, hub, 0);
   const one = await withPages(stage, hub, 1);
   samples.add("pageBytes", one.bytes);
   samples.add("pageCpu", 100 * Math.max(0, one.cpuShare - none.cpuShare));
-  samples.add("pages", (await withPages(stage, hub, 20)).p99);
 }
 
 async function measureRestart(

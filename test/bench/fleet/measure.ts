@@ -1,10 +1,18 @@
+import { execFile } from "node:child_process";
+import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { promisify } from "node:util";
 import { percentile } from "../figures.ts";
 import { cpuOf } from "../processor-time.ts";
 import type { FleetStage, RunningHub } from "./stage.ts";
 import { TOKEN } from "./stage.ts";
 
-const SAMPLE_SECONDS = 10;
+/**
+ * A large fleet is sent to a page only every few seconds, and the hub builds all views of sites
+ * again once a minute. A shorter sample would depend on how many of these steps it happens to see.
+ */
+const SAMPLE_SECONDS = 60;
+const STATUS_CALLS = 5;
 /** Of a second. */
 const REST_CPU_MS = 50;
 const REPORTS_PER_SECOND = 100;
@@ -62,6 +70,15 @@ export async function withPages(stage: FleetStage, { url, program }: RunningHub,
     cpuShare: cpu / ms,
     p99: percentile(delays, 0.99),
   };
+}
+
+/** Returns the hub's processor time for one `skerry fleet status` of its own release, in ms. */
+export async function statusCost(hub: RunningHub, hubFile: string): Promise<number> {
+  const args = [join(dirname(hubFile), "skerry.js"), "fleet", "status", "--hub", hub.url];
+  await atRest(hub);
+  const before = cpuOf(hub.program.pid);
+  for (let call = 0; call < STATUS_CALLS; call += 1) await promisify(execFile)(process.execPath, args);
+  return (cpuOf(hub.program.pid) - before) / STATUS_CALLS;
 }
 
 /** Pauses a rollout that has just begun. Returns how many sites began after the hub's answer. */

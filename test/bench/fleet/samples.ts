@@ -47,6 +47,7 @@ const FIGURES = {
   broker1000: { name: "1,000 senders: the broker's acknowledgement, 99th percentile", unit: "ms" },
   // After 15 s, a site sends the report again.
   signed1000: { name: "1,000 senders: the signed acknowledgement, 99th percentile", unit: "ms", goal: atMost(15_000) },
+  status: { name: "`skerry fleet status`: processor time of the hub", unit: "ms" },
   pageBytes: { name: "one open page: bytes a second", unit: "B", goal: atMost(50_000) },
   pageCpu: { name: "one open page: share of the hub's time", unit: "%", goal: atMost(3) },
   pages: { name: "20 open pages: the broker's acknowledgement, 99th percentile", unit: "ms", goal: atMost(100) },
