@@ -98,7 +98,7 @@ function cutTo(text: string, width: number): string {
 function wrap(text: string, width: number): string[] {
   const lines = [""];
   // A command between backticks stays on one line if it fits, so that it can be copied.
-  const words = text.match(/(?:`[^`]*`|[^ ])+/g) ?? [];
+  const words = text.split(/ (?=(?:[^`]*`[^`]*`)*[^`]*$)/);
   for (const word of words.flatMap((each) => (displayWidth(each) > width ? each.split(" ") : each))) {
     const line = lines.at(-1) ?? "";
     const longer = line === "" ? word : `${line} ${word}`;

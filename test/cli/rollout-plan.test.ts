@@ -130,7 +130,7 @@ test("a plan that downgrades sites names the Jobs that it does not undo", async 
   ];
   const version = { bundle: "pos", version: "1.0.0", digest: "a".repeat(64), pair: below, floor: below };
   const { out, err } = await skerry(...(await planArguments({ ...fleet(sites), versions: [version] })));
-  expect(err).toEqual([]);
+  expect(err).toEqual([expect.stringMatching(/^warning: these sites run a higher version than 1\.0\.0: s-1, s-2\./)]);
   expect(out.at(-1)).toBe("the rollback does not undo Job shop/migrate of 1.1.0: complete (sites: 1)");
 });
 

@@ -111,7 +111,17 @@ describe("manually owned fields", () => {
   it.each<[string, JsonObject]>([
     ["a controller's", { manager: "operator" }],
     ["ours", { manager: "skerry", operation: "Apply" }],
-    ["a restart's", { manager: "kubectl-rollout" }],
+    [
+      "a restart's",
+      {
+        manager: "kubectl-rollout",
+        fieldsV1: {
+          "f:spec": {
+            "f:template": { "f:metadata": { "f:annotations": { "f:kubectl.kubernetes.io/restartedAt": {} } } },
+          },
+        },
+      },
+    ],
     ["of a subresource", { manager: "kubectl", subresource: "scale" }],
     ["in terms of another version", { manager: "kubectl", apiVersion: "v2" }],
     ["a finalizer", { manager: "kubectl", fieldsV1: { "f:metadata": { "f:finalizers": { 'v:"x"': {} } } } }],
