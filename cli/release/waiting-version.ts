@@ -12,6 +12,7 @@ import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import type { BuiltBundle } from "../build/build-bundle.ts";
 import { filesAt, type Repository } from "../git/repository.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
@@ -112,6 +113,6 @@ export async function requireCommitted({ folder }: Repository, bundle: string): 
   if (where === undefined) return;
   throw new AppError("config", "Git ignores this file, so the next signer would not get it", {
     where,
-    fix: `run \`git add --force ${path}\`, and this command again`,
+    fix: `run \`git add --force ${shellLine(path)}\`, and this command again`,
   });
 }

@@ -2,8 +2,10 @@
  * A version is built from what Git stores, which depends on the settings and the file system of the
  * machine. These warnings say where that differs from what a person sees in the folder.
  */
+
 import { readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
+import { shellLine } from "../../../shared/shell-line.ts";
 import { type BundleFolder, filesAt, findBlobs, treeAt } from "../../git/repository.ts";
 import { gitTextOrNull, runGit } from "../../git/run-git.ts";
 import { LOCKED_GIT } from "../content/git-source.ts";
@@ -78,7 +80,7 @@ export async function lineEndingWarnings(bundle: BundleFolder, before: string | 
   const changedTo = (crlf: boolean): string[] =>
     changed.flatMap((file, at) => (hasCrlf[2 * at] !== crlf && hasCrlf[2 * at + 1] === crlf ? [file.path] : []));
   const [toCrlf, toLf] = [changedTo(true), changedTo(false)];
-  const advice = `to keep LF, make \`${LINE_ENDING_RULE}\` the first line of .gitattributes, run \`git add --renormalize ${path}\`, and commit`;
+  const advice = `to keep LF, make \`${LINE_ENDING_RULE}\` the first line of .gitattributes, run \`git add --renormalize ${shellLine(path)}\`, and commit`;
   return [
     ...(toCrlf.length === 0
       ? []
