@@ -3,7 +3,7 @@ import type { FleetExport } from "../../hub/common/contract/fleet-export.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
-import { openRepository, type Repository } from "../git/repository.ts";
+import { openRepository } from "../git/repository.ts";
 import type { HubClient } from "../hub-client.ts";
 import { downloadLines } from "../images/download-size.ts";
 import { hubImages } from "../images/hub-images.ts";
@@ -27,7 +27,7 @@ export async function plannedChanges(
   const target = await orNull(findVersion(repository, bundle, version));
   if (target === null) {
     const unknown = `${bundle}@${version} is not published or built here, so its changes are not shown; run \`git fetch\``;
-    return [(await isRemovalInWorkTree(repository, bundle, version)) ? DELETES : unknown];
+    return [(await isRemovalInWorkTree(repository.folder, { bundle, version })) ? DELETES : unknown];
   }
   const running = Map.groupBy(sites, ({ runs }) => {
     const digest = runs.find((item) => item.bundle === bundle)?.digest;
@@ -54,7 +54,10 @@ export async function plannedChanges(
   return [...lines, ...(downloads ?? [])];
 }
 
-async function isRemovalInWorkTree({ folder }: Repository, bundle: string, version: string): Promise<boolean> {
+export async function isRemovalInWorkTree(
+  folder: string,
+  { bundle, version }: Pick<Rollout, "bundle" | "version">,
+): Promise<boolean> {
   const file = join(folder, "bundles", bundle, "bundle.yaml");
   const source = await orNull(readText(file).then((text) => readBundleSource(text, file)));
   return source?.version === version && source.policy.remove === true;

@@ -4,6 +4,7 @@ import type { SiteRow } from "../../hub/common/contract/site.ts";
 import { detailOf, siteRowOf } from "../../hub/common/findings/causes.ts";
 import { STATE_LABELS, shownState, worstFirst } from "../../hub/common/findings/site-state.ts";
 import { CONNECTION } from "../../hub/common/texts/labels.ts";
+import { localWhy } from "../../hub/common/texts/site-reason.ts";
 import { formatTime, type ReaderNow } from "../../hub/common/texts/time-text.ts";
 import { formatCsv } from "../../shared/format-csv.ts";
 import type { OutputFormat } from "../../shared/output/formats.ts";
@@ -121,8 +122,8 @@ export function bundleText({ bundle, version, digest, wanted }: SiteRow["bundles
 function detailsOf(site: SiteRow, now: ReaderNow, isWanted: (finding: FindingView) => boolean = isWorthALine): string {
   const { bundles, findings = [] } = site;
   const own = worstFirst(findings).filter((finding) => isWanted(finding) && !isToldByBundle(finding, site));
-  const ofBundles = bundles.flatMap(({ bundle, why }) =>
-    why === null ? [] : [bundles.length === 1 ? why : `${bundle}: ${why}`],
+  const ofBundles = bundles.flatMap(({ bundle, why, opensAt }) =>
+    why === null ? [] : `${bundles.length === 1 ? "" : `${bundle}: `}${localWhy(why, opensAt, now)}`,
   );
   const details = (isFirst: boolean): string[] =>
     own.filter((finding) => (finding.bundle === undefined) === isFirst).map((finding) => detailOf(finding, now));

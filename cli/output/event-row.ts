@@ -1,12 +1,12 @@
 import type { EventView } from "../../hub/common/contract/fleet.ts";
-import { eventKindOf, eventText } from "../../hub/common/texts/labels.ts";
+import { eventKindOf, eventText, releaseName } from "../../hub/common/texts/labels.ts";
 import { formatLogTime } from "../../hub/common/texts/time-text.ts";
 import type { Cell } from "./table.ts";
 
 /** The kind has a fixed width, so that events that are printed later line up too. */
 export function eventRow(event: EventView): Cell[] {
-  const { storedAt, site, bundle, version, code, object } = event;
-  const subject = [site, [bundle, version].filter((part) => part !== null).join(" ")].filter((part) => part !== "");
-  const parts = [...subject, code, object, eventText(event)].filter((part) => part !== null && part !== "");
+  const { storedAt, site, bundle, version, removes, code, object } = event;
+  const subject = bundle === null || version === null ? bundle : releaseName({ bundle, version, removes });
+  const parts = [site, subject, code, object, eventText(event)].filter((part) => part !== null && part !== "");
   return [`${formatLogTime(storedAt)}  ${eventKindOf(event).padEnd(9)}`, parts.join(": ")];
 }

@@ -36,15 +36,16 @@ export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, Com
     if (seen === undefined) return [];
     const state = stateOf(seen);
     const text = joinSentences([describeRun(seen), nextStep(seen, snapshot)]);
-    const isSent = before?.state === state && before.words.endsWith(text);
-    if (isSent && (state !== "failure" || before.words.startsWith(NONE_UNHEALTHY))) return [];
+    const isSent = before?.state === state && before.run?.summary === text;
+    if (isSent && (state !== "failure" || before.run?.isHealthy)) return [];
     fleet ??= fleetFacts(snapshot);
     const health = runHealth(seen.run, fleet);
     const { bundle } = seen.run.target;
     const unhealthy = unhealthyByBundle(seen.run, fleet).find((each) => each.bundle === bundle)?.sites ?? 0;
     const isOnlyOthers = unhealthy === 0 && health.unhealthy > 0;
     const headline = isOnlyOthers ? `${NONE_UNHEALTHY} with ${bundle}.` : describeHealth({ ...health, unhealthy });
-    return isSent && unhealthy > 0 ? [] : [{ rollout, commit, state, words: `${headline} ${text}` }];
+    const run = { summary: text, isHealthy: unhealthy === 0 };
+    return isSent && unhealthy > 0 ? [] : [{ rollout, commit, state, words: `${headline} ${text}`, run }];
   });
 }
 

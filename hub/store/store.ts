@@ -260,4 +260,9 @@ export interface CommitStatus {
   state: "pending" | "success" | "failure" | "error";
   /** A one-line description, without details that change all the time. */
   words: string;
+  /**
+   * A change of `summary`, which is about the run alone, calls for a new status. `isHealthy` says
+   * that the bundle was unhealthy at no site. Hubs before 0.8.0 did not store this.
+   */
+  run?: { summary: string; isHealthy: boolean };
 }

@@ -10,32 +10,22 @@ import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { BehindReason, Standing } from "../rollout/status/standing.ts";
 import { siteExplanation } from "./failure-reasons.ts";
-import { knownVersions } from "./known-versions.ts";
+import type { KnownVersions } from "./known-versions.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { digestsWith } from "./version-traits.ts";
 import { type OpensAt, windowOpenings } from "./window-openings.ts";
 
 /** Describes a rollout in which at least one site is behind. */
-export interface LaggingRollout extends Standing {
+export interface LaggingRollout extends Standing, KnownVersions {
   opensAt: OpensAt;
-  /** Holds the short digests of the versions that remove their bundle. */
-  removals: ReadonlySet<string>;
-  /** Takes a short digest. */
-  nameOf(digest: string): string;
 }
 
 /** The list is usually empty, and the views then do no work for any site. */
-export function laggingRollouts(snapshot: Snapshot): LaggingRollout[] {
-  const { standings = [], runs, now } = snapshot;
-  let versions: ReadonlyMap<string, string> | undefined;
-  let removals: ReadonlySet<string> | undefined;
-  const nameOf = (digest: string): string => (versions ??= knownVersions(snapshot)).get(digest) ?? digest.slice(0, 12);
+export function laggingRollouts({ standings = [], runs, now }: Snapshot, known: KnownVersions): LaggingRollout[] {
   return standings
     .filter(({ behind }) => behind.size > 0)
     .map((standing) => {
       const run = runs.findLast((seen) => seen.run.rollout === standing.rollout && !keepsVersions(seen.run))?.run;
-      removals ??= digestsWith("removes", snapshot);
-      return { ...standing, nameOf, removals, opensAt: windowOpenings(run?.spec.windows, now) };
+      return { ...standing, ...known, opensAt: windowOpenings(run?.spec.windows, now) };
     });
 }
 
@@ -87,7 +77,7 @@ export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding 
   const facts = {
     reason,
     ...difference(member, wanted, lagging),
-    candidate: candidate?.target.version ?? "",
+    candidate: candidate?.target.removes ? null : (candidate?.target.version ?? ""),
     opensAt: reason === "window" ? lagging.opensAt(member.labels) : null,
   };
   return {
@@ -114,12 +104,12 @@ function wantedVersion(
 function difference(
   { site }: FleetMember,
   wanted: Target | undefined,
-  { bundle, nameOf, removals }: LaggingRollout,
+  { bundle, versions, removals }: LaggingRollout,
 ): Pick<Lag, "runs" | "wanted" | "removes"> {
   const item = itemOf(site, bundle);
-  if (item === undefined || (removals.has(item.digest) && !wanted?.removes))
-    return { runs: null, wanted: wanted?.version ?? null };
-  const runs = nameOf(item.digest);
+  if (item === undefined || removals.has(item.digest))
+    return { runs: null, wanted: wanted?.version ?? null, ...(wanted?.removes && { removes: true }) };
+  const runs = versions.get(item.digest) ?? item.digest.slice(0, 12);
   if (wanted === undefined || versionKey(wanted) === versionKey(item)) return { runs, wanted: null };
   if (wanted.digest.startsWith(item.digest)) return { runs, wanted: runs };
   return { runs, wanted: wanted.version, ...(wanted.removes && { removes: true }) };

@@ -8,11 +8,11 @@ import { itemOf } from "../rollout/facts/evidence.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { DELIVERY_WINDOW_MS, deliveryOf } from "../rollout/status/delivery.ts";
 import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
-import { knownVersions } from "./known-versions.ts";
+import { knownVersions, versionOf } from "./known-versions.ts";
 import { resultOf } from "./rollout-details.ts";
 import { crashRates } from "./site-crashes.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
-import { removedBundles } from "./version-traits.ts";
+import { digestsWith, removedBundles } from "./version-traits.ts";
 
 const FIRST_SITES = 10;
 
@@ -21,7 +21,7 @@ export function bundleList(snapshot: Snapshot): BundleList {
   const reported = members.flatMap(({ site }) => site.report?.body.items.map(({ bundle }) => bundle) ?? []);
   const names = new Set([...bundles.keys(), ...allRuns(snapshot).map(({ target }) => target.bundle), ...reported]);
   for (const bundle of removedBundles(snapshot)) names.delete(bundle);
-  const versions = knownVersions(snapshot);
+  const known = { versions: knownVersions(snapshot), removals: digestsWith("removes", snapshot) };
   return {
     bundles: [...names].toSorted().map((bundle) => {
       const published = [...(bundles.get(bundle) ?? [])];
@@ -31,7 +31,7 @@ export function bundleList(snapshot: Snapshot): BundleList {
         newest: published.findLast(([, { kind }]) => kind === "accepted")?.[0] ?? null,
         versions: published.length,
         running: running
-          .map(([digest, sites]) => ({ version: versions.get(digest) ?? null, digest, sites: sites.length }))
+          .map(([digest, sites]) => ({ ...versionOf(digest, known), sites: sites.length }))
           .toSorted((a, b) => b.sites - a.sites),
       };
     }),
@@ -69,6 +69,7 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
     return {
       version: found?.name ?? names.get(key) ?? null,
       digest: isRefused ? null : key,
+      ...(found?.version.kind === "accepted" && found.version.removes && { removes: true }),
       ...publicationOf(found?.version, snapshot.mainCommits),
       runs: (started.get(key) ?? []).map((run) => ({
         id: run.id,

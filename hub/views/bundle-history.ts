@@ -89,6 +89,7 @@ export function bundleHistory(
     digest,
     sites: [] as number[],
     ...(ofVersion.slice(-1).some(hasFailed) && { hasFailed: true as const }),
+    ...(ofVersion[0]?.target.removes && { removes: true as const }),
   }));
   const [first] = runs;
   const steps = members.flatMap((member) =>

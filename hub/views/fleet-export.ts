@@ -19,7 +19,8 @@ export function exportFleet(snapshot: Snapshot, hasScope = false, hasHealth = fa
     for (const [name, found] of published) {
       if (found.kind === "refused") continue;
       const { digest, pair, floor, variables, scope, publication } = found;
-      const asked = { ...(hasScope && { scope }), ...(hasTiming && { createdAt: publication.createdAt }) };
+      const newer = { createdAt: publication.createdAt, ...(found.removes && { removes: true as const }) };
+      const asked = { ...(hasScope && { scope }), ...(hasTiming && newer) };
       versions.set(digest, { bundle, version: name, digest, pair, floor, variables, ...asked });
     }
   }

@@ -11,6 +11,7 @@ import type { StoredEvent } from "../store/store.ts";
 import { crashViews } from "./crash-views.ts";
 import { hubFindings } from "./findings/hub-findings.ts";
 import { fleetPauseView } from "./fleet-pause.ts";
+import type { KnownVersions } from "./known-versions.ts";
 import { fleetFacts } from "./run-summary.ts";
 import { archivedRunView, runView } from "./run-view.ts";
 import { runningImages } from "./running-images.ts";
@@ -137,7 +138,7 @@ export function runViews(runs: readonly AnyRun[], snapshot: Snapshot, fleet = fl
   });
 }
 
-export function eventView({ row, site, at, event }: StoredEvent, versions: ReadonlyMap<string, string>): EventView {
+export function eventView({ row, site, at, event }: StoredEvent, { versions, removals }: KnownVersions): EventView {
   const { number, kind, bundle = null, digest = null, code = null, object = null, words = null, who = null } = event;
   const version = digest === null ? null : (versions.get(digest) ?? null);
   return {
@@ -150,6 +151,7 @@ export function eventView({ row, site, at, event }: StoredEvent, versions: Reado
     bundle,
     digest,
     version,
+    ...(removals.has(digest ?? "") && { removes: true }),
     code,
     object,
     words,

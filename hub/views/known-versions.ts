@@ -1,6 +1,18 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { Snapshot } from "./snapshot.ts";
 
+export interface KnownVersions {
+  /** Maps short digests to version names. */
+  versions: ReadonlyMap<string, string>;
+  /** Holds the short digests of the versions that remove their bundle. */
+  removals: ReadonlySet<string>;
+}
+
+/** Names a version as the API does. `version` is null if the hub does not know the short digest. */
+export function versionOf(digest: string, { versions, removals }: KnownVersions) {
+  return { version: versions.get(digest) ?? null, digest, ...(removals.has(digest) && { removes: true as const }) };
+}
+
 /** Maps short digests to version names, for all runs and all versions in the fleet repository. */
 export function knownVersions(snapshot: Pick<Snapshot, "runs" | "archive" | "bundles">): ReadonlyMap<string, string> {
   const published = [...snapshot.bundles.values()].flatMap((versions) =>

@@ -23,7 +23,6 @@ import { describeDowngrades } from "./downgrades.ts";
 import { fleetContext } from "./findings/detector.ts";
 import { siteFindings } from "./findings/site-findings.ts";
 import { brokenLater, excusedSentences, stepForBrokenWave, stepPastUnhealthySites } from "./gate-advice.ts";
-import { knownVersions } from "./known-versions.ts";
 import { type ForecastFacts, runForecast } from "./run-forecast.ts";
 import type { RunSnapshot, Snapshot } from "./snapshot.ts";
 import { forbidsLogs, getsOtherValuesOnResume } from "./version-traits.ts";
@@ -56,7 +55,7 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
   return {
     ...snapshot,
     members,
-    versions: knownVersions(snapshot),
+    versions: context.versions,
     crashes: crashViews(snapshot),
     healthOf: (site) => {
       let health = known.get(site);

@@ -1,17 +1,11 @@
 import type { SiteChangeView } from "../common/contract/site.ts";
 import type { StoredEvent } from "../store/store.ts";
 import { eventView } from "./fleet-view.ts";
+import { type KnownVersions, versionOf } from "./known-versions.ts";
 
 const MAX_CHANGES = 20;
 /** An update can cause an event for each of its objects. Its last event is always listed. */
 const MAX_STEPS = 12;
-
-interface KnownVersions {
-  /** Maps short digests to version names. */
-  versions: ReadonlyMap<string, string>;
-  /** Holds the short digests of the versions that delete their bundle. */
-  removals: ReadonlySet<string>;
-}
 
 const RESULTS: Readonly<Record<string, SiteChangeView["result"]>> = {
   committed: "succeeded",
@@ -21,17 +15,14 @@ const RESULTS: Readonly<Record<string, SiteChangeView["result"]>> = {
 };
 
 /** Joins a site's events into changes of its bundles. Both lists are newest first. */
-export function siteChanges(events: readonly StoredEvent[], { versions, removals }: KnownVersions): SiteChangeView[] {
+export function siteChanges(events: readonly StoredEvent[], known: KnownVersions): SiteChangeView[] {
   const changes: SiteChangeView[] = [];
   const last = new Map<string, SiteChangeView>();
   const running = new Map<string, SiteChangeView["to"]>();
   for (const stored of events.toReversed()) {
     const { kind, bundle, digest, at, origin } = stored.event;
     if (bundle === undefined) continue;
-    const version =
-      digest === undefined
-        ? undefined
-        : { digest, version: versions.get(digest) ?? null, ...(removals.has(digest) && { removes: true as const }) };
+    const version = digest === undefined ? undefined : versionOf(digest, known);
     let change = last.get(bundle);
     if (kind === "applying" && version !== undefined) {
       if (change !== undefined && isUnderWay(change)) change.result = "replaced";
@@ -43,7 +34,7 @@ export function siteChanges(events: readonly StoredEvent[], { versions, removals
     const result = RESULTS[kind];
     // A site can give up a version after it has committed it.
     if (change !== undefined && (isUnderWay(change) || result !== undefined)) {
-      if (result !== undefined || change.steps.length < MAX_STEPS) change.steps.push(eventView(stored, versions));
+      if (result !== undefined || change.steps.length < MAX_STEPS) change.steps.push(eventView(stored, known));
       change.result = result ?? change.result;
       if (kind === "reverted" && version !== undefined) change.rolledBackTo = version;
     }

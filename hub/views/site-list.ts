@@ -12,13 +12,14 @@ import type { BehindReason } from "../rollout/status/standing.ts";
 import { fleetContext } from "./findings/detector.ts";
 import { releasedCauses } from "./findings/released-fields.ts";
 import { type SiteFindings, siteFindings } from "./findings/site-findings.ts";
-import { knownVersions } from "./known-versions.ts";
+import type { KnownVersions } from "./known-versions.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
 import { revertedReasons, siteReasons } from "./site-reasons.ts";
 import { siteContext, siteView } from "./site-view.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "./version-traits.ts";
+import { windowOpenings } from "./window-openings.ts";
 
 export interface SiteQuery extends SiteFilter {
   selector: LabelSelector;
@@ -47,7 +48,7 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   const { selector, waiting, cursor = "", limit, by } = query;
   const context = fleetContext(snapshot);
   const rowOf = siteRows(snapshot, connections);
-  const hasBundle = bundleFilter(snapshot, query);
+  const hasBundle = bundleFilter(context, query);
   const hasImage = imageFilter(snapshot, query);
   const found = snapshot.members
     .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
@@ -79,6 +80,7 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
   const reasonOf = siteReasons(context);
   const reverted = revertedReasons(snapshot);
   const leftBehind = leftBehindReasons(snapshot);
+  const windows = context.runs.map(({ run }) => ({ run, opensAt: windowOpenings(run.spec.windows, context.now) }));
   return (member) => {
     const view = siteView(member, context);
     return {
@@ -95,7 +97,12 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
             ? inRun
             : withBehind(inRun ?? reverted(member, bundle), behind, bundle, view);
         const reasons = [reason, warning, leftBehind(member, bundle)].filter((each) => each !== null);
-        return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
+        const deferring = windows.findLast(
+          ({ run }) => run.target.bundle === bundle.bundle && run.sites.get(member.id)?.outcome === "deferred",
+        );
+        const opensAt = deferring?.opensAt(member.labels) ?? behind?.opensAt;
+        const why = reasons.join("; ") || outdatedReason(member, bundle, readsLabels);
+        return { ...bundle, why, ...(opensAt && { opensAt }) };
       }),
     };
   };
@@ -121,13 +128,12 @@ function withBehind(
   return [reasonByAssignment(bundle, site), behind.message].filter((each) => each !== null).join("; ");
 }
 
-function bundleFilter(snapshot: Snapshot, { bundle, version }: SiteQuery): (member: FleetMember) => boolean {
+function bundleFilter({ versions }: KnownVersions, { bundle, version }: SiteQuery): (member: FleetMember) => boolean {
   if (version === undefined) {
     if (bundle === undefined) return () => true;
     return ({ site, assigned }) =>
       Object.hasOwn(assigned, bundle) || site.report?.body.items.some((item) => item.bundle === bundle) === true;
   }
-  const versions = knownVersions(snapshot);
   return ({ site }) =>
     site.report?.body.items.some(
       (item) => (bundle === undefined || item.bundle === bundle) && versions.get(item.digest) === version,

@@ -18,12 +18,10 @@ import { settingsView } from "./network-settings.ts";
 import { siteCrashesView } from "./site-crashes.ts";
 import { factsView } from "./site-facts.ts";
 import { type Snapshot } from "./snapshot.ts";
-import { digestsWith, hasRemoved } from "./version-traits.ts";
+import { hasRemoved } from "./version-traits.ts";
 import { isForOtherSites, wantedRefusals } from "./wanted-refusals.ts";
 
 export interface SiteContext extends FleetContext {
-  /** Holds the short digests of the versions that remove their bundle. */
-  removals: ReadonlySet<string>;
   /**
    * Holds each site's connection, or null if the site is connected without proof of its identity.
    */
@@ -31,7 +29,7 @@ export interface SiteContext extends FleetContext {
 }
 
 export function siteContext(snapshot: Snapshot, connections: SiteContext["connections"]): SiteContext {
-  return { ...fleetContext(snapshot), removals: digestsWith("removes", snapshot), connections };
+  return { ...fleetContext(snapshot), connections };
 }
 
 export function siteView(member: FleetMember, context: SiteContext): SiteView {

@@ -2,7 +2,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { RolloutView } from "../common/contract/fleet.ts";
 import type { RolloutWarning, RolloutWarningCode, StandingView } from "../common/contract/standing.ts";
 import { command } from "../common/texts/behind-reasons.ts";
-import { formatCount, targetName } from "../common/texts/labels.ts";
+import { formatCount, releaseName, targetName } from "../common/texts/labels.ts";
 import { versionKey } from "../fleet/commits.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
@@ -54,7 +54,8 @@ export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warnin
   const { rollout, bundle, stable } = standing;
   // The entry about the crashes already needs a person.
   if (stable?.pausedBy == null || isForCrashes(stable.pausedBy)) return null;
-  const { version, digest } = stable.target;
+  const { digest, removes } = stable.target;
+  const what = removes ? "The removal" : "The stable version";
   const failed = "failed" in stable.pausedBy ? stable.pausedBy.failed.map(({ site }) => site) : [];
   const cause = siteExplanation(
     members.find(({ id }) => id === failed[0]),
@@ -63,10 +64,9 @@ export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warnin
   );
   return {
     code: "catch-up-paused",
-    title: `Catching up to ${bundle} ${version} is paused in rollout ${rollout}`,
+    title: `Catching up to ${releaseName(stable.target)} is paused in rollout ${rollout}`,
     ...messageOf([
-      aboutSites(failed, (names) => `The stable version failed at ${names}`) ??
-        "The stable version failed at too many late sites",
+      aboutSites(failed, (names) => `${what} failed at ${names}`) ?? `${what} failed at too many late sites`,
       cause !== null && aboutSites(failed.slice(0, 1), (name) => `${name} reports: ${cause}`),
       waitingSites(standing, "failures"),
     ]),

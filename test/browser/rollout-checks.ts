@@ -142,7 +142,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     what: "a freeze can be planned and cancelled",
     run: async (stage) => {
       stage.hub.show(rolling(Date.now()));
-      const page = await stage.open();
+      const page = await stage.open({ timezoneId: "Asia/Tokyo" });
       const dialog = page.getByRole("dialog");
       const send = async (button: string) => {
         await dialog.getByLabel("Reason").fill("holidays");
@@ -156,12 +156,14 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       };
       const [from, until] = ["2099-12-20T00:00:00Z", "2100-01-04T06:00:00Z"];
       await page.getByRole("button", { name: "Plan a freeze" }).click();
-      await dialog.getByLabel("From").fill("2099-12-20T00:00");
-      await dialog.getByLabel("Until").fill("2100-01-04T06:00");
+      await dialog.getByLabel("From").fill("2099-12-20T09:00");
+      await dialog.getByLabel("Until (Asia/Tokyo)").fill("2100-01-04T15:00");
       assert.deepEqual(await send("Freeze"), { who: "Ann", reason: "holidays", from, until });
       const freezes = [{ who: "Ann", reason: "holidays", from: Date.parse(from), until: Date.parse(until) }];
       stage.hub.show({ ...rolling(Date.now()), freezes });
-      await page.getByText(`A freeze is planned from ${from} until ${until}, by Ann: holidays`).waitFor();
+      await page
+        .getByText("A freeze is planned from 20 Dec 2099 09:00 until 4 Jan 2100 15:00, by Ann: holidays")
+        .waitFor();
       await stage.shot(page, "freeze-planned", false);
       await page.getByRole("button", { name: "Cancel the freeze" }).click();
       assert.deepEqual(await send("Remove"), { who: "Ann", reason: "holidays", freeze: from });
@@ -183,7 +185,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       await dialog.getByLabel("Your name").fill("Ann");
       await dialog.getByRole("button", { name: "Resume" }).click();
       await counts(page.locator("dialog[open] input:invalid:focus"), 1);
-      await dialog.getByLabel("End the freeze from 2020-12-20T00:00:00Z until a person resumes, by bob").check();
+      await dialog.getByLabel("End the freeze from 20 Dec 2020 00:00 until a person resumes, by bob").check();
       await stage.shot(page, "freeze-resume", false);
       await dialog.getByRole("button", { name: "Resume" }).click();
       await counts(page.locator("dialog[open]"), 0);

@@ -222,7 +222,7 @@ test("the same request changes nothing the second time, and the answer says so",
 
 test("plan a freeze, and cancel it", async () => {
   const plan = "fleet pause --from 2026-12-20 --until 2027-01-04T06:00+01:00 --reason holidays --who bob";
-  const freeze = "from 2026-12-20T00:00:00Z until 2027-01-04T05:00:00Z, by bob (by the hub's token): holidays";
+  const freeze = "from 20 Dec 00:00 until 4 Jan 05:00, by bob (by the hub's token): holidays";
   expect(await answer(plan)).toEqual([`freeze ${freeze}`]);
   expect(await answer("fleet status")).toContain(
     "    From 20 Dec 00:00 until 4 Jan 05:00, by bob (by the hub's token): holidays",
@@ -240,7 +240,7 @@ test("a freeze from now on needs no person, and outlasts the pause of an inciden
   expect((await answer("fleet resume --reason done --who ada"))[0]).toMatch(/^the fleet stays paused by bob .*: sale$/);
   expect(await answer("fleet resume --reason early --who ada")).toEqual([
     "resumed: pos-2",
-    expect.stringMatching(/^cancelled the freeze from \S+ until \S+, by bob .*: sale$/),
+    expect.stringMatching(/^cancelled the freeze from \d\d:\d\d until [\w ]*\d\d:\d\d, by bob .*: sale$/),
   ]);
 });
 
@@ -255,7 +255,9 @@ test("in a terminal, resume asks before it ends a freeze, and only then", async 
       code: 1,
       out: [],
       err: [
-        expect.stringMatching(/^warning: this ends the freeze from \S+ until \S+, by bob .*: inventory$/),
+        expect.stringMatching(
+          /^warning: this ends the freeze from \d\d:\d\d until [\w ]*\d\d:\d\d, by bob .*: inventory$/,
+        ),
         "End the freeze, and let all rollouts continue? [y/N] ",
         "nothing was changed: the fleet stays frozen",
       ],

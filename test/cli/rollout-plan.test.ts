@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { type FleetExport } from "../../hub/common/contract/fleet-export.ts";
 import { exportFleet } from "../../hub/views/fleet-export.ts";
@@ -201,4 +201,18 @@ test("the plan shows approvals, and warns of one that protects no site", async (
     expect.stringContaining("wave lab protects no site: it is asked for after the last wave"),
     expect.stringContaining("wave rest protects no site: the wave has no sites"),
   ]);
+});
+
+test("the plan of a removal names no version", async () => {
+  const world = new HubLab();
+  onTestFinished(() => world.end());
+  world.addSite("s-1", { ring: "lab" });
+  world.publish(1, undefined, { remove: true, files: [] });
+  await world.start();
+  await world.pass(3);
+  const file = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n";
+  const { out } = await skerry(...(await planArguments(exportFleet(world.hub.read(), true, true, true), file)));
+  expect(out[0]).toMatch(/^the removal of pos: sites: /);
+  expect(out.join("\n")).not.toContain("1.0.0");
+  expect(JSON.stringify(exportFleet(world.hub.read(), true, true))).not.toContain('"removes"');
 });

@@ -1,7 +1,8 @@
 import { Command, Option } from "commander";
 import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import type { FleetVerbAnswer, SiteChange } from "../../../hub/common/contract/verb.ts";
-import { freezesEndedByResume, freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
+import { freezesEndedByResume, freezeText, localPauseText } from "../../../hub/common/texts/freeze-text.ts";
+import { formatTime } from "../../../hub/common/texts/time-text.ts";
 import { changeTexts, upgradeWaitLines } from "../../../hub/common/texts/upgrade-text.ts";
 import { REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -57,10 +58,12 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
   const answer = await hub.runFleetVerb(verb, body).catch(explainOldHub);
   if (answer.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
   if (isFreeze && answer.now !== undefined && Math.abs(Date.parse(answer.now) - context.now) > MAX_CLOCK_DIFFERENCE_MS)
-    context.printNotes("warning", [`a freeze follows the clock of the hub, which differs from yours: ${answer.now}`]);
+    context.printNotes("warning", [
+      `a freeze follows the clock of the hub, which differs from yours: ${formatTime(answer.now, context.now)}`,
+    ]);
   if (wantsData(output)) context.printData(answer);
   else if (trustHubClock) context.print("windows open by the hub's clock again");
-  else context.print(...answerLines(answer, isFreeze));
+  else context.print(...answerLines(answer, isFreeze, context.now));
 }
 
 /**
@@ -76,7 +79,9 @@ async function askBeforeResume(context: CliContext, hub: HubClient): Promise<str
     const mayGoOn = !context.isInteractive || (await confirm(context, "Let these sites catch up?"));
     return mayGoOn ? null : "the rollouts stay paused";
   }
-  const freezes = freezesEndedByResume(fleet).map((freeze) => `this ends the freeze ${freezeText(freeze)}`);
+  const freezes = freezesEndedByResume(fleet).map(
+    (freeze) => `this ends the freeze ${freezeText(freeze, context.now)}`,
+  );
   if (!context.isInteractive || freezes.length === 0) return null;
   context.printNotes("warning", freezes);
   return (await confirm(context, "End the freeze, and let all rollouts continue?")) ? null : "the fleet stays frozen";
@@ -94,18 +99,18 @@ function changesAfterRestore({ paused, sites, rollouts }: FleetView): SiteChange
   );
 }
 
-function answerLines(answer: FleetVerbAnswer, isFreeze: boolean): string[] {
+function answerLines(answer: FleetVerbAnswer, isFreeze: boolean, now: number): string[] {
   const { verb, runs, left, paused, freezes = [], cancelled, allowed = [], waiting = [], isRepeated } = answer;
   const isStillPaused = verb === "resume" && paused != null;
   const isSilent = runs.length === 0 && (isFreeze || isStillPaused || isRepeated === true || allowed.length > 0);
   return [
     ...(isSilent ? [] : [`${verb}d: ${runs.join(", ") || "no rollout was under way"}`]),
     ...(verb === "pause" && !isFreeze ? ["new rollouts start paused, until `skerry fleet resume`"] : []),
-    ...(cancelled?.map((freeze) => `cancelled the freeze ${freezeText(freeze)}`) ?? []),
+    ...(cancelled?.map((freeze) => `cancelled the freeze ${freezeText(freeze, now)}`) ?? []),
     ...(verb === "resume" && isFreeze && cancelled === undefined ? ["the freeze is cancelled"] : []),
-    ...(isStillPaused ? [`the fleet stays paused ${pauseText(paused)}`] : []),
-    ...freezes.filter(({ hasBegun }) => !hasBegun || verb === "pause").map((each) => `freeze ${freezeText(each)}`),
-    ...left.map(({ run, why }) => `${run} stays paused${/^(by|because) /.test(why) ? "" : ":"} ${why}`),
+    ...(isStillPaused ? [`the fleet stays paused ${localPauseText(paused, freezes, now)}`] : []),
+    ...freezes.filter(({ hasBegun }) => !hasBegun || verb === "pause").map((each) => `freeze ${freezeText(each, now)}`),
+    ...left.map(({ run, why }) => `${run} stays paused ${why}`),
     ...changeTexts(allowed).map((change) => `allowed the change of ${change}`),
     ...upgradeWaitLines(waiting),
   ];

@@ -3,6 +3,7 @@ import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../../hub/common/contract/fleet-export.ts";
 import { openRolloutFile, withLocation } from "../../../hub/common/repository/open-rollout-file.ts";
 import { forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
+import { releaseName } from "../../../hub/common/texts/labels.ts";
 import { approvalsAfter, approvalWarnings } from "../../../hub/common/waves/approvals.ts";
 import { createPlan } from "../../../hub/common/waves/create-plan.ts";
 import { jobsOfDowngrades, sitesWithHigherVersion } from "../../../hub/common/waves/finished-jobs.ts";
@@ -21,7 +22,7 @@ import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { withExclusiveSites } from "../../inspect/exclusive-sites.ts";
-import { plannedChanges } from "../../inspect/planned-changes.ts";
+import { isRemovalInWorkTree, plannedChanges } from "../../inspect/planned-changes.ts";
 import { sitePaths, stepLines } from "../../inspect/upgrade-steps.ts";
 import { readBytes, readText } from "../../sign/signed-files.ts";
 
@@ -43,6 +44,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       const published = fleet.versions.find(
         ({ bundle, version }) => bundle === spec.bundle && version === spec.version,
       );
+      const removes = published?.removes ?? ((await isRemovalInWorkTree(context.repo(), spec)) || undefined);
       const members = fleet.sites.map(({ runs, ...site }) => ({
         ...site,
         site: { report: { body: { items: runs } } },
@@ -57,7 +59,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       }
       context.printNotes("warning", approvalWarnings(spec, plan));
       const ahead = sitesWithHigherVersion(plan, members, target, fleet.versions).map(({ id }) => id);
-      if (ahead.length > 0) context.printNotes("warning", [downgradeWarning(ahead, spec)]);
+      if (ahead.length > 0) context.printNotes("warning", [downgradeWarning(ahead, spec, removes)]);
       const now = Math.max(context.now, Date.parse(fleet.at));
       const remote = remoteSiteNotes(spec, plan, fleet.sites, now);
       context.printNotes("warning", remote.warnings);
@@ -66,7 +68,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       const planned = new Set(plan.waves.flatMap(({ sites }) => sites));
       const sites = fleet.sites.filter(({ id }) => planned.has(id));
       context.print(
-        ...planLines(plan, spec, published !== undefined),
+        ...planLines(plan, spec, published !== undefined, removes),
         ...stepsOfPlan(target, basename(file, ".yaml"), sites, fleet),
         remote.lines,
         forecastSentence({ forecast }, now) ?? [],
@@ -80,7 +82,8 @@ export function rolloutPlanCommand(context: CliContext): Command {
 }
 
 /** The export does not say from which rollout a site got its version. */
-function downgradeWarning(sites: readonly string[], { version }: Rollout): string {
+function downgradeWarning(sites: readonly string[], { version }: Rollout, removes: true | undefined): string {
+  if (removes) return `these sites run a version that is newer than the removal: ${listFirst(sites, MAX_SITES_SHOWN)}`;
   return `these sites run a higher version than ${version}: ${listFirst(sites, MAX_SITES_SHOWN)}. They go down to ${version} if they got their version from this rollout, or from a deleted file that it replaces. To keep their version, name it in this file.`;
 }
 
@@ -123,12 +126,15 @@ function planLines(
   { waves, left, doubly, passedOver = [], own = [] }: Plan,
   spec: Rollout,
   isPublished: boolean,
+  removes: true | undefined,
 ): string[] {
   const count = waves.reduce((sum, { sites }) => sum + sites.length, 0);
   const namedWaves = new Set(spec.waves.map(({ name }) => name));
   return [
-    `${spec.bundle} ${spec.version}: sites: ${count}, waves: ${waves.length}, left out: ${left.length}`,
-    ...(isPublished ? [] : ["the hub has not read this version yet: the plan takes it as the newest"]),
+    `${releaseName({ ...spec, removes })}: sites: ${count}, waves: ${waves.length}, left out: ${left.length}`,
+    ...(isPublished
+      ? []
+      : [`the hub has not read this ${removes ? "removal" : "version"} yet: the plan takes it as the newest`]),
     ...(isPublished || Object.keys(spec.values).length === 0 ? [] : ["its values are not checked yet"]),
     ...(spec.lane === "emergency" ? ["first 2 people must approve: this is an emergency"] : []),
     ...(spec.prepare?.approveTakeover ? ["a person must approve each takeover that would change a site"] : []),

@@ -19,6 +19,7 @@ import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
 import { CONNECTION, flagText, headText, podText, STATE } from "../../../hub/common/texts/labels.ts";
 import { networkRows } from "../../../hub/common/texts/network-text.ts";
+import { localWhy } from "../../../hub/common/texts/site-reason.ts";
 import { atTime, formatTime } from "../../../hub/common/texts/time-text.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -226,7 +227,7 @@ function bundleRows(bundle: Bundle, now: number): Cell[][] {
   return [
     ["", ""],
     ["bundle", versionText(bundle, now)],
-    ...(why === null ? [] : [["  status", { text: why, tone: "bad" as const }]]),
+    ...(why === null ? [] : [["  status", { text: localWhy(why, bundle.opensAt, now), tone: "bad" as const }]]),
     ...(objects === null
       ? []
       : [["  objects", `${objects.healthy} of ${objects.total} healthy, ${objects.drifted} changed by others`]]),

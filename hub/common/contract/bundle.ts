@@ -16,6 +16,9 @@ import { runResult } from "./run-status.ts";
 
 /** These schemas describe bundles: their versions, who published them, and where they run. */
 
+/** Is set if this is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+const removes = z.optional(z.literal(true));
+
 /** The hub answers `GET /api/v1/bundles` with this list. */
 export const bundleList = z.object({
   /** The bundles are sorted by name. */
@@ -27,7 +30,7 @@ export const bundleList = z.object({
       /** Counts the versions of the bundle. */
       versions: count,
       /** Lists the versions that sites run. The version with the most sites comes first. */
-      running: z.array(z.object({ version: z.nullable(version), digest: shortDigest, sites: count })),
+      running: z.array(z.object({ version: z.nullable(version), digest: shortDigest, removes, sites: count })),
     }),
   ),
 });
@@ -38,6 +41,7 @@ const bundleVersion = z.object({
   /** This is null if sites run a digest that the hub does not know. */
   version: z.nullable(version),
   digest: z.nullable(shortDigest),
+  removes,
   /** This is null if the version is not in the fleet repository, or if the hub refuses it. */
   published: z.nullable(
     z.object({
@@ -92,6 +96,7 @@ export const bundleDetails = z.object({
          * Is set if the version's last run failed or was stopped. Hubs before 0.4.0 leave it out.
          */
         hasFailed: z.optional(z.literal(true)),
+        removes,
       }),
     ),
   }),

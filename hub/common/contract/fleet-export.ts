@@ -111,6 +111,8 @@ export const fleetExport = z.strictObject({
       scope: z.optional(bundleManifest.shape.scope),
       /** The signed delays of the scope begin at this time. See `timing`. */
       createdAt: z.optional(timestamp),
+      /** Is set if this is the removal of the bundle. See `timing`. */
+      removes: z.optional(z.literal(true)),
     }),
   ),
 });

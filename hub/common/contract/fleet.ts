@@ -575,6 +575,8 @@ export const eventView = z.object({
   bundle: z.nullable(dnsLabel),
   digest: z.nullable(shortDigest),
   version: z.nullable(version),
+  /** Is set if `version` is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+  removes: z.optional(z.literal(true)),
   code: z.nullable(code),
   object: z.nullable(z.string()),
   words: z.nullable(z.string()),

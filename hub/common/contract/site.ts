@@ -19,8 +19,10 @@ import { bundleView, CONDITIONS, eventView, siteView } from "./fleet.ts";
 
 /** Says in one sentence why the site does not run what it should. Otherwise it is null. */
 const why = z.nullable(z.string());
+/** Says when the site's next window opens, if its update waits. Hubs before 0.8.0 leave it out. */
+const opensAt = z.optional(timestamp);
 
-export const siteRow = z.extend(siteView, { bundles: z.array(z.extend(bundleView, { why })) });
+export const siteRow = z.extend(siteView, { bundles: z.array(z.extend(bundleView, { why, opensAt })) });
 
 const conditionCounts = z.partialRecord(z.enum(CONDITIONS), count);
 
@@ -124,6 +126,7 @@ export const siteDetails = z.extend(siteView, {
   bundles: z.array(
     z.extend(bundleView, {
       why,
+      opensAt,
       /** This is the bundle's last failure, even if another version has run since. */
       lastFailure: z.nullable(siteFailure),
       /**

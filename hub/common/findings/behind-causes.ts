@@ -13,7 +13,8 @@ export type Lag = {
   wanted: string | null;
   /** Is set if the rollout removes the bundle. */
   removes?: true;
-  candidate: string;
+  /** This is null if the candidate is a removal. */
+  candidate: string | null;
   opensAt: string | null;
 };
 
@@ -33,6 +34,7 @@ export function adviceForLags(findings: readonly Found<Lag>[]): string | undefin
 }
 
 function difference({ bundle, facts: { runs, wanted, removes } }: Found<Lag>): string {
+  if (runs === null && removes) return `is behind with the removal of ${bundle}`;
   if (runs === null) return `lacks the bundle ${bundle}${wanted === null ? "" : ` ${wanted}`}`;
   if (wanted === null) return `runs ${bundle} ${runs}`;
   if (removes) return `still has ${bundle} ${runs}, which its rollout removes`;

@@ -1,6 +1,7 @@
 import type { SiteState } from "../contract/finding.ts";
 import type { SiteView } from "../contract/fleet.ts";
 import { formatCount } from "../texts/labels.ts";
+import { isOrAre } from "../texts/site-health.ts";
 import type { Card } from "./cards.ts";
 import { needsPerson, type Severity } from "./cause.ts";
 import { countStates, STATE_LABELS } from "./site-state.ts";
@@ -19,9 +20,9 @@ export function headline(cards: readonly Card[], sites: readonly SiteView[]): { 
   const counts = new Map(countStates(sites));
   const faults = cards.filter((card) => card.sites.length === 0 && ["critical", "error"].includes(card.severity));
   const clauses = [
-    ...faults.slice(0, MAX_TITLES).map(({ title }, index) => (index === 0 ? title : title.replace(/^(The|A) /, lower))),
+    ...faults.slice(0, MAX_TITLES).map(({ title }, index) => (index === 0 ? title : lowerFirst(title))),
     ...(faults.length > MAX_TITLES
-      ? [`there ${faults.length === 3 ? "is" : "are"} ${formatCount(faults.length - MAX_TITLES, "more fault")}`]
+      ? [`there ${isOrAre(faults.length - MAX_TITLES)} ${formatCount(faults.length - MAX_TITLES, "more fault")}`]
       : []),
     ...ALARMING.flatMap(([state, one, many]) => {
       const count = counts.get(state);
@@ -35,8 +36,9 @@ export function headline(cards: readonly Card[], sites: readonly SiteView[]): { 
   return { text, severity };
 }
 
-function lower(word: string): string {
-  return word.toLowerCase();
+/** Each title begins with an ordinary word, or with a name in lower case. */
+function lowerFirst(title: string): string {
+  return title.charAt(0).toLowerCase() + title.slice(1);
 }
 
 function joinClauses(clauses: readonly string[]): string {

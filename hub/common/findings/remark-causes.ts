@@ -5,11 +5,11 @@ import { describeScaled, type ScaledWorkload, scaleBackCommand } from "../../../
 import { describeSuspension, type ReportedSuspension } from "../../../shared/messages/suspension.ts";
 import { command } from "../texts/behind-reasons.ts";
 import { clockText } from "../texts/facts-text.ts";
-import { flagText } from "../texts/labels.ts";
+import { flagText, type Release, targetName } from "../texts/labels.ts";
 import { RECONNECT_ADVICE, reconnectText } from "../texts/network-text.ts";
 import { atTime, formatTime } from "../texts/time-text.ts";
 import { type SiteRow, siteRow } from "./cause.ts";
-import { type Crashes, crashesText, releaseStep } from "./site-causes.ts";
+import { type Crashes, crashesText, nameOf, releaseStep } from "./site-causes.ts";
 
 /** `node` is null for the volume of the agent. `free` is a percentage. */
 type Disk = { node: string | null; free: number };
@@ -96,11 +96,11 @@ export const REMARK_CAUSES = {
     what: () => "updates are held",
     title: ({ sites }) => `People hold updates back at ${sites}`,
   }),
-  owner: siteRow<{ version: string; waitsFor: "approval" | "window" }>({
+  owner: siteRow<Release & { waitsFor: "approval" | "window" }>({
     severity: "normal",
     label: "waits for its owner",
     delaysBundles: true,
-    what: ({ bundle, facts }) => `${bundle} ${facts.version} waits for the owner's ${facts.waitsFor}`,
+    what: (found) => `${nameOf(found)} waits for the owner's ${found.facts.waitsFor}`,
     title: ({ sites, either, first }) => `${first.bundle} waits for the ${either("owner", "owners")} of ${sites}`,
     differsBySite: true,
   }),
@@ -126,13 +126,13 @@ export const REMARK_CAUSES = {
       `${sites} ${either("runs", "run")} a version of ${first.bundle} that the root no longer accepts`,
     differsBySite: true,
   }),
-  ahead: siteRow<{ version: string; run: string }>({
+  ahead: siteRow<Release & { run: string }>({
     severity: "warning",
     label: "ahead",
     what: ({ bundle, facts }) =>
-      `keeps its version of ${bundle}, which is newer than ${facts.version} of run ${facts.run}`,
+      `keeps its version of ${bundle}, which is newer than ${targetName(facts)} of run ${facts.run}`,
     title: ({ sites, either, first }) =>
-      `${sites} ${either("keeps", "keep")} a newer version of ${first.bundle} than ${first.facts.version}`,
+      `${sites} ${either("keeps", "keep")} a newer version of ${first.bundle} than ${targetName(first.facts)}`,
   }),
   crashed: siteRow<Crashes>({
     severity: "normal",

@@ -1,14 +1,12 @@
 /** These causes are about a run, a rollout or a version. */
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
 import type { RunView } from "../contract/fleet.ts";
 import type { RolloutWarningCode } from "../contract/standing.ts";
 import { command } from "../texts/behind-reasons.ts";
 import { crashDetails } from "../texts/crash-text.ts";
+import { FAILED_OUTCOMES } from "../texts/labels.ts";
 import { sitesOf } from "../texts/site-health.ts";
 import { type FleetRow, type FleetText, fleetRow, type Overview, type Step } from "./cause.ts";
-
-const FAILED_OUTCOMES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 
 /** `verbs` are in the order of their buttons, with the safe one first. */
 function stepsOf(run: RunView | undefined, ...verbs: Verb[]): Step[] {
@@ -45,7 +43,7 @@ function failureText(run: RunView): Partial<FleetText> {
   if (why?.kind !== "failures" && why?.kind !== "cannotPass") return { lines, steps };
   // The reason has the counts from the moment of the pause, and more sites may have failed since.
   const results = run.waves.find(({ name }) => name === why.wave)?.sites ?? [];
-  const failed = results.filter(({ outcome }) => FAILED_OUTCOMES.has(outcome));
+  const failed = results.filter(({ outcome }) => FAILED_OUTCOMES.includes(outcome));
   if (failed.length === 0) return { lines, steps };
   const ended = failed.length + results.filter(({ outcome }) => outcome === "succeeded").length;
   // A wave that cannot pass counts all its sites. A limited role may not see that number.

@@ -5,6 +5,7 @@ import type { Crash } from "../contract/crashes.ts";
 import { command } from "../texts/behind-reasons.ts";
 import { crashText, timesText } from "../texts/crash-text.ts";
 import { nodeState } from "../texts/facts-text.ts";
+import { type Release, releaseName } from "../texts/labels.ts";
 import { atTime, formatTime, type ReaderNow } from "../texts/time-text.ts";
 import { adviceForLags, type Lag, lagText } from "./behind-causes.ts";
 import { type Found, type SiteGroup, type Step, siteRow } from "./cause.ts";
@@ -13,7 +14,7 @@ import { type Found, type SiteGroup, type Step, siteRow } from "./cause.ts";
  * `version` is the one that has failed, and `runs` is the one that the site has instead. `code` is
  * set if the site has refused the version.
  */
-type Failure = { version: string; runs: string | null; code?: ErrorCode | undefined };
+type Failure = Release & { runs: string | null; code?: ErrorCode | undefined };
 
 export type Crashes = { count: number; last?: Crash & { at: string } };
 
@@ -27,8 +28,20 @@ function anyOf<Facts>({ findings }: SiteGroup<Facts>, pick: (facts: Facts) => st
   return [...new Set(findings.flatMap(({ facts }) => pick(facts) ?? []))].join(" or ");
 }
 
-function failedVersions(group: SiteGroup<Failure>): string {
-  return `${group.first.bundle} ${anyOf(group, ({ version }) => version)}`;
+export function nameOf({ bundle, facts }: Found<Release>): string {
+  return releaseName({ bundle, ...facts });
+}
+
+/** For example: `pos 1.1.0 or 1.2.0`, or `the removal of pos`. */
+function namesOf(group: SiteGroup<Release>): string {
+  const versions = anyOf(group, ({ version, removes }) => (removes ? null : version));
+  const removal = group.findings.find(({ facts }) => facts.removes);
+  return [versions && `${group.first.bundle} ${versions}`, removal && nameOf(removal)].filter(Boolean).join(" or ");
+}
+
+/** A site that has returned to a removal runs no version. */
+function backTo(versions: string | null): string {
+  return versions ? ` to ${versions}` : "";
 }
 
 /** A command for a site is a button only if the group has no other site. */
@@ -80,15 +93,14 @@ export const SITE_CAUSES = {
     what: () => "cannot reconcile",
     title: ({ sites }) => `The agent cannot reconcile at ${sites}`,
   }),
-  "no-rollback": siteRow<{ version: string }>({
+  "no-rollback": siteRow<Release>({
     severity: "error",
     state: "cannot-roll-back",
     label: "cannot roll back",
     released: ["failed", "not-reverted"],
     alert: "stuck",
-    what: ({ bundle, facts }) => `cannot roll back from ${bundle} ${facts.version}`,
-    title: (group) =>
-      `${group.sites} cannot roll back from ${group.first.bundle} ${anyOf(group, ({ version }) => version)}, which was reverted`,
+    what: (found) => `cannot roll back from ${nameOf(found)}`,
+    title: (group) => `${group.sites} cannot roll back from ${namesOf(group)}, which was reverted`,
   }),
   failed: siteRow<Failure>({
     severity: "error",
@@ -96,8 +108,9 @@ export const SITE_CAUSES = {
     label: "update failed",
     released: ["failed", "failed"],
     alert: "stuck",
-    what: ({ bundle, facts }) => `${bundle} ${facts.version} has failed, and no working version runs`,
-    title: (group) => `${failedVersions(group)} has failed at ${group.sites}, where no working version runs`,
+    what: (found) => `${nameOf(found)} has failed, and no working version runs`,
+    title: (group) =>
+      `${group.findings.every(({ facts }) => facts.removes) ? `The removal of ${group.first.bundle}` : namesOf(group)} has failed at ${group.sites}, where no working version runs`,
     next: RETRY,
   }),
   stuck: siteRow<Failure>({
@@ -116,8 +129,8 @@ export const SITE_CAUSES = {
     label: "rolling back",
     released: ["failed", "failed"],
     alert: "stuck",
-    what: ({ bundle, facts }) => `is rolling back from ${bundle} ${facts.version}`,
-    title: (group) => `${group.sites} ${group.either("is", "are")} rolling back from ${failedVersions(group)}`,
+    what: (found) => `is rolling back from ${nameOf(found)}`,
+    title: (group) => `${group.sites} ${group.either("is", "are")} rolling back from ${namesOf(group)}`,
   }),
   "rolled-back": siteRow<Failure>({
     severity: "warning",
@@ -125,9 +138,9 @@ export const SITE_CAUSES = {
     label: "rolled back",
     released: ["failed", "failed"],
     alert: "stuck",
-    what: ({ bundle, facts }) => `has rolled back from ${bundle} ${facts.version} to ${facts.runs}`,
+    what: (found) => `has rolled back from ${nameOf(found)}${backTo(found.facts.runs)}`,
     title: (group) =>
-      `${group.sites} ${group.either("has", "have")} rolled back from ${failedVersions(group)} to ${anyOf(group, ({ runs }) => runs)}`,
+      `${group.sites} ${group.either("has", "have")} rolled back from ${namesOf(group)}${backTo(anyOf(group, ({ runs }) => runs))}`,
     next: RETRY,
   }),
   refused: siteRow<Failure>({
@@ -136,8 +149,8 @@ export const SITE_CAUSES = {
     label: "refused an update",
     released: ["failed", "failed"],
     alert: "stuck",
-    what: ({ bundle, facts }) => `has refused ${bundle} ${facts.version}`,
-    title: (group) => `${group.sites} ${group.either("has", "have")} refused ${failedVersions(group)}`,
+    what: (found) => `has refused ${nameOf(found)}`,
+    title: (group) => `${group.sites} ${group.either("has", "have")} refused ${namesOf(group)}`,
   }),
   offline: siteRow({
     severity: "normal",
@@ -275,11 +288,11 @@ export const SITE_CAUSES = {
     title: ({ sites, first }) => `${first.bundle} crashes at ${sites}`,
   }),
   /** The site refuses a version that it was not asked to run. A rollout of it would fail there. */
-  "would-refuse": siteRow<{ version: string; code: ErrorCode }>({
+  "would-refuse": siteRow<Release & { code: ErrorCode }>({
     severity: "normal",
     label: "would refuse a version",
     alert: "refused",
-    what: ({ bundle, facts }) => `would refuse ${bundle} ${facts.version}`,
-    title: ({ sites, first }) => `${sites} would refuse a version of ${first.bundle}`,
+    what: (found) => `would refuse ${nameOf(found)}`,
+    title: (group) => `${group.sites} would refuse ${namesOf(group)}`,
   }),
 };

@@ -1,7 +1,8 @@
 export interface BehindFacts {
   site: string;
   rollout: string;
-  candidate: string;
+  /** This is null if the candidate is a removal. */
+  candidate: string | null;
   /** This is a text such as `at 23:00`. */
   opensAt: string | null;
 }
@@ -17,6 +18,8 @@ export function command(words: string): string {
   return `\`skerry ${words} --reason TEXT\``;
 }
 
+const awaited = ({ candidate }: BehindFacts): string =>
+  `it waits for the ${candidate === null ? "removal" : `candidate ${candidate}`}`;
 const resume = ({ rollout }: BehindFacts): string => `To continue, run ${command(`rollout resume ${rollout}`)}.`;
 const newRun = ({ rollout }: BehindFacts): string =>
   `The next run includes the site. Release a version, or run ${command(`rollout start ${rollout}`)}.`;
@@ -26,9 +29,9 @@ const TEXTS = {
   updating: { cause: () => "it has not finished its update" },
   "rolling-back": { cause: () => "it has not finished its rollback" },
   "no-rollback": { cause: () => "it cannot roll back from this reverted version", next: () => "Release a fix." },
-  candidate: { cause: ({ candidate }) => `it waits for the candidate ${candidate}` },
+  candidate: { cause: awaited },
   aborted: {
-    cause: ({ candidate }) => `it waits for the candidate ${candidate}, which is stopped`,
+    cause: (facts) => `${awaited(facts)}, which is stopped`,
     next: ({ rollout }) => `Release a fix, or give the candidate up with ${command(`rollout revert ${rollout}`)}.`,
   },
   "no-stable": {

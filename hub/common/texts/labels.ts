@@ -122,13 +122,17 @@ export function runVersion({
   return recordsOnly ? "new site records" : removes ? "removal" : version;
 }
 
+export const FAILED_OUTCOMES: readonly SiteOutcome[] = ["failed", "reverted", "timedOut"];
+
+export type Release = { version: string; removes?: true | undefined };
+
 /** For example: `pos 1.2.0` or `the removal of pos`. */
-export function releaseName(target: { bundle: string; version: string; removes?: true | undefined }): string {
+export function releaseName(target: Release & { bundle?: string | undefined }): string {
   return target.removes ? `the removal of ${target.bundle}` : `${target.bundle} ${target.version}`;
 }
 
 /** Names a version in a sentence. A removal has a number too, but people think of no version. */
-export function targetName({ version, removes }: { version: string; removes?: true | undefined }): string {
+export function targetName({ version, removes }: Release): string {
   return removes ? "the removal" : version;
 }
 

@@ -1,6 +1,7 @@
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { RunView } from "../contract/fleet.ts";
-import { hasFailed, type Tone } from "./labels.ts";
+import { FAILED_OUTCOMES, hasFailed, type Tone } from "./labels.ts";
 import { isOrAre, sitesOf } from "./site-health.ts";
 
 /** A run's headline is about its own bundle. What else is wrong at its sites is only a remark. */
@@ -17,16 +18,14 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
   const own = unhealthy.find((each) => each.bundle === bundle);
   const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}`;
   const isTakenBack = because.kind === "reverting" || because.kind === "reverted";
-  const done = waves.reduce((sum, { counts }) => sum + (counts.succeeded ?? 0), 0);
+  const countOf = (...outcomes: SiteOutcome[]): number =>
+    waves.flatMap(({ counts }) => outcomes.map((outcome) => counts[outcome] ?? 0)).reduce((a, b) => a + b, 0);
+  const [done, failed] = [countOf("succeeded"), countOf(...FAILED_OUTCOMES)];
   // Sites that are retired, or cannot run the version, were never meant to get it.
   const all = waves.reduce((sum, { sites, counts }) => sum + sites.length - (counts.ineligible ?? 0), 0);
   const progress = removes
     ? `${bundle} is removed from ${sitesOf(done, all)}`
     : `${sitesOf(done, all)} ${isOrAre(done)} updated`;
-  const failed = waves.reduce(
-    (sum, { counts }) => sum + (counts.failed ?? 0) + (counts.reverted ?? 0) + (counts.timedOut ?? 0),
-    0,
-  );
   const failures = failed === 0 ? undefined : `${failed.toLocaleString("en")} ${failed === 1 ? "has" : "have"} failed`;
   const text = isTakenBack
     ? (trouble ?? `No site reports that ${bundle} is unhealthy`)

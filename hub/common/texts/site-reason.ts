@@ -4,6 +4,7 @@ import { describeSuspensions, suspensionsOf } from "../../../shared/messages/sus
 import type { BundleView, SiteView } from "../contract/fleet.ts";
 import { CODE_TEXT } from "./code-text.ts";
 import { hasWantedFailed } from "./labels.ts";
+import { atTime, type ReaderNow } from "./time-text.ts";
 
 /**
  * This module explains why a site or one of its bundles is not in the desired state. The API, the
@@ -83,6 +84,12 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
 };
+
+/** The API writes the opening of a window into `why` in UTC. People get it in their own zone. */
+export function localWhy(why: string, opensAt: string | undefined, now: ReaderNow): string {
+  if (opensAt === undefined || now === null) return why;
+  return why.replace(`at ${opensAt}`, atTime(opensAt, now)).replace(atTime(opensAt, null), atTime(opensAt, now));
+}
 
 export function describePin(version: string, { id }: SiteView): string {
   return `was sent back from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;

@@ -3,14 +3,13 @@ import { listFirst } from "../../../shared/list-first.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../../../shared/run-verbs.ts";
 import type { FleetView, RevertView, RunView } from "../contract/fleet.ts";
 import { nextWave } from "./gate-text.ts";
-import { formatCount } from "./labels.ts";
+import { FAILED_OUTCOMES, formatCount } from "./labels.ts";
 import { blockersOf } from "./verdict.ts";
 
 /** This message is shown if the hub has already received the same request. */
 export const REPEATED_REQUEST =
   "nothing was changed, because you sent this request before; to send it once more, give another reason";
 
-const FAILED: readonly SiteOutcome[] = ["failed", "reverted", "timedOut"];
 /** Sites with these outcomes have not been given the version yet. */
 const WITHOUT: readonly SiteOutcome[] = ["pending", "preparing", "ready"];
 
@@ -108,7 +107,7 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "skip":
       return "One site is taken out of the run. It keeps what it has.";
     case "retry":
-      return `${formatCount(countOf(FAILED), "failed site")} will get this version again. Sites that were not ready repeat the dry run.`;
+      return `${formatCount(countOf(FAILED_OUTCOMES), "failed site")} will get this version again. Sites that were not ready repeat the dry run.`;
     case "revert":
       return `The sites of this run go back to the ${run.recordsOnly ? "site record" : "version"} that they had before.`;
     case "abort":

@@ -7,6 +7,7 @@ import type { StoredEvent } from "../../store/store.ts";
 import { eventView } from "../../views/fleet-view.ts";
 import { knownVersions } from "../../views/known-versions.ts";
 import type { HubPort } from "../../views/snapshot.ts";
+import { digestsWith } from "../../views/version-traits.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 
 const EVENTS_PER_READ = 1000;
@@ -36,8 +37,9 @@ export const EVENT_ROUTES: readonly ReadRoute[] = [LIST];
 export function addEventRoutes(app: Hono): void {
   addReadRoute(app, LIST, async ({ seen: { hub }, query }) => {
     const { events, next } = await findEvents(hub, query);
-    const versions = knownVersions(hub.read());
-    return { events: events.map((row) => eventView(row, versions)), next };
+    const snapshot = hub.read();
+    const known = { versions: knownVersions(snapshot), removals: digestsWith("removes", snapshot) };
+    return { events: events.map((row) => eventView(row, known)), next };
   });
 }
 

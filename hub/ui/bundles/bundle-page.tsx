@@ -48,7 +48,7 @@ export function BundlePage({ name }: { name: string }) {
 }
 
 function Version({ details, version: entry }: { details: BundleDetails; version: BundleVersionView }) {
-  const { version, digest, published, refused, runs, sites, waiting } = entry;
+  const { version, digest, removes, published, refused, runs, sites, waiting } = entry;
   const name = version ?? digest?.slice(0, 8) ?? "unknown";
   const [run] = runs;
   const current = fleetView.value?.runs.find(({ id }) => id === run?.id);
@@ -57,12 +57,14 @@ function Version({ details, version: entry }: { details: BundleDetails; version:
       <div class="run-head">
         <h3 class={`plot-key plot-${colourOf(details, digest)}`}>
           <i aria-hidden="true" />
-          {name}
+          {removes ? "removal" : name}
         </h3>
         {sites.count > 0 ? (
-          <a href={sitesHref({ find: `${details.bundle}@${name}` })}>runs at {formatCount(sites.count, "site")}</a>
+          <a href={sitesHref({ find: `${details.bundle}@${name}` })}>
+            {removes ? "done" : "runs"} at {formatCount(sites.count, "site")}
+          </a>
         ) : (
-          <span class="quiet">runs nowhere</span>
+          <span class="quiet">{removes ? "done" : "runs"} nowhere</span>
         )}
         {waiting.count > 0 && <span>{formatCount(waiting.count, "site")} should run it, and do not yet</span>}
         {run !== undefined && (

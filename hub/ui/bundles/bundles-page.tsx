@@ -48,11 +48,11 @@ function Running({ bundle, running }: Pick<BundleList["bundles"][number], "bundl
   const more = running.slice(MAX_VERSIONS).reduce((sum, { sites }) => sum + sites, 0);
   return (
     <span class="running">
-      {running.slice(0, MAX_VERSIONS).map(({ version, digest, sites }) => {
+      {running.slice(0, MAX_VERSIONS).map(({ version, digest, removes, sites }) => {
         const name = version ?? digest.slice(0, 8);
         return (
           <a key={digest} href={sitesHref({ find: `${bundle}@${name}` })}>
-            <code>{name}</code> at {formatCount(sites, "site")}
+            {removes ? "removed" : <code>{name}</code>} at {formatCount(sites, "site")}
           </a>
         );
       })}

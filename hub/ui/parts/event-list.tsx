@@ -54,7 +54,7 @@ export function EventList({ events, ofSite = false }: { events: readonly EventVi
 function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
   const kind = eventKindOf(event);
   const [tone, icon] = EVENT_STYLE[kind];
-  const version = event.version ?? event.digest?.slice(0, 8) ?? "";
+  const version = event.removes ? "" : (event.version ?? event.digest?.slice(0, 8) ?? "");
   const text = eventText(event) ?? (event.code && CODE_TEXT[event.code]);
   return (
     <li>
@@ -72,6 +72,7 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
         {event.bundle !== null && (
           <>
             {DIRECTION[kind]}
+            {event.removes && "the removal of "}
             <a href={bundleHref(event.bundle)}>{event.bundle}</a>{" "}
             {version !== "" && <code class="version">{version}</code>}{" "}
           </>

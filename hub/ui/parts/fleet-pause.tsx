@@ -35,16 +35,16 @@ export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) 
 }
 
 /** Shows the freezes that have not begun. */
-export function PlannedFreezes({ fleet: { freezes = [] } }: { fleet: FleetView }) {
+export function PlannedFreezes({ fleet: { freezes = [], now } }: { fleet: FleetView }) {
   const mayResume = mayResumeFleet();
   return (
     <>
       {freezes
         .filter(({ hasBegun }) => !hasBegun)
         .map((freeze) => (
-          <div key={freezeText(freeze)} class="planned-freeze">
+          <div key={freezeText(freeze, null)} class="planned-freeze">
             <p>
-              <b>A freeze is planned</b> {freezeText(freeze)}
+              <b>A freeze is planned</b> {freezeText(freeze, Date.parse(now))}
             </p>
             {mayResume && (
               <button type="button" class="verb" onClick={() => openFreeze(freeze)}>

@@ -65,7 +65,7 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
             <li key={run.id}>
               <RunTitle run={run} />
               <Badge sign={PHASE[run.phase]} />
-              <span class="quiet ended-words">{run.words.replace(/^Completed: /, "")}</span>
+              <span class="quiet ended-words">{run.words}</span>
               <span class="quiet">
                 <TimeAgo at={run.since} />
               </span>

@@ -1,5 +1,6 @@
 import { signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { FreezeView, RevertView, RunView } from "../../common/contract/fleet.ts";
 import { behindGroups } from "../../common/texts/behind-groups.ts";
@@ -18,6 +19,7 @@ import { fleetView } from "../state/hub-stream.ts";
 import { path } from "../state/router.ts";
 import { ActionForm, type ActionRequest } from "./action-form.tsx";
 import { BehindList } from "./behind.tsx";
+import { hubNow } from "./clock.tsx";
 import { WithCode } from "./summary.tsx";
 import { clearResult, VerbForm } from "./verb-form.tsx";
 
@@ -303,7 +305,7 @@ function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetV
   const fleet = fleetView.value;
   if (fleet === null) return null;
   // A freeze can begin while the dialog is open, so a click on the button is not enough consent.
-  const freezes = verb === "resume" ? freezesEndedByResume(fleet).map(freezeText) : [];
+  const freezes = verb === "resume" ? freezesEndedByResume(fleet) : [];
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={VERB[verb]} title={`${VERB[verb]} all rollouts`}>
       <p>{fleetVerbEffect(fleet, verb)}</p>
@@ -312,9 +314,9 @@ function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetV
       )}
       {freezes.length > 0 && <p class="problem">The fleet is frozen. If you resume, the freeze ends now.</p>}
       {freezes.map((freeze) => (
-        <label key={freeze} class="consent">
+        <label key={freezeText(freeze, null)} class="consent">
           <input type="checkbox" required />
-          End the freeze {freeze}
+          End the freeze {freezeText(freeze, Date.parse(fleet.now))}
         </label>
       ))}
     </VerbForm>
@@ -322,19 +324,21 @@ function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetV
 }
 
 function FreezeForm() {
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  const instant = (local: string): string => formatTimestamp(Date.parse(local));
   const request = (field: (name: string) => string) => ({
     path: "/api/v1/fleet/pause",
-    body: { ...(field("from") !== "" && { from: `${field("from")}:00Z` }), until: `${field("until")}:00Z` },
+    body: { ...(field("from") !== "" && { from: instant(field("from")) }), until: instant(field("until")) },
   });
   return (
     <VerbForm {...{ close, request }} verb="pause" submitLabel="Freeze" title="Plan a freeze">
       <p>All rollouts pause between these times, and then continue. An emergency with its approvals passes.</p>
       <label>
-        From (UTC; empty for now)
+        From ({timeZone}; empty for now)
         <input name="from" type="datetime-local" />
       </label>
       <label>
-        Until (UTC)
+        Until ({timeZone})
         <input name="until" type="datetime-local" required />
       </label>
     </VerbForm>
@@ -345,7 +349,7 @@ function CancelFreezeForm({ freeze }: { freeze: FreezeView }) {
   const request = () => ({ path: "/api/v1/fleet/resume", body: { freeze: freeze.from } });
   return (
     <VerbForm {...{ close, request }} verb="resume" submitLabel="Remove" title="Cancel the freeze">
-      <p>The freeze {freezeText(freeze)}, will not begin.</p>
+      <p>The freeze {freezeText(freeze, hubNow())}, will not begin.</p>
     </VerbForm>
   );
 }

@@ -38,11 +38,11 @@ export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; sin
     <figure class="plot">
       <div ref={box} class="plot-box" aria-hidden="true" />
       <figcaption>
-        {shown.versions.map(({ version, sites, hasFailed, colour }) => (
+        {shown.versions.map(({ version, removes, sites, hasFailed, colour }) => (
           <span key={version} class={`plot-key plot-${colour}`}>
             <i aria-hidden="true" />
             <span>
-              {version}
+              {removes ? "removed" : version}
               {hasFailed && <b class="plot-failed"> (failed)</b>}: {formatCount(sites[index] ?? 0, "site")}
             </span>
           </span>

@@ -1,46 +1,25 @@
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
 import type { RunView, WaveView } from "../../common/contract/fleet.ts";
-import { STATE_LABELS } from "../../common/findings/site-state.ts";
 import { waveState } from "../../common/texts/gate-text.ts";
-import { formatCount, type Tone } from "../../common/texts/labels.ts";
-
-const UPDATING: readonly SiteOutcome[] = ["notified", "applying", "verifying"];
-
-/** These parts fill a wave's bar from left to right. The rest of the bar is the pending sites. */
-const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [
-  { tone: "good", text: "succeeded", outcomes: ["succeeded"] },
-  { tone: "moving", text: "updating", outcomes: UPDATING },
-  { tone: "bad", text: "failed", outcomes: ["failed", "timedOut"] },
-  { tone: "warn", text: "rolled back", outcomes: ["reverted"] },
-  { tone: "away", text: "not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
-];
+import { formatCount, releaseName } from "../../common/texts/labels.ts";
+import { fleetView } from "../state/hub-stream.ts";
+import { crashingSites, waveParts } from "./wave-parts.ts";
 
 /** Shows the waves side by side, each with its gate. The colours end where the run has got to. */
 export function WaveTrack({ run }: { run: RunView }) {
+  const crashing = crashingSites(run, fleetView.value?.sites ?? []);
   return (
-    <ol class="track" aria-label={`Waves of ${run.bundle} ${run.version}`}>
+    <ol class="track" aria-label={`Waves of ${releaseName(run)}`}>
       {run.waves.map((wave) => (
-        <TrackWave key={wave.name} run={run} wave={wave} />
+        <TrackWave key={wave.name} run={run} wave={wave} crashing={crashing} />
       ))}
     </ol>
   );
 }
 
-function TrackWave({ run, wave }: { run: RunView; wave: WaveView }) {
+function TrackWave({ run, wave, crashing }: { run: RunView; wave: WaveView; crashing: ReadonlySet<string> }) {
   const { name, state, success, soakSeconds, sites } = wave;
-  const noted = (wanted: string) =>
-    sites.filter(({ note, outcome }) => note === wanted && UPDATING.includes(outcome)).length;
-  const parts = PARTS.flatMap(({ tone, text, outcomes }): { tone: Tone; text: string; count: number }[] => {
-    const count = countOf(wave, outcomes);
-    if (tone !== "moving") return [{ tone, text, count }];
-    const [unhealthy, offline] = [noted("unhealthy"), noted("disconnected")];
-    return [
-      { tone, text, count: count - unhealthy - offline },
-      { ...STATE_LABELS.unhealthy, count: unhealthy },
-      { ...STATE_LABELS.offline, count: offline },
-    ];
-  }).filter(({ count }) => count > 0);
+  const parts = waveParts(wave, crashing);
   const soak = soakSeconds === 0 ? "" : ` for ${formatExactDuration(soakSeconds)}`;
   return (
     // A wave of 5,000 sites is drawn wider than a wave of 5, but not a thousand times as wide.
@@ -70,8 +49,4 @@ function TrackWave({ run, wave }: { run: RunView; wave: WaveView }) {
       </span>
     </li>
   );
-}
-
-function countOf({ counts }: WaveView, outcomes: readonly SiteOutcome[]): number {
-  return outcomes.reduce((sum, outcome) => sum + (counts[outcome] ?? 0), 0);
 }

@@ -4,7 +4,7 @@ import type { RunView } from "../../common/contract/fleet.ts";
 import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
 import { worstFirst } from "../../common/findings/site-state.ts";
 import { resultText, UNAPPROVED_TEXT } from "../../common/texts/code-text.ts";
-import { formatCount, outcomeLabel } from "../../common/texts/labels.ts";
+import { FAILED_OUTCOMES, formatCount, outcomeLabel } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { hubNow, TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
@@ -27,7 +27,6 @@ const WAITING: readonly SiteOutcome[] = [
   "ahead",
   "skipped",
 ];
-const FAILED: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 const MAX_ROWS = 20;
 const ALL_ROWS = 200;
 
@@ -59,7 +58,7 @@ export function RunSites({ run }: { run: RunView }) {
             </td>
             <td class="reason">
               <WithCode text={whyOf(run, site, { outcome, code })} />{" "}
-              {FAILED.has(outcome) && (
+              {FAILED_OUTCOMES.includes(outcome) && (
                 <a href={`${siteHref(site)}#bundle-${run.bundle}`} aria-label={`Logs of ${site}`}>
                   Logs
                 </a>

@@ -7,7 +7,8 @@ import { recentCrash } from "../../common/texts/crash-text.ts";
 import { hasWantedFailed, isPresentFailure, STATE } from "../../common/texts/labels.ts";
 import { bundleHref } from "../../common/texts/links.ts";
 import { isMoving } from "../../common/texts/site-health.ts";
-import { Elapsed, TimeAgo } from "../parts/clock.tsx";
+import { localWhy } from "../../common/texts/site-reason.ts";
+import { Elapsed, hubNow, TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { WithCode } from "../parts/summary.tsx";
@@ -92,7 +93,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         <>
           {details.why !== null && !isExplained && (
             <p class="site-why">
-              This site <WithCode text={`${details.why}.`} />
+              This site <WithCode text={`${localWhy(details.why, details.opensAt, hubNow())}.`} />
             </p>
           )}
           {images !== undefined && (images.state !== "downloading" || details.why === null) && (

@@ -3,15 +3,17 @@ import type { ReportItem } from "../../../shared/messages/report.ts";
 import type { Connection } from "../../common/contract/fleet.ts";
 import { type Finding, groupKey } from "../../common/findings/causes.ts";
 import { causeOfRun, crashingVersions } from "../../common/findings/fleet-findings.ts";
+import type { Release } from "../../common/texts/labels.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { isFinal, type Run } from "../../rollout/model/run.ts";
 import { type LaggingRollout, laggingRollouts } from "../behind.ts";
 import { crashViews } from "../crash-views.ts";
-import { knownVersions } from "../known-versions.ts";
+import { type KnownVersions, knownVersions } from "../known-versions.ts";
 import type { RunSnapshot, Snapshot } from "../snapshot.ts";
+import { digestsWith } from "../version-traits.ts";
 
 /** Holds what the detectors of all sites share, so that it is computed once for a snapshot. */
-export interface FleetContext {
+export interface FleetContext extends KnownVersions {
   /** This is the time on the hub's clock, in ms. */
   now: number;
   root: RootDocument | null;
@@ -23,8 +25,6 @@ export interface FleetContext {
   connected: Snapshot["connected"];
   /** While the hub suspects its own clock, it cannot judge the clocks of sites. */
   suspectsClock: boolean;
-  /** Maps short digests to version names. */
-  versions: ReadonlyMap<string, string>;
   /**
    * Gives the key of the finding that explains trouble at sites. It is looked up by the id of a run
    * that failures have stopped, by the `versionKey` of a version whose crashes have risen, or by
@@ -51,15 +51,16 @@ export const NOTHING: readonly Finding[] = [];
 
 export function fleetContext(snapshot: Snapshot): FleetContext {
   const { now, root, runs, connected } = snapshot;
+  const known = { versions: knownVersions(snapshot), removals: digestsWith("removes", snapshot) };
   return {
     now,
     root,
     runs: runs.filter(({ run }) => !isFinal(run)),
     rollbacks: runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined),
-    lagging: laggingRollouts(snapshot),
+    lagging: laggingRollouts(snapshot, known),
     connected,
     suspectsClock: snapshot.wrongClock !== undefined,
-    versions: knownVersions(snapshot),
+    ...known,
     explanations: explanationsOf(snapshot),
   };
 }
@@ -83,6 +84,6 @@ function explanationsOf(snapshot: Snapshot): Map<string, string> {
   return explanations;
 }
 
-export function nameOf(digest: string, { versions }: FleetContext): string {
-  return versions.get(digest) ?? digest.slice(0, 12);
+export function releaseOf(digest: string, { versions, removals }: KnownVersions): Release {
+  return { version: versions.get(digest) ?? digest.slice(0, 12), ...(removals.has(digest) && { removes: true }) };
 }

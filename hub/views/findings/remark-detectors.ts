@@ -8,7 +8,7 @@ import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { type LaggingRollout, lagOf } from "../behind.ts";
 import { settingsView } from "../network-settings.ts";
 import { clockError, fullDisks } from "../site-facts.ts";
-import { type Detector, type FleetContext, NOTHING, nameOf, type SiteFacts } from "./detector.ts";
+import { type Detector, type FleetContext, NOTHING, releaseOf, type SiteFacts } from "./detector.ts";
 import { offlineSince } from "./state-detectors.ts";
 
 export const REMARK_DETECTORS: readonly Detector[] = [
@@ -84,7 +84,7 @@ function ownerWaits({ member, context }: SiteFacts): readonly Finding[] {
     offers?.flatMap(({ bundle, digest, waitsFor }): Finding[] =>
       waitsFor === undefined || waitsFor === "hold"
         ? []
-        : [{ cause: "owner", bundle, facts: { version: nameOf(digest, context), waitsFor } }],
+        : [{ cause: "owner", bundle, facts: { ...releaseOf(digest, context), waitsFor } }],
     ) ?? NOTHING
   );
 }
@@ -119,11 +119,11 @@ function newerVersions({ member: { id, site }, context: { runs } }: SiteFacts): 
   const byBundle = new Map<string, Finding>();
   for (const { run } of runs) {
     if (run.sites.get(id)?.outcome !== "ahead") continue;
-    const { bundle, version, pair } = run.target;
+    const { bundle, version, removes, pair } = run.target;
     const item = itemOf(site, bundle);
     const known = item && runs.find((each) => each.run.target.digest.startsWith(item.digest));
     if (compareVersionOrder(known?.run.target.pair ?? item?.marks?.[0] ?? pair, pair) > 0)
-      byBundle.set(bundle, { cause: "ahead", bundle, facts: { version, run: run.id } });
+      byBundle.set(bundle, { cause: "ahead", bundle, facts: { version, ...(removes && { removes }), run: run.id } });
   }
   return byBundle.size === 0 ? NOTHING : [...byBundle.values()];
 }

@@ -16,7 +16,7 @@ import { withEarlierTrouble } from "../gate-advice.ts";
 import { furtherFailures, siteCrashesView } from "../site-crashes.ts";
 import { troubledNodes } from "../site-facts.ts";
 import { isForOtherSites, wantedRefusals } from "../wanted-refusals.ts";
-import { type Detector, NOTHING, nameOf, type SiteFacts } from "./detector.ts";
+import { type Detector, NOTHING, releaseOf, type SiteFacts } from "./detector.ts";
 
 /** The order is that of the field `causes` in the API. */
 export const STATE_DETECTORS: readonly Detector[] = [
@@ -68,8 +68,11 @@ function noRollback({ member, context }: SiteFacts): readonly Finding[] {
     if (rollbackTo !== null) continue;
     // A file that steps back also reverts the versions that it passes, and the site may run one.
     const running = itemOf(member.site, target.bundle)?.digest;
-    const { version } = alsoReverted.find((each) => shortenDigest(each.target.digest) === running)?.target ?? target;
-    return [{ cause: "no-rollback", bundle: target.bundle, words: why, facts: { version } }];
+    const { version, removes } =
+      alsoReverted.find((each) => shortenDigest(each.target.digest) === running)?.target ?? target;
+    return [
+      { cause: "no-rollback", bundle: target.bundle, words: why, facts: { version, ...(removes && { removes }) } },
+    ];
   }
   return NOTHING;
 }
@@ -105,7 +108,8 @@ function failure({ bundle, digest }: FailedVersion, { member, items, context }: 
     lastRefusal?.words ??
     (known && CODE_TEXT[known]);
   const runsNothing = items.length === 0 && Object.keys(member.assigned).length > 0;
-  const facts = { version: nameOf(digest, context), runs: item ? nameOf(item.digest, context) : null, code };
+  const running = item && releaseOf(item.digest, context);
+  const facts = { ...releaseOf(digest, context), runs: running && !running.removes ? running.version : null, code };
   const found = { bundle, words, facts };
   if (item?.state === "stuck") return { ...found, cause: "stuck", since: item.since };
   if (item?.state === "failed") return { ...found, cause: "failed", since: item.since };
@@ -236,12 +240,12 @@ function crashes({ member, items, context }: SiteFacts): readonly Finding[] {
 function otherRefusals({ member, context, found }: SiteFacts): readonly Finding[] {
   return (member.site.report?.body.refused ?? []).flatMap((refused): Finding[] => {
     const { bundle, digest, code } = refused;
-    const version = nameOf(digest, context);
+    const release = releaseOf(digest, context);
     const isFailure = found.some(
-      (each) => each.bundle === bundle && each.facts && "code" in each.facts && each.facts.version === version,
+      (each) => each.bundle === bundle && each.facts && "code" in each.facts && each.facts.version === release.version,
     );
     if (isFailure || isForOtherSites(member, refused)) return [];
     const words = siteExplanation(member, bundle, digest) ?? CODE_TEXT[code];
-    return [{ cause: "would-refuse", bundle, words, facts: { version, code } }];
+    return [{ cause: "would-refuse", bundle, words, facts: { ...release, code } }];
   });
 }

@@ -71,3 +71,8 @@ test("a refused file has an error status with file and line; a deleted file, or 
   expect(unsent({ kind: "planned" }, { file: { sha256: null } })).toEqual([]);
   expect(unsent({ kind: "planned" }, { file: { commit: "main#2" } })).toEqual([]);
 });
+
+test("the wording of a status that was sent does not decide whether another one follows", () => {
+  const phase = { kind: "aborted", who: "ada", reason: "no", at: 1 } as const;
+  expect(unsent(phase, { sent: unsent(phase).map((each) => ({ ...each, words: "other words" })) })).toEqual([]);
+});

@@ -1,16 +1,22 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
+import { eventRow } from "../../../cli/output/event-row.ts";
+import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { allFindings, cardsOf } from "../../../hub/common/findings/cards.ts";
+import { headline } from "../../../hub/common/findings/headline.ts";
+import { entryOf } from "../../../hub/fleet/pause-entry.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { bundleDetails, bundleList } from "../../../hub/views/bundle-details.ts";
+import { fleetContext } from "../../../hub/views/findings/detector.ts";
+import { eventView, fleetView } from "../../../hub/views/fleet-view.ts";
 import { siteList } from "../../../hub/views/site-list.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import { samplesOf } from "../metrics/samples.ts";
 import { NOW, siteOf, snapshotOf } from "./sample.ts";
 import { ShopLab } from "./shop-lab.ts";
-import { attentionOf } from "./shown.ts";
+import { attentionOf, detailsOf } from "./shown.ts";
 
 const DAY = 86_400_000;
 const TIMES = { offline: 1, stuck: 1, backup: 7 * DAY };
@@ -98,4 +104,58 @@ test.each([
   const snapshot = snapshotOf({ upkeep: { backupAt, certificateEndsAt: null } });
   expect(fleetView(snapshot).findings?.map(({ cause }) => cause)).toEqual(causes);
   expect(alertsOf(snapshot)).toEqual(alerts);
+});
+
+test("a second branch that loses history sends an alert while the first alert is open", () => {
+  const problems = (...branches: string[]) =>
+    problemsOf(
+      snapshotOf({ lostHistory: branches.map((branch) => ({ branch, lacks: "c1", at: NOW })) }),
+      new Map(),
+      TIMES,
+    );
+  const first = nextAlerts(NO_ALERTS, problems("main"), NOW);
+  expect(nextAlerts(first, problems("main", "bundles/pos"), NOW + 1000).alerts).toMatchObject([
+    { kind: "history-lost", subjects: ["main"], endedAt: null },
+    { kind: "history-lost", subjects: ["bundles/pos"], endedAt: null },
+  ]);
+});
+
+test("the card of a frozen fleet has the end of the freeze in the reader's zone, and the API keeps UTC", () => {
+  vi.stubEnv("TZ", "Asia/Tokyo");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const freeze = { who: "ada", reason: "sale", from: NOW - DAY, until: NOW + DAY };
+  const paused = { at: NOW - DAY, by: [entryOf(freeze), { who: "bob", reason: "tills" }] };
+  const fleet = fleetView(snapshotOf({ paused, freezes: [freeze] }));
+  expect(cardsOf(allFindings(fleet), fleet, NOW)[0]?.lines).toEqual([
+    "All rollouts were paused by ada: freeze until tomorrow 17:00: sale; by bob: tills",
+  ]);
+  expect(fleet.paused?.by[0]?.reason).toBe("freeze until 2026-11-03T08:00:00Z: sale");
+});
+
+test("the second fault in the headline continues the sentence, whatever its first word is", () => {
+  const dependencies = (["database", "key"] as const).map((name) => ({ name, state: "failed", message: "" }) as const);
+  const fleet = fleetView(snapshotOf({ dependencies }));
+  expect(headline(cardsOf(allFindings(fleet), fleet, NOW), []).text).toBe(
+    "The hub cannot write to its database, and sites refuse the hub's assign key.",
+  );
+});
+
+test("findings, events and the lists of versions do not show the number of a removal", async () => {
+  const lab = await ShopLab.running();
+  lab.publish(5, undefined, { remove: true, files: [] });
+  lab.site("s-2").sick.add("1.4.0");
+  await lab.release("1.4.0");
+  const snapshot = lab.hub.read();
+  const details = lab.fleet().sites.flatMap(detailsOf);
+  expect(details).toContainEqual(expect.stringMatching(/^has rolled back from the removal of pos to 1\.0\.0/));
+  expect(JSON.stringify([details, lab.attention()])).not.toContain("1.4.0");
+
+  const digest = lab.view("pos-2")?.digest.slice(0, 32) ?? "";
+  const event = { number: 1, at: "2026-11-02T08:00:00Z", kind: "committed", bundle: "pos", digest } as const;
+  const view = eventView({ row: 1, site: "s-1", at: NOW, event }, fleetContext(snapshot));
+  expect(eventRow(view).at(-1)).toBe("s-1: the removal of pos");
+
+  const bundle = bundleDetails("pos", snapshot, new Map());
+  for (const list of [bundleList(snapshot).bundles[0]?.running, bundle?.versions, bundle?.history.versions])
+    expect(list?.filter(({ removes }) => removes).map(({ version }) => version)).toEqual(["1.4.0"]);
 });

@@ -233,21 +233,20 @@ it("a rollout shows that its file was refused, and a deleted file without a run 
 
 it("an event has its time, the time of its storage, and the version of its digest", () => {
   const event = { number: 4, at: "2026-11-02T07:59:00Z", kind: "committed", digest: digestOf(2).slice(0, 32) } as const;
-  expect(eventView({ row: 9, site: "s-1", at: NOW, event }, versionNames({ runs: [seen(run2)], archive: [] }))).toEqual(
-    {
-      row: 9,
-      site: "s-1",
-      number: 4,
-      at: "2026-11-02T07:59:00Z",
-      storedAt: "2026-11-02T08:00:00Z",
-      kind: "committed",
-      bundle: null,
-      digest: digestOf(2).slice(0, 32),
-      version: "1.2.0",
-      code: null,
-      object: null,
-      words: null,
-      who: null,
-    },
-  );
+  const known = { versions: versionNames({ runs: [seen(run2)], archive: [] }), removals: new Set<string>() };
+  expect(eventView({ row: 9, site: "s-1", at: NOW, event }, known)).toEqual({
+    row: 9,
+    site: "s-1",
+    number: 4,
+    at: "2026-11-02T07:59:00Z",
+    storedAt: "2026-11-02T08:00:00Z",
+    kind: "committed",
+    bundle: null,
+    digest: digestOf(2).slice(0, 32),
+    version: "1.2.0",
+    code: null,
+    object: null,
+    words: null,
+    who: null,
+  });
 });

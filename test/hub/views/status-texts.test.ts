@@ -1,4 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { CliContext } from "../../../cli/context.ts";
+import { printSites } from "../../../cli/inspect/site-table.ts";
+import type { SiteRow } from "../../../hub/common/contract/site.ts";
 import { ZONE_LABEL } from "../../../hub/common/waves/time-zone.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
@@ -78,6 +81,12 @@ test("a run that waits for windows says when the first one opens, and each site 
   expect(lab.view("pos-2")?.words).toMatch(/sites wait for their window\./);
   expect(lab.view("pos-2")?.opensAt).toBe("2026-12-31T18:00:00Z");
   expect(lab.row("s-1")?.bundles[0]?.why).toContain("the window opens at 2027-01-01T02:00:00Z");
+  vi.stubEnv("TZ", "Asia/Tokyo");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const printTable = vi.fn();
+  const context = { now: Date.parse("2026-12-01T00:00:00Z"), printTable } as unknown as CliContext;
+  printSites(context, [lab.row("s-1") as SiteRow], undefined);
+  expect(printTable.mock.lastCall?.[0][1].at(-1)).toMatch(/; the window opens on 1 Jan at 11:00$/);
 });
 
 test("a rollout file that is renamed during a run needs no person", async () => {

@@ -1,0 +1,47 @@
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import type { RunView, SiteView, WaveView } from "../../common/contract/fleet.ts";
+import { STATE_LABELS } from "../../common/findings/site-state.ts";
+import type { Tone } from "../../common/texts/labels.ts";
+
+type Part = { tone: Tone; text: string; count: number };
+
+const UPDATING: readonly SiteOutcome[] = ["notified", "applying", "verifying"];
+
+/** These parts fill a wave's bar from left to right. The rest of the bar is the pending sites. */
+const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [
+  { tone: "good", text: "succeeded", outcomes: ["succeeded"] },
+  { tone: "moving", text: "updating", outcomes: UPDATING },
+  { tone: "bad", text: "failed", outcomes: ["failed", "timedOut"] },
+  { tone: "warn", text: "rolled back", outcomes: ["reverted"] },
+  { tone: "away", text: "not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
+];
+
+/** Returns the sites that are in the state `crashing` with the version of this run. */
+export function crashingSites({ bundle, digest }: RunView, sites: readonly SiteView[]): Set<string> {
+  const crashing = sites.filter(
+    ({ state, findings = [], bundles }) =>
+      state === "crashing" &&
+      findings.some((each) => each.cause === "crashing" && each.bundle === bundle) &&
+      bundles.some((each) => each.digest !== null && digest.startsWith(each.digest)),
+  );
+  return new Set(crashing.map(({ id }) => id));
+}
+
+export function waveParts({ sites, counts }: WaveView, crashing: ReadonlySet<string>): Part[] {
+  const noted = (wanted: string): number =>
+    sites.filter(({ note, outcome }) => note === wanted && UPDATING.includes(outcome)).length;
+  const crashes = sites.filter(({ site, outcome }) => outcome === "succeeded" && crashing.has(site)).length;
+  // These sites are taken out of the part of their outcome, and are drawn after it.
+  const exceptions: Partial<Record<Tone, Part[]>> = {
+    good: [{ ...STATE_LABELS.crashing, count: crashes }],
+    moving: [
+      { ...STATE_LABELS.unhealthy, count: noted("unhealthy") },
+      { ...STATE_LABELS.offline, count: noted("disconnected") },
+    ],
+  };
+  return PARTS.flatMap(({ tone, text, outcomes }) => {
+    const all = outcomes.reduce((sum, outcome) => sum + (counts[outcome] ?? 0), 0);
+    const others = exceptions[tone] ?? [];
+    return [{ tone, text, count: others.reduce((rest, { count }) => rest - count, all) }, ...others];
+  }).filter(({ count }) => count > 0);
+}
