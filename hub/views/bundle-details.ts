@@ -8,11 +8,11 @@ import { itemOf } from "../rollout/facts/evidence.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { DELIVERY_WINDOW_MS, deliveryOf } from "../rollout/status/delivery.ts";
 import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
-import { knownVersions, versionOf } from "./known-versions.ts";
+import { knownVersions, versionOf, versionsAndRemovals } from "./known-versions.ts";
 import { resultOf } from "./rollout-details.ts";
 import { crashRates } from "./site-crashes.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
-import { digestsWith, removedBundles } from "./version-traits.ts";
+import { removedBundles } from "./version-traits.ts";
 
 const FIRST_SITES = 10;
 
@@ -21,7 +21,7 @@ export function bundleList(snapshot: Snapshot): BundleList {
   const reported = members.flatMap(({ site }) => site.report?.body.items.map(({ bundle }) => bundle) ?? []);
   const names = new Set([...bundles.keys(), ...allRuns(snapshot).map(({ target }) => target.bundle), ...reported]);
   for (const bundle of removedBundles(snapshot)) names.delete(bundle);
-  const known = { versions: knownVersions(snapshot), removals: digestsWith("removes", snapshot) };
+  const known = versionsAndRemovals(snapshot);
   return {
     bundles: [...names].toSorted().map((bundle) => {
       const published = [...(bundles.get(bundle) ?? [])];

@@ -17,7 +17,7 @@ import { archivedRunView, runView } from "./run-view.ts";
 import { runningImages } from "./running-images.ts";
 import { type SiteContext, siteContext, siteView } from "./site-view.ts";
 import type { HubPort } from "./snapshot.ts";
-import { allRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
+import { allRuns, lastRuns, type RunSnapshot, type Snapshot } from "./snapshot.ts";
 import { endedStandingView, standingView, whyNoRunOfFile } from "./standing-view.ts";
 import { removedBundles } from "./version-traits.ts";
 
@@ -162,16 +162,16 @@ export function eventView({ row, site, at, event }: StoredEvent, { versions, rem
 
 /** Returns the runs that may still assign a version, and the last run of each rollout. */
 function currentRuns(runs: readonly RunSnapshot[]): RunSnapshot[] {
-  const last = new Map(runs.map((snapshot) => [snapshot.run.rollout, snapshot]));
-  return runs.filter((snapshot) => !isFinal(snapshot.run) || last.get(snapshot.run.rollout) === snapshot);
+  const last = lastRuns({ runs });
+  return runs.filter(({ run }) => !isFinal(run) || last.get(run.rollout) === run);
 }
 
 export function rolloutViews(snapshot: Snapshot): RolloutView[] {
   const gone = removedBundles(snapshot);
-  const lastRuns = new Map(snapshot.runs.map(({ run }) => [run.rollout, run]));
+  const newest = lastRuns(snapshot);
   return snapshot.rollouts
     .map(({ name, commit, sha256, version, refused }) => {
-      const last = lastRuns.get(name);
+      const last = newest.get(name);
       const isOver = sha256 === null && (last === undefined || hasEnded(last));
       const isRemoved = isOver || (refused === null && gone.has(last?.target.bundle ?? ""));
       const standing = snapshot.standings?.find(({ rollout }) => rollout === name);

@@ -1,11 +1,16 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { Snapshot } from "./snapshot.ts";
+import { digestsWith } from "./version-traits.ts";
 
 export interface KnownVersions {
   /** Maps short digests to version names. */
   versions: ReadonlyMap<string, string>;
   /** Holds the short digests of the versions that remove their bundle. */
   removals: ReadonlySet<string>;
+}
+
+export function versionsAndRemovals(snapshot: Snapshot): KnownVersions {
+  return { versions: knownVersions(snapshot), removals: digestsWith("removes", snapshot) };
 }
 
 /** Names a version as the API does. `version` is null if the hub does not know the short digest. */

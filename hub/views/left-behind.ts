@@ -5,7 +5,7 @@ import { isInScope } from "../../shared/verify/bundle.ts";
 import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { hasEnded } from "../rollout/model/run.ts";
-import type { Snapshot } from "./snapshot.ts";
+import { lastRuns, type Snapshot } from "./snapshot.ts";
 
 /**
  * Explains why a site runs a bundle that is not meant for it, usually because its labels changed.
@@ -14,8 +14,7 @@ export function leftBehindReasons(
   snapshot: Pick<Snapshot, "bundles" | "runs">,
 ): (member: FleetMember, bundle: BundleView) => string | null {
   const isMeantFor = scopeCheck(snapshot);
-  const lastRuns = new Map(snapshot.runs.map(({ run }) => [run.rollout, run]));
-  const byBundle = Map.groupBy(lastRuns.values(), ({ target }) => target.bundle);
+  const byBundle = Map.groupBy(lastRuns(snapshot).values(), ({ target }) => target.bundle);
   return (member, { bundle, digest, wanted }) => {
     if (digest === null || member.retired === true) return null;
     const runs = byBundle.get(bundle) ?? [];

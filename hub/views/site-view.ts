@@ -176,5 +176,5 @@ function blockedView({ site, assigned }: FleetMember, bundle: string): BundleVie
 
 function aheadOf(bundle: string, findings: readonly Finding[]): BundleView["ahead"] {
   const found = findings.find((finding) => finding.cause === "ahead" && finding.bundle === bundle);
-  return found?.cause === "ahead" ? found.facts : null;
+  return found?.cause === "ahead" ? { version: found.facts.version, run: found.facts.run } : null;
 }

@@ -85,6 +85,10 @@ export function allRuns({ runs, archive }: Pick<Snapshot, "runs" | "archive">): 
   return oldestFirst([...archive, ...runs.map(({ run }) => run)]);
 }
 
+export function lastRuns({ runs }: Pick<Snapshot, "runs">): Map<string, Run> {
+  return new Map(runs.map(({ run }) => [run.rollout, run]));
+}
+
 export interface RunSnapshot extends AvailableVerbs {
   run: Run;
   /** Says what the run is waiting for, as of its last evaluation. */

@@ -7,7 +7,7 @@ import type { BundleView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import { hasEnded, hasPause, type Run } from "../rollout/model/run.ts";
-import type { Snapshot } from "./snapshot.ts";
+import { lastRuns, type Snapshot } from "./snapshot.ts";
 
 /** Returns the short digests of the published versions that have this trait. */
 export function digestsWith(trait: "removes" | "readsLabels", { bundles }: Pick<Snapshot, "bundles">): Set<string> {
@@ -33,15 +33,17 @@ export function hasRemoved(member: FleetMember, bundle: string, removals: Readon
 /** Returns the bundles that their last runs have removed, and that no active site still has. */
 export function removedBundles(snapshot: Pick<Snapshot, "bundles" | "runs" | "members">): Set<string> {
   const removals = digestsWith("removes", snapshot);
-  const lastRuns = new Map(snapshot.runs.map(({ run }) => [run.rollout, run]));
-  const removed = [...Map.groupBy(lastRuns.values(), ({ target }) => target.bundle)].filter(([bundle, runs]) => {
-    const isGoneAt = (member: FleetMember) =>
-      member.retired === true || itemOf(member.site, bundle) === undefined || hasRemoved(member, bundle, removals);
-    const isRemoval = ({ target }: Run) => removals.has(shortenDigest(target.digest));
-    const haveEnded =
-      runs.some(isRemoval) && runs.every((run) => hasEnded(run) || (run.phase.kind === "completed" && isRemoval(run)));
-    return haveEnded && snapshot.members.every(isGoneAt);
-  });
+  const removed = [...Map.groupBy(lastRuns(snapshot).values(), ({ target }) => target.bundle)].filter(
+    ([bundle, runs]) => {
+      const isGoneAt = (member: FleetMember) =>
+        member.retired === true || itemOf(member.site, bundle) === undefined || hasRemoved(member, bundle, removals);
+      const isRemoval = ({ target }: Run) => removals.has(shortenDigest(target.digest));
+      const haveEnded =
+        runs.some(isRemoval) &&
+        runs.every((run) => hasEnded(run) || (run.phase.kind === "completed" && isRemoval(run)));
+      return haveEnded && snapshot.members.every(isGoneAt);
+    },
+  );
   return new Set(removed.map(([bundle]) => bundle));
 }
 

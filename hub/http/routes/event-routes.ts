@@ -5,9 +5,8 @@ import { siteId, timestamp } from "../../../shared/documents/schema-types.ts";
 import { eventList } from "../../common/contract/fleet.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import { eventView } from "../../views/fleet-view.ts";
-import { knownVersions } from "../../views/known-versions.ts";
+import { versionsAndRemovals } from "../../views/known-versions.ts";
 import type { HubPort } from "../../views/snapshot.ts";
-import { digestsWith } from "../../views/version-traits.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 
 const EVENTS_PER_READ = 1000;
@@ -37,8 +36,7 @@ export const EVENT_ROUTES: readonly ReadRoute[] = [LIST];
 export function addEventRoutes(app: Hono): void {
   addReadRoute(app, LIST, async ({ seen: { hub }, query }) => {
     const { events, next } = await findEvents(hub, query);
-    const snapshot = hub.read();
-    const known = { versions: knownVersions(snapshot), removals: digestsWith("removes", snapshot) };
+    const known = versionsAndRemovals(hub.read());
     return { events: events.map((row) => eventView(row, known)), next };
   });
 }

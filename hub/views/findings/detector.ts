@@ -8,9 +8,8 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { isFinal, type Run } from "../../rollout/model/run.ts";
 import { type LaggingRollout, laggingRollouts } from "../behind.ts";
 import { crashViews } from "../crash-views.ts";
-import { type KnownVersions, knownVersions } from "../known-versions.ts";
+import { type KnownVersions, versionsAndRemovals } from "../known-versions.ts";
 import type { RunSnapshot, Snapshot } from "../snapshot.ts";
-import { digestsWith } from "../version-traits.ts";
 
 /** Holds what the detectors of all sites share, so that it is computed once for a snapshot. */
 export interface FleetContext extends KnownVersions {
@@ -51,7 +50,7 @@ export const NOTHING: readonly Finding[] = [];
 
 export function fleetContext(snapshot: Snapshot): FleetContext {
   const { now, root, runs, connected } = snapshot;
-  const known = { versions: knownVersions(snapshot), removals: digestsWith("removes", snapshot) };
+  const known = versionsAndRemovals(snapshot);
   return {
     now,
     root,
