@@ -169,18 +169,19 @@ export class CrashCounter {
       // A bundle keeps only one log, whatever the kind of the crash.
       if (log !== null) this.histories.own.set(bundle, withLog(this.historyOf("own", bundle), log));
       crashes.set(crash.reason, (crashes.get(crash.reason) ?? 0) + times);
-      if (isFirstOfHour) this.recordEvent(bundle, crash);
+      if (isFirstOfHour) this.recordEvent(bundle, series, crash);
     }
     this.waiting = [];
   }
 
-  private recordEvent(bundle: string, crash: Crash): void {
+  private recordEvent(bundle: string, series: Series, crash: Crash): void {
     const { store, clock, log } = this.deps;
     const details = { bundle, object: crash.workload.slice(0, 400), words: describeCrash(crash) };
     log.warn(details, "crashed");
     try {
       const at = formatTimestamp(clock.now());
-      store.addEvents([{ at, kind: "crashed", digest: shortenDigest(crash.digest), ...details }]);
+      const audience = series === "further" && { firstHub: "0.8.0" };
+      store.addEvents([{ at, kind: "crashed", digest: shortenDigest(crash.digest), ...details, ...audience }]);
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot store the event about a crash");
     }

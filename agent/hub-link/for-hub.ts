@@ -8,6 +8,7 @@ import { describeSuspensions } from "../../shared/messages/suspension.ts";
 import { isAtLeast } from "../../shared/semver.ts";
 import { shortenMessage } from "../../shared/shorten-message.ts";
 import { VERSION } from "../../shared/version.ts";
+import type { EventAudience } from "../store/store.ts";
 import { type UnnumberedReport, withoutHealth } from "./report.ts";
 
 /**
@@ -171,6 +172,11 @@ const FIRST_CODES: ReadonlySet<string> = new Set(
   floor equivocation claimed requires future digest privilege image record assignment sender variable policy patch
   unreachable not-found kube unhealthy storage config usage busy fenced internal`.split(/\s+/),
 );
+
+/** Whether the hub gets the event at all. */
+export function isEventForHub({ firstHub }: EventAudience, hub: HubVersion): boolean {
+  return firstHub === undefined || isAtLeast(hub ?? "", firstHub);
+}
 
 /**
  * One refused event would block the outbox for ever. So a kind or code that the hub may not know is

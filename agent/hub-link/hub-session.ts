@@ -5,7 +5,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError, isRefusal } from "../../shared/errors.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import { VISIT_MAX_EVENT_BATCHES, type Visit } from "../../shared/messages/drive.ts";
-import type { NewEvent } from "../../shared/messages/event.ts";
+import type { NewEvent, SiteEvent } from "../../shared/messages/event.ts";
 import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Ack, Ask, TopicKind } from "../../shared/messages/protocol.ts";
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
@@ -19,7 +19,7 @@ import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore } from "../store/store.ts";
 import { Answers, type Operations } from "./answers.ts";
-import { eventForHub, type HubVersion, reportForHub } from "./for-hub.ts";
+import { eventForHub, type HubVersion, isEventForHub, reportForHub } from "./for-hub.ts";
 import { buildHello } from "./hello.ts";
 import type { Link } from "./link.ts";
 import { openAck, openAsk, openIdentify, openTrust, type Sender, signFrame } from "./messages.ts";
@@ -27,6 +27,8 @@ import { isReportDue, type UnnumberedReport } from "./report.ts";
 
 const EVENTS_PER_MESSAGE = 100;
 const FIRST_HUB_WITH_DRIVES = "0.8.0";
+/** A hub that has not announced its version this long after the hello is taken for an old one. */
+const ANNOUNCE_WITHIN_MS = 60_000;
 const RETRY_MS = 5_000;
 /**
  * Reports and events never reach this number. An ack with a higher number is refused, because it
@@ -92,6 +94,7 @@ export class HubSession {
   private resends = 0;
   private isHelloSent = false;
   private hubVersion: HubVersion = null;
+  private helloAt = 0;
   private isAcknowledged = false;
   private sending: Promise<void> | null = null;
   private hasNewerReport = false;
@@ -138,6 +141,7 @@ export class HubSession {
     const { store, sender, boot, agent, trust } = this.deps;
     this.isHelloSent = false;
     this.hubVersion = null;
+    this.helloAt = this.deps.clock.monotonic();
     this.lastReport = null;
     this.lastEvents = null;
     this.resends = 0;
@@ -273,12 +277,27 @@ export class HubSession {
     const awaitsAck = this.lastEvents !== null && this.lastEvents.number > eventAcked && !resendsEvents;
     // After the loss of a disk, only the first ack shows which event numbers are still unused.
     if (awaitsAck || !this.isAcknowledged || !this.link.connected) return;
-    const events = store.unconfirmedEvents() === 0 ? [] : store.nextEventBatch(EVENTS_PER_MESSAGE);
+    const events = this.nextEvents();
     const newest = events.at(-1);
     if (newest === undefined) return;
     this.lastEvents = { number: newest.number, at: clock.monotonic() };
     const body = { boot, events: events.map((event) => eventForHub(event, this.hubVersion)) };
     await this.send("up/event", signFrame(sender, { kind: "up/event", body }));
+  }
+
+  /** Returns the oldest events for this hub. Events that only newer hubs get are dropped. */
+  private nextEvents(): SiteEvent[] {
+    const { store, clock } = this.deps;
+    const mayAnnounce = this.hubVersion === null && clock.monotonic() - this.helloAt < ANNOUNCE_WITHIN_MS;
+    while (store.unconfirmedEvents() > 0) {
+      const batch = store.nextEventBatch(EVENTS_PER_MESSAGE);
+      const events = batch.filter((event) => isEventForHub(event, this.hubVersion));
+      // The ack of a later event would also delete one that the hub may still turn out to know.
+      if (mayAnnounce && events.length < batch.length) break;
+      if (events.length > 0) return events;
+      store.dropEvents(Math.max(...batch.map(({ number }) => number)));
+    }
+    return [];
   }
 
   /** Returns the time in ms until the next report or resend is due, or null if none is. */

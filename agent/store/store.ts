@@ -115,13 +115,21 @@ export interface AgentStore {
    * Truncates texts that are too long for the hub. If the outbox is full, the oldest events are
    * dropped, starting with the less important kinds.
    */
-  addEvents(events: readonly NewEvent[]): void;
+  addEvents(events: readonly (NewEvent & EventAudience)[]): void;
   /** Returns at most `max` of the oldest unconfirmed events, and assigns their numbers. */
-  nextEventBatch(max: number): SiteEvent[];
+  nextEventBatch(max: number): (SiteEvent & EventAudience)[];
+  /** Deletes the events up to this number, although no hub has confirmed them. */
+  dropEvents(upTo: number): void;
   /** Returns the number of unconfirmed events. */
   unconfirmedEvents(): number;
 
   close(): void;
+}
+
+/** The outbox stores this with an event, and never sends it. */
+export interface EventAudience {
+  /** Hubs before this version do not get the event at all. */
+  firstHub?: string;
 }
 
 /**

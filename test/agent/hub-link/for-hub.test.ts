@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { eventForHub } from "../../../agent/hub-link/for-hub.ts";
 import { validate } from "../../../shared/documents/validate.ts";
-import { eventBatch, type NewEvent } from "../../../shared/messages/event.ts";
+import { eventBatch, type NewEvent, type SiteEvent } from "../../../shared/messages/event.ts";
 import { report } from "../../../shared/messages/report.ts";
 import { reportOf } from "../../hub/rollout/samples.ts";
 import { reportWith, talkingSite } from "./session-site.ts";
@@ -134,4 +134,38 @@ it.each([
   const body = validate(report, site.said("up/report")[0]?.body, "report");
   expect(body).toMatchObject({ network: { failedProxy: "proxy:3128" }, images: [{ message: "till:2" }] });
   expect([body.network?.proxyProblem, body.images?.[0]?.needsSetUp]).toEqual([proxyProblem, needsSetUp]);
+});
+
+const JOB_FAILED = { at: REPORT.at, kind: "crashed", words: "a Job failed", firstHub: "0.8.0" } as const;
+const STARTED = { at: REPORT.at, kind: "started", words: "started" } as const;
+
+/** Plays a hub that confirms all events, and returns their texts. */
+async function eventsHeard(site: ReturnType<typeof talkingSite>): Promise<(string | undefined)[]> {
+  const heard: SiteEvent[] = [];
+  for (let round = 0; round < 3; round += 1) {
+    site.ack(site.cache.counters().report, heard.at(-1)?.number ?? 0);
+    await site.talk.sendReport(reportWith(), HOUR);
+    heard.push(...site.said("up/event").flatMap(({ body }) => validate(eventBatch, body, "events").events));
+  }
+  return heard.map(({ words }) => words);
+}
+
+it.each([
+  ["0.8.0", ["a Job failed", "started", "a Job failed"]],
+  ["0.7.0", ["started"]],
+])("only a hub that knows failed Jobs gets their events, even if it announces late: %s", async (hub, expected) => {
+  const site = await connectedTo(null);
+  site.cache.addEvents([JOB_FAILED, STARTED, JOB_FAILED]);
+  expect(await eventsHeard(site)).toEqual([]);
+  site.hear("down/ask", { id: "announce", deadline: "2026-11-02T08:01:00Z", what: "announce", hub });
+  expect(await eventsHeard(site)).toEqual(expected);
+  expect(site.cache.unconfirmedEvents()).toBe(0);
+});
+
+it("events of failed Jobs do not block the outbox at a hub that never announces its version", async () => {
+  const site = await connectedTo(null);
+  site.cache.addEvents([...Array.from({ length: 250 }, () => JOB_FAILED), STARTED]);
+  site.clock.advance(60_000);
+  expect(await eventsHeard(site)).toEqual(["started"]);
+  expect(site.cache.unconfirmedEvents()).toBe(0);
 });
