@@ -10,5 +10,6 @@ test("no wave can pass on the first report of a connection while a version's Pod
   expect(sent(null, true)?.state).toBe("verifying");
   expect(sent(null)?.state).toBe("committed");
   expect(sent("0.8.0", true)).toMatchObject({ state: "committed", scaled: [{ untested: true }] });
+  expect(sent("0.7.0", true)?.state).toBe("committed");
   expect(sent("0.7.0", true)).not.toHaveProperty("scaled");
 });
