@@ -50,7 +50,8 @@ function compare(
   if (isInherited && all.length > 0 && shareOfOthers(sites, all, now) >= 1 / 2) return "outside";
   // A site that got its version after the rise began may just have missed an outage.
   const others = all.filter(({ age }) => age * 1000 >= now - since);
-  if (others.length < Math.min(MIN_SITES, sites.length)) return null;
+  const enough = Math.min(MIN_SITES, sites.length);
+  if (others.length < enough) return null;
   // It takes more to change a verdict than to reach it, so that the verdict does not flap.
   const limit = blame ? 3 / 4 : isCleared ? 1 / 4 : 1 / 2;
   if (shareOfOthers(sites, others, now) >= limit) return "outside";
@@ -58,7 +59,7 @@ function compare(
   // Sites on a later version have run it too briefly for that.
   const witnesses = others.filter((site) => !hasLeft(site, version)).length;
   const crashing = sites.filter(({ recent }) => recent.crashes > 0).length;
-  return (witnesses * crashing) / sites.length >= Math.min(MIN_SITES, sites.length) ? "version" : null;
+  return (witnesses * crashing) / sites.length >= enough ? "version" : null;
 }
 
 /**

@@ -22,25 +22,21 @@ export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): 
   const { bundle, hub, now } = facts;
   const versions = sitesByVersion(hub.members.values(), bundle, now);
   const entries = stored.map((entry) => withoutFutureTimes(entry, now));
+  const all = { versions, entries, facts };
   const unknown = [...versions].filter(([version]) => !entries.some((entry) => entry.version === version));
   return [
     ...entries.flatMap((entry) => {
       const sites = versions.get(entry.version);
-      return sites?.counting.length
-        ? judge(entry, { versions, entries, facts })
-        : withoutSites(entry, sites !== undefined, now);
+      return sites?.counting.length ? judge(entry, all) : withoutSites(entry, sites !== undefined, now);
     }),
     ...unknown.flatMap(([version, { counting }]) => {
+      const content = contentOf(counting[0]?.item.digest ?? "", hub);
       // A removal ends the crashes, but is not a fix that has to prove itself.
-      if (contentOf(counting[0]?.item.digest ?? "", hub)?.removes) return [];
+      if (content?.removes) return [];
       const passedFrom = passedTo(counting, entries, now);
       if (passedFrom === undefined && counting.every(({ recent }) => recent.crashes === 0)) return [];
-      const name = contentOf(counting[0]?.item.digest ?? "", hub)?.version ?? version.slice(0, 12);
-      const blank = { version, name, since: now, rollouts: [] };
-      const entry = judge(
-        passedFrom === undefined ? { ...blank, state: "ended" } : { ...blank, state: "watched", passedFrom },
-        { versions, entries, facts },
-      );
+      const blank = { version, name: content?.version ?? version.slice(0, 12), since: now, rollouts: [] };
+      const entry = judge(passedFrom ? { ...blank, state: "watched", passedFrom } : { ...blank, state: "ended" }, all);
       return isListed(entry) ? entry : [];
     }),
   ];
@@ -112,13 +108,9 @@ function passedTo(sites: readonly CountingSite[], entries: readonly CrashEntry[]
   // A version that was only watched has not crashed, so it hands the entry on as it got it.
   if (passedFrom !== undefined && crashedAt === undefined && blame === undefined)
     return { crashedAt: source.since, ...passedFrom };
+  const versions = [...(passedFrom?.versions ?? []), version];
   const wasBlamed = blame !== undefined || passedFrom?.wasBlamed === true;
-  return {
-    versions: [...(passedFrom?.versions ?? []), version],
-    name,
-    wasBlamed,
-    crashedAt: crashedAt ?? source.since,
-  };
+  return { versions, name, wasBlamed, crashedAt: crashedAt ?? source.since };
 }
 
 function rolloutsOf(version: string, sites: readonly CountingSite[], { current }: BundleFacts): string[] {
@@ -130,10 +122,6 @@ function rolloutsOf(version: string, sites: readonly CountingSite[], { current }
 
 /** After the hub's clock has gone back, an acceptance must not cover future crashes. */
 function withoutFutureTimes(entry: CrashEntry, now: number): CrashEntry {
-  const { since, accepted } = entry;
-  return {
-    ...entry,
-    since: Math.min(since, now),
-    ...(accepted && accepted.at > now && { accepted: { ...accepted, at: now } }),
-  };
+  const accepted = entry.accepted && { accepted: { ...entry.accepted, at: Math.min(entry.accepted.at, now) } };
+  return { ...entry, ...accepted, since: Math.min(entry.since, now) };
 }
