@@ -33,7 +33,8 @@ interface Use {
 
 /**
  * Throws if an image cannot travel through the bundle's mirror, and warns if an image lacks the
- * architecture of a selected site. Both must be known before anything is pushed.
+ * architecture of a selected site. Both must be known before anything is pushed. The images of a
+ * published version have travelled already, but the version may now go to other sites.
  */
 export async function checkImages(signing: SigningContext, plan: ReleasePlan, { to }: MirrorOptions): Promise<void> {
   const { context } = signing;
@@ -45,7 +46,7 @@ export async function checkImages(signing: SigningContext, plan: ReleasePlan, { 
   const registries = new RegistryClient(context.env);
   const platforms = new ImagePlatforms(registries);
   try {
-    if (imageMirror !== undefined && (imageMirror.hub !== false || to !== undefined)) {
+    if (!plan.isPublished && imageMirror !== undefined && (imageMirror.hub !== false || to !== undefined)) {
       const errors = await Promise.all(images.map((image) => mirrorErrors(image, imageMirror.platforms, platforms)));
       if (errors.flat().length > 0) throw combineErrors(errors.flat());
     }
@@ -78,7 +79,8 @@ async function architectureWarnings({ image, architecture, sites }: Use, platfor
 }
 
 async function usesOf({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<Use[]> {
-  const { name, built, rollouts } = plan;
+  const { name, built, wentBack } = plan;
+  const rollouts = plan.rollouts.filter((rollout) => !wentBack.includes(rollout));
   const records = (await readSiteRecords(checkout.repository.folder)).filter(
     (record) =>
       record.retired !== true &&

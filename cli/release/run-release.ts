@@ -100,7 +100,7 @@ export async function release(
     context.printNotes("warning", [note]);
   }
   await warnOfLostEffects(signing, plan);
-  if (!plan.isPublished) await checkImages(signing, plan, mirror);
+  await checkImages(signing, plan, mirror);
   const review = await reviewMoves(signing, plan, compareValues);
   await printPlan(signing, plan, review);
   if (!plan.isPublished) await compareWithWaiting(signing, plan, bundleRule(root, name));

@@ -35,7 +35,7 @@ test("a dry run names the selected sites whose architecture an image lacks", asy
   const tags = { "till:amd": AMD.digest, "till:both": BOTH.digest };
   const host = await registryWith([...AMD.blobs.values(), ...BOTH.blobs.values()], tags);
   const fleet = await releaseFleet();
-  await addSites(fleet, { pc: "role: store", pi: "role: store", depot: "role: depot" });
+  await addSites(fleet, { pc: "role: store", pi: "role: store", depot: "role: depot, ring: lab" });
   await fleet.write("rollouts/pos.yaml", "kind: Rollout/v1\nbundle: pos\nversion: 1.4.2\nsites: { role: store }\n");
   const hub = rollingHub();
   const members = Object.entries({ pc: "amd64", pi: "arm64", depot: "arm64" }).map(([id, architecture]) =>
@@ -43,10 +43,12 @@ test("a dry run names the selected sites whose architecture an image lacks", asy
   );
   hub.show({ members, runs: [] });
   const env = { SKERRY_HUB: await serveHub(hub, fleet.base) };
+  let printed: string[] = [];
   const warnings = async (till: string): Promise<string[]> => {
     await fleet.write("bundles/pos/manifests/till.yaml", till);
     const err: string[] = [];
-    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    printed = [];
+    const output = { print: (line: string) => printed.push(line), printError: (line: string) => err.push(line) };
     const environment = { folder: fleet.folder, now: Date.parse("2026-11-21T08:00:00Z"), env, ...output };
     expect(await runSkerry(["release", "pos", "--dry-run"], environment), err.join("\n")).toBe(0);
     return err.filter((line) => line.includes("not built for"));
@@ -59,6 +61,16 @@ test("a dry run names the selected sites whose architecture an image lacks", asy
     await waitFor(async () => expect(await warnings(tillWith(`${host}/${image}`))).toEqual(lacking));
   expect(await warnings(tillWith(`${host}/till:both`))).toEqual([]);
   expect(await warnings(tillWith(`${host}/till:amd`, "nodeSelector: { kubernetes.io/arch: amd64 }"))).toEqual([]);
+
+  // The version is published for the stores, and then gets a rollout for the depot.
+  await fleet.write("bundles/pos/manifests/till.yaml", tillWith(`${host}/till:amd`));
+  await fleet.ok("release", "pos", ...ADA);
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}rollouts: [depot]\n`);
+  await fleet.write("rollouts/depot.yaml", "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: { role: depot }\n");
+  await waitFor(async () =>
+    expect(await warnings(tillWith(`${host}/till:amd`))).toEqual([expect.stringMatching(/fail there: depot$/)]),
+  );
+  expect(printed.join("\n")).toContain("use the published pos@1.4.2");
 });
 
 test("an artifact that cannot travel through the mirror is refused before anything is pushed", async () => {
