@@ -183,9 +183,7 @@ export class EngineState {
     if (run === undefined) return null;
     const members = [...this.members.values()].filter((member) => sites?.has(member.id) ?? true);
     const versions = [...this.bundles].flatMap(([bundle, all]) =>
-      [...all.values()].flatMap((each) =>
-        each.kind === "accepted" ? { bundle, digest: each.digest, objects: each.objects ?? [] } : [],
-      ),
+      [...all.values()].flatMap((each) => (each.kind === "accepted" ? { objects: [], ...each, bundle } : [])),
     );
     return rollbackPreview(run, factsOfBundle(run.target.bundle, this.hubFacts(), now), members, versions);
   }

@@ -122,6 +122,7 @@ async function readVersion(
       requires: manifest.requires,
       images: manifest.images.map((image) => `${image.ref}@${image.digest}`),
       objects: manifest.files.flatMap((file) => /^(?:.*\/)?\d+-(.+)\.json$/.exec(file.path)?.[1] ?? []),
+      pruneAllow: manifest.prune.allow,
       removes: manifest.remove === true,
       noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:

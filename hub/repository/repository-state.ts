@@ -99,6 +99,7 @@ export type BundleVersion =
        * The objects, each as `kind-name`. The manifest has no more of them than their file names.
        */
       objects?: readonly string[];
+      pruneAllow?: BundleManifest["prune"]["allow"];
       /** The version deletes the bundle. */
       removes?: boolean;
       /** The version has a phase with `noReturn`. */

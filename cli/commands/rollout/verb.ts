@@ -1,9 +1,11 @@
 import { Command } from "commander";
+import type { RunView } from "../../../hub/common/contract/fleet.ts";
 import { REPEATED_REQUEST, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
+import { confirm } from "../../output/confirm.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { runLine } from "./output.ts";
 import { explainOldHub, mayLiftStop } from "./start.ts";
@@ -57,8 +59,10 @@ export function rolloutVerbCommands(context: CliContext): Command {
         context.printError("nothing was changed: the version stays stopped");
         return context.setExitCode(1);
       }
-      if (verb === "revert" && run.verbs.includes(verb))
-        context.printNotes("warning", revertWarnings(await client.revertPreview(run)));
+      if (verb === "revert" && run.verbs.includes(verb) && !(await mayRevert(context, client, run))) {
+        context.printError("nothing was changed");
+        return context.setExitCode(1);
+      }
       const body = { reason, recordsOnly, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
       const changed = await client.runVerb(run, verb, body).catch(explainOldHub);
       if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
@@ -67,4 +71,12 @@ export function rolloutVerbCommands(context: CliContext): Command {
     });
   }
   return group;
+}
+
+/** A deletion cannot be undone, so a person in a terminal is asked. Scripts are only warned. */
+async function mayRevert(context: CliContext, client: HubClient, run: RunView): Promise<boolean> {
+  const preview = await client.revertPreview(run);
+  context.printNotes("warning", revertWarnings(preview));
+  if (preview.deletes === undefined || context.isInteractive !== true) return true;
+  return await confirm(context, "Revert, and delete these objects?");
 }

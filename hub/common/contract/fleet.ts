@@ -452,7 +452,9 @@ export const revertView = z.object({
    * Lists the objects, such as `deployment/spooler`, that have moved here from another bundle and
    * that sites would delete. It is left out if there are none, and by hubs before 0.8.0.
    */
-  deletes: z.optional(z.readonly(z.array(z.object({ object: z.string(), movedFrom: dnsLabel, sites: count })))),
+  deletes: z.optional(
+    z.readonly(z.array(z.object({ object: z.string(), movedFrom: z.optional(dnsLabel), sites: count }))),
+  ),
   /** Lists the sites that have the version and cannot roll back. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
   /** Lists the Jobs that ran at these sites, because a rollback does not undo them. */

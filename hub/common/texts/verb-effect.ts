@@ -55,7 +55,8 @@ export function revertWarnings({
   deletes = [],
 }: Pick<RevertView, "migrated" | "olderValues" | "deletes">): string[] {
   const deleted = deletes.map(
-    ({ object, movedFrom, sites }) => `${object} (from ${movedFrom}, at ${formatCount(sites, "site")})`,
+    ({ object, movedFrom = "another bundle", sites }) =>
+      `${object} (from ${movedFrom}, at ${formatCount(sites, "site")})`,
   );
   return [
     deleted.length > 0 &&

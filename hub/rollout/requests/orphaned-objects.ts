@@ -1,4 +1,5 @@
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { PruneAllow } from "../../../shared/render/data-protection.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 
 /** The objects of a published version, each as `kind-name`, as the names of its files say. */
@@ -6,17 +7,27 @@ export interface VersionObjects {
   bundle: string;
   digest: string;
   objects: readonly string[];
+  pruneAllow?: PruneAllow | undefined;
 }
 
 /** An object that a revert deletes, and the bundle that had it before it moved. */
 export interface OrphanedObject {
   object: string;
-  movedFrom: string;
+  /** This is left out for a person who may not see that bundle. */
+  movedFrom?: string;
   sites: number;
 }
 
-/** Sites do not delete these kinds, unless the bundle allows that by name. */
-const KEPT = /^(?:persistentvolume|persistentvolumeclaim|namespace|customresourcedefinition|job)-/;
+const PROTECTED = /^(persistentvolume|persistentvolumeclaim|namespace|customresourcedefinition)-(.+)/;
+
+/** Jobs never move. Sites keep objects with data, unless the version allows their deletion. */
+function isDeleted(title: string, { pruneAllow = [] }: VersionObjects): boolean {
+  const [, kind, name] = PROTECTED.exec(title) ?? [];
+  if (kind === undefined) return !title.startsWith("job-");
+  return pruneAllow.some(
+    (allowed) => (allowed.kind?.toLowerCase() ?? kind) === kind && (allowed.name ?? name) === name,
+  );
+}
 
 /**
  * Returns the moved objects that no bundle has after these rollbacks. The earlier version lacks
@@ -27,7 +38,7 @@ export function orphanedObjects(
   rollbacks: readonly { member: FleetMember; to: string }[],
   versions: readonly VersionObjects[],
 ): OrphanedObject[] {
-  const byDigest = new Map(versions.map(({ digest, objects }) => [shortenDigest(digest), objects]));
+  const byDigest = new Map(versions.map((version) => [shortenDigest(version.digest), version]));
   const others = versions.filter((each) => each.bundle !== bundle);
   const digestsAt = ({ member, to }: (typeof rollbacks)[number]) =>
     [to, ...(member.site.report?.body.items ?? []).map(({ digest }) => digest)].join();
@@ -37,11 +48,12 @@ export function orphanedObjects(
     const { member, to } = group[0] as (typeof rollbacks)[number];
     const items = member.site.report?.body.items ?? [];
     const earlier = byDigest.get(shortenDigest(to));
+    if (earlier === undefined) continue;
     const staying = new Set(
-      items.flatMap((item) => (item.bundle === bundle ? earlier : byDigest.get(item.digest)) ?? []),
+      items.flatMap((item) => (item.bundle === bundle ? earlier : byDigest.get(item.digest))?.objects ?? []),
     );
-    const running = earlier && byDigest.get(items.find((item) => item.bundle === bundle)?.digest ?? "");
-    for (const title of running?.filter((each) => !staying.has(each) && !KEPT.test(each)) ?? []) {
+    const running = byDigest.get(items.find((item) => item.bundle === bundle)?.digest ?? "");
+    for (const title of new Set(running?.objects.filter((each) => !staying.has(each) && isDeleted(each, earlier)))) {
       const giver = others.find(
         (each) => items.some((item) => item.bundle === each.bundle) && each.objects.includes(title),
       );

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { AppError } from "../../../shared/errors.ts";
 import type { Permission } from "../../../shared/user-roles.ts";
-import { covers, type Grant, grantsFor, isLimited } from "../../common/grants/grant.ts";
+import { covers, coversBundle, type Grant, grantsFor, isLimited } from "../../common/grants/grant.ts";
 import type { JoinPort } from "../../joins/join-port.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { forbidden } from "../../people/limit-pause.ts";
@@ -50,7 +50,14 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
       const bundle = runs.find(({ run }) => run.id === id)?.run.target.bundle;
       if (bundle === undefined) return null;
       const visible = members.filter(({ labels }) => grants.some((grant) => covers(grant, { bundle, labels })));
-      return hub.previewRollback(id, new Set(visible.map((member) => member.id)));
+      const preview = hub.previewRollback(id, new Set(visible.map((member) => member.id)));
+      if (preview?.deletes === undefined) return preview;
+      const deletes = preview.deletes.map(({ movedFrom, ...deleted }) =>
+        movedFrom !== undefined && grants.some((grant) => coversBundle(grant, movedFrom))
+          ? { ...deleted, movedFrom }
+          : deleted,
+      );
+      return { ...preview, deletes };
     },
     previewSite: (site, bundles) => hub.previewSite(site, bundles),
     events: (query) => limitedEvents(hub, grants, query),

@@ -25,3 +25,19 @@ it("a revert names a moved object only for the sites where its old bundle has dr
     expect.stringContaining(": deployment/spooler (from pos, at 2 sites)."),
   ]);
 });
+
+it.each([
+  [{ kind: "PersistentVolumeClaim" }, true],
+  [{ kind: "PersistentVolumeClaim", name: "spool" }, true],
+  [{ kind: "PersistentVolumeClaim", name: "cache" }, false],
+  [{ kind: "Namespace" }, false],
+])("a revert names a moved volume claim if the earlier version may delete it: %j", (allowed, isNamed) => {
+  const versions = VERSIONS.map((each) => (each.digest === digestOf(3) ? { ...each, pruneAllow: [allowed] } : each));
+  const objects = orphanedObjects("printer", [revertedAt("a", 2)], versions).map(({ object }) => object);
+  expect(objects.includes("persistentvolumeclaim/spool")).toBe(isNamed);
+});
+
+it("a site counts once, even if its version has two objects of the same kind and name", () => {
+  const versions = VERSIONS.map((each) => ({ ...each, objects: [...each.objects, ...each.objects] }));
+  expect(orphanedObjects("printer", [revertedAt("a", 2)], versions)).toMatchObject([{ sites: 1 }]);
+});
