@@ -64,5 +64,6 @@ test("a join file brings the settings to a replaced machine, which installs with
   await install(join(fleet.folder, "joins/s-1/s-1.yaml"));
   await eventually(() => fleet.skerry("site", "replace", "s-1", "--key", fleet.key("site")));
   await shop.untilAnswers("till", "1.1.0");
-  expect(await shop.status()).toMatchObject({ owner: { approve: true } });
+  // No agent answers while the new machine upgrades its agent.
+  await eventually(async () => expect(await shop.status()).toMatchObject({ owner: { approve: true } }));
 });
