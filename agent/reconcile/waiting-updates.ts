@@ -42,7 +42,7 @@ export function upcomingOf(input: BundleInput, store: AgentStore): Upcoming[] {
   const isNew = (desired: DesiredState) =>
     state === null ||
     mayStillStart(state, desired) ||
-    (desired.retry && !isSameRevision(state.committed ?? NOTHING, desired));
+    (desired.retry && (state.committed === null || !isSameRevision(state.committed, desired)));
   return contexts.flatMap((context) => {
     // Resolving costs time, and most bundles wait for nothing.
     if (context === last && !input.isHeld && context.owner === undefined) return [];
@@ -55,8 +55,6 @@ export function upcomingOf(input: BundleInput, store: AgentStore): Upcoming[] {
     return [{ bundle, desired, shown, approval: { version, pair, from, objects }, context }];
   });
 }
-
-const NOTHING = { digest: "", values: "", record: 0 };
 
 function describeUpdate(desired: DesiredState, objects: string, input: BundleInput, store: AgentStore): WaitingUpdate {
   const { bundle, resolver, hold } = input;

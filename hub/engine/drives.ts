@@ -5,7 +5,7 @@ import { AppError } from "../../shared/errors.ts";
 import { type DriveAssignment, driveAssignmentChannel, type Visit } from "../../shared/messages/drive.ts";
 import { type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { DriveContent } from "../common/contract/drives.ts";
-import { type ImportedReport, importReport } from "../fleet/import-report.ts";
+import { importReport } from "../fleet/import-report.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { openMessage } from "../messages/open-message.ts";
 import type { Signer } from "../messages/sign-frame.ts";
@@ -70,8 +70,7 @@ export function visitToStore(
   if (hello.kind !== "hello" || report.kind !== "report") throw new TypeError("a topic decides the kind of a message");
   const batches = visit.events.map((frame) => open("up/event", frame));
   const events = batches.flatMap((batch) => (batch.kind === "event" ? batch.body.events : []));
-  const content: ImportedReport = { agent: hello.body.agent, report: report.body, events };
-  const imported = importReport(before, content, now);
+  const imported = importReport(before, { agent: hello.body.agent, report: report.body, events }, now);
   if (imported === null) return null;
   return {
     sites: [imported.site],

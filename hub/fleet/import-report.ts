@@ -5,7 +5,7 @@ import { countRows } from "./daily-limit.ts";
 import type { Site } from "./site.ts";
 
 /** The verified content of a file that a person has brought back from a site. */
-export interface ImportedReport {
+interface ImportedReport {
   agent: string;
   report: Report;
   events: readonly SiteEvent[];
