@@ -112,7 +112,8 @@ function resultsOf(choices: ReadonlyMap<string, Choice>, id: string, deps: Adopt
     const refusal = (why: string): Result => ({ bundle, line: `${title}: cannot start: ${why}`, isFailure: true });
     if (choice.do !== "adopt")
       return choice.do === "refuse" ? refusal(choice.why) : { bundle, line: `${title}: ${choice.why}` };
-    const adoption = { ...choice.adoption, id, against: deps.assignmentNumber() };
+    const newest = store.versions().findLast((version) => version.bundle === bundle)?.pair;
+    const adoption = { ...choice.adoption, id, against: deps.assignmentNumber(), newest };
     const { change, block } = deps.outlookOf(bundle, adoption);
     // An assignment of what the site runs replaces an earlier adoption that has not started.
     if (adoption.writtenAt !== undefined && (change === "none" || change === "record"))
@@ -146,11 +147,8 @@ async function withImages(results: readonly Result[], source: Source, deps: Adop
   );
   const explained = results.map((result) => {
     const lacking = new Set(result.images?.filter((image) => missing.includes(image) && !inUse.has(image)));
-    const names = listFirst(
-      [...lacking].map((image) => image.replace(/@.*/, "")),
-      3,
-    );
-    const message = `waits for a registry, because the drive lacks ${names}`;
+    const names = [...lacking].map((image) => image.replace(/@.*/, ""));
+    const message = `waits for a registry, because the drive lacks ${listFirst(names, 3)}`;
     return lacking.size === 0 ? result : { ...result, line: `${result.title}: ${message}` };
   });
   const fix = "add --images to `sudo skerry-agent install` at that node, and adopt again";

@@ -12,6 +12,8 @@ export interface Offer {
   target: OfferedVersion;
   /** These versions may serve as steps to the target. */
   others: readonly OfferedVersion[];
+  /** The site has refused these versions, but must not skip one that `from` names. */
+  refused?: readonly (NumberedVersion & { words: string })[];
   /** This is set if the hub has chosen the target, and the site has heard nothing newer since. */
   assigned?: { record: number; back: boolean; writtenAt: string };
 }
@@ -33,7 +35,7 @@ export type Choice =
 
 export const NOT_NEWER = "not newer than the version of this site";
 
-export function chooseAdoption({ bundle, target, others, assigned }: Offer, site: SiteBundle): Choice {
+export function chooseAdoption({ bundle, target, others, refused = [], assigned }: Offer, site: SiteBundle): Choice {
   const { version, digest, given } = target;
   const { state } = site;
   const isRunning = state?.running.digest === digest;
@@ -44,23 +46,22 @@ export function chooseAdoption({ bundle, target, others, assigned }: Offer, site
   }
   if (!isRunning && assigned?.back !== true && !isNewer(target, site, assigned !== undefined))
     return { do: "nothing", version, why: NOT_NEWER };
-  const committed = committedVersion(site);
-  const standIns = assigned === undefined ? [] : standInsAmong([...others, target]);
-  const choices = {
-    usable: others,
-    published: [...site.known, ...(state?.committed ? [state.committed] : []), ...standIns],
-  };
-  const path = upgradePath(isRunning || state?.committed?.digest === digest ? null : committed, target, choices);
+  const standIns = assigned === undefined ? refused : standInsAmong([...others, target]);
+  const published = [...site.known, ...(state?.committed ? [state.committed] : []), ...standIns];
+  const start = isRunning || state?.committed?.digest === digest ? null : committedVersion(site);
+  const path = upgradePath(start, target, { usable: others, published });
   if (path.kind === "missing") {
     const step = path.missing ?? "a version in between";
-    return { do: "refuse", version, why: `${path.before} needs ${step} first, which is not on the drive` };
+    const words = refused.find((each) => each.version === step)?.words;
+    const problem = words === undefined ? "is not on the drive" : `the site refuses: ${words}`;
+    return { do: "refuse", version, why: `${path.before} needs ${step} first, which ${problem}` };
   }
   // A site that runs a hotfix may need a step that was published before the hotfix.
   const isOlder = ({ pair }: OfferedVersion) => site.marks !== null && compareVersionOrder(pair, site.marks.pair) < 0;
   const steps = path.steps.map((step) => ({
     digest: step.digest,
     ...(step.given && { given: step.given }),
-    ...(assigned && isOlder(step) && { back: true as const }),
+    ...(isOlder(step) && { back: true as const }),
   }));
   const adoption = {
     digest,
@@ -109,10 +110,11 @@ function recordFor({ record, back }: NonNullable<Offer["assigned"]>, site: SiteB
 /** Goes back to the committed version, or to the previous version if the committed version runs. */
 export function chooseRollback({ state, newestRecord }: SiteBundle): Choice {
   if (state === null) return { do: "refuse", version: "", why: "this site does not run the bundle" };
-  const { running, committed, previous } = state;
+  const { running, committed } = state;
+  const previous = state.earlier ?? state.previous;
   const revision = committed?.digest === running.digest ? previous : committed;
   // After a rollback, the previous version is the one that the site has just left.
-  if (revision === null || (revision === previous && compareVersions(revision, running) > 0))
+  if (revision === null || (revision === previous && compareVersions(revision, running) >= 0))
     return { do: "refuse", version: running.version, why: "this site has no earlier version to go back to" };
   const { version, digest, given } = revision;
   const record = revision.record < (running.recordFloor ?? 0) ? newestRecord : revision.record;

@@ -8,6 +8,7 @@ import { openRegularFile } from "../../shared/files/regular-file.ts";
 import { decompressZstd } from "../../shared/files/zstd.ts";
 import { ASSIGN_MAX_BYTES } from "../../shared/messages/assignment.ts";
 import { DRIVE_PATHS, type DriveAssignment, driveAssignmentPath } from "../../shared/messages/drive.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
 import type { Source } from "../../shared/source/source.ts";
 import { verifyDriveAssignment } from "../../shared/verify/drive-assignment.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
@@ -46,15 +47,15 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
   if (root === null || record === null) return { offers: [], refusals: refusalsOf(store, source), bringsRecord: false };
 
   const assignment = await readAssignment(folder, site, root);
-  const listed =
-    assignment === null
-      ? await newVersionsIn(source, record.bundles, store)
-      : new Map(assignment.items.map(({ bundle, versions }) => [bundle, versions.map(({ digest }) => digest)]));
+  const inMirror = assignment === null ? await newVersionsIn(source, record.bundles, store) : [];
+  const listed = new Map(
+    (assignment?.items ?? inMirror).map(({ bundle, versions }) => [bundle, versions.map(({ digest }) => digest)]),
+  );
   const onDisk = new Set(store.versions().map(({ digest }) => digest));
   if (![...listed.values()].flat().every((digest) => onDisk.has(digest))) await deps.pullOnce(source, listed);
   if (assignment !== null) store.confirmByDrive(assignment.stored);
   const isOutdated = assignment !== null && hasNewerThan(assignment, deps);
-  const offers = assignment === null ? newestOf(listed, store) : assignedBy(assignment, isOutdated, store);
+  const offers = assignment === null ? newestOf(inMirror, store) : assignedBy(assignment, isOutdated, store);
 
   const ofDrive = await source.record("", site);
   const recordId = ofDrive && sha256Hex(ofDrive.body);
@@ -96,24 +97,33 @@ async function readAssignment(folder: string, site: string, root: TrustedRoot): 
   }
 }
 
+interface Listed {
+  bundle: string;
+  versions: { digest: string; version: string }[];
+}
+
 /** A site without the bundle needs no steps, and fetches this many of the newest versions. */
 const FIRST_VERSIONS = 2;
 
-/** Lists the digests of each bundle from the newest version down to the committed version. */
-async function newVersionsIn(
-  source: Source,
-  allowed: readonly string[],
-  store: AgentStore,
-): Promise<Map<string, string[]>> {
-  const listed = new Map<string, string[]>();
+/**
+ * Lists the versions of each bundle from the newest one down to the committed one. If that
+ * is a hotfix, the older versions with a higher number follow, because `from` may name one of them.
+ */
+async function newVersionsIn(source: Source, allowed: readonly string[], store: AgentStore): Promise<Listed[]> {
+  const listed: Listed[] = [];
   for (const [ref, head] of await source.heads()) {
     const bundle = ref.slice("bundles/".length);
     if (!ref.startsWith("bundles/") || !matchesAnyPattern(allowed, bundle)) continue;
     // In a mirror, the id of a version is its digest.
-    const digests = (await source.versions(head)).map(({ id }) => id);
-    const committed = store.bundleState(bundle)?.committed?.digest;
-    const end = committed === undefined ? FIRST_VERSIONS : digests.indexOf(committed) + 1 || digests.length;
-    listed.set(bundle, digests.slice(0, end));
+    const versions = (await source.versions(head)).map(({ id, version }) => ({ digest: id, version }));
+    const committed = store.bundleState(bundle)?.committed;
+    const end = committed
+      ? versions.findIndex(({ digest }) => digest === committed.digest) + 1 || Infinity
+      : FIRST_VERSIONS;
+    const needed = versions.filter(
+      ({ version }, index) => index < end || (committed && isHigherVersion(version, committed.version)),
+    );
+    listed.push({ bundle, versions: needed });
   }
   return listed;
 }
@@ -122,11 +132,19 @@ async function newVersionsIn(
  * Only versions in the folder may be adopted. The site's disk has other versions too, such as
  * versions that failed or that wait for their wave.
  */
-function newestOf(listed: ReadonlyMap<string, readonly string[]>, store: AgentStore): Offer[] {
-  return [...listed].flatMap(([bundle, digests]) => {
-    const others = digests.flatMap((digest) => offeredVersion(store, bundle, digest)).toSorted(compareVersions);
-    const target = others.pop();
-    return target === undefined ? [] : [{ bundle, target, others }];
+function newestOf(listed: readonly Listed[], store: AgentStore): Offer[] {
+  return listed.flatMap(({ bundle, versions: all }) => {
+    const versions = all.flatMap(({ digest }) => offeredVersion(store, bundle, digest)).toSorted(compareVersions);
+    const refused = store.refusals().flatMap(({ digest, pair, words }) => {
+      const version = all.find((each) => each.digest === digest)?.version;
+      return version === undefined || pair === null ? [] : [{ version, pair, words }];
+    });
+    const committed = store.bundleState(bundle)?.committed?.pair ?? [0, 0];
+    // A version that was published before the site's hotfix can only be a step.
+    const target = versions.findLast(({ pair }) => compareVersionOrder(pair, committed) >= 0) ?? versions.at(-1);
+    return target === undefined
+      ? []
+      : [{ bundle, target, refused, others: versions.filter((each) => each !== target) }];
   });
 }
 

@@ -91,7 +91,8 @@ export class BundleImages {
 
   private keptRevisions(state: BundleState, trust: Trust): RevisionKey[] {
     const isRemoved = this.deps.resolver.committed(state, trust) === null;
-    return [state.running, state.committed, isRemoved ? null : state.previous].filter((revision) => revision !== null);
+    const before = isRemoved ? [] : [state.previous, state.earlier];
+    return [state.running, state.committed, ...before].filter((revision) => revision != null);
   }
 
   /**

@@ -5,7 +5,12 @@ import { isRefusal } from "../../shared/errors.ts";
 import type { Assignment } from "../../shared/messages/assignment.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { earliestStart, isInScope } from "../../shared/verify/bundle.ts";
-import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../shared/verify/requirements.ts";
+import {
+  brokenRequirement,
+  type CommittedVersion,
+  isUpgradableFrom,
+  unmetRequirement,
+} from "../../shared/verify/requirements.ts";
 import { VERSION } from "../../shared/version.ts";
 import { remainingSteps } from "../adopt/active-adoption.ts";
 import type { EventDraft } from "../hub-link/events.ts";
@@ -98,9 +103,18 @@ export class BundleResolver {
   resolve(context: DecisionContext): DesiredState | null {
     const { assignment, adopt, adoption } = context;
     const adopted = adoption === null ? null : this.resolveAdoption(adoption, context);
-    if (adopted !== null) return adopted;
+    if (adopted !== null) return (adopt && this.resolveLaterThan(adoption?.newest ?? adopted.pair, context)) || adopted;
     if (assignment !== null) return this.resolveAssignment(assignment, context);
     return adopt ? this.resolveNewest(context) : null;
+  }
+
+  /** A site without a hub gets no assignment set, so a later version ends its adoption instead. */
+  private resolveLaterThan(pair: VersionOrder, context: DecisionContext): DesiredState | null {
+    const newest = this.resolveNewest(context);
+    if (newest === null || compareVersionOrder(newest.pair, pair) <= 0) return null;
+    // The later version may need the adopted one first.
+    const committed = this.store.bundleState(this.bundle)?.committed?.pair ?? null;
+    return isUpgradableFrom(newest.onDisk?.from ?? undefined, committed) ? newest : null;
   }
 
   private resolveAdoption(adoption: Adoption, context: DecisionContext): DesiredState | null {

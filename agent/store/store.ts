@@ -261,6 +261,8 @@ export interface Adoption {
   back?: true;
   /** When the hub wrote the drive that the version came from. */
   writtenAt?: string;
+  /** The newest version that the site knew. With `adopt: always`, a later one ends the adoption. */
+  newest?: VersionOrder | undefined;
 }
 
 /** The highest version order (`pair`) and the highest floor that the site has committed. */
@@ -279,6 +281,11 @@ export interface BundleState {
   committed: Revision | null;
   /** The revision that was committed before `committed`. */
   previous: Revision | null;
+  /**
+   * If `previous` differs from `committed` only in its values or its record, this is the version
+   * before both, with the record of `committed`.
+   */
+  earlier?: Revision;
   /** A failed revision starts again only if an assignment sets `retry`. */
   failed: readonly FailedRevision[];
   /**

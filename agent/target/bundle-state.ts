@@ -50,12 +50,13 @@ export function startUpdate(
   { state: running, run, up }: { state: Revision; run: string; up: boolean },
   since: string,
 ): BundleState {
-  const { committed = null, previous = null, passed, pruned, caBundles, stoppedPods } = before ?? {};
+  const { committed = null, previous = null, earlier, passed, pruned, caBundles, stoppedPods } = before ?? {};
   const failed = (before?.failed ?? []).map((revision) =>
     isSameRevision(running, revision) ? { ...revision, retried: run } : revision,
   );
   const jobs = jobRecordsAtStart(before, running, up);
   const kept = {
+    ...(earlier && { earlier }),
     ...(passed && { passed }),
     ...(pruned && { pruned }),
     ...(caBundles && { caBundles }),
@@ -81,7 +82,14 @@ export function commit(before: BundleState, since: string): BundleState {
   if (before.state === "reverting") return { ...rest, state: "reverted", since };
   const failed = before.failed.filter((revision) => !isSameRevision(running, revision)).map(withoutCause);
   const previous = committed !== null && !isSameRevision(committed, running) ? committed : before.previous;
-  return { ...rest, state: "committed", since, failed, committed: running, previous };
+  const { earlier: _earlier, ...next } = { ...rest, since, failed, committed: running, previous };
+  const earlier = previous?.digest === running.digest ? previousVersion(before) : null;
+  return { ...next, state: "committed", ...(earlier && { earlier: { ...earlier, record: running.record } }) };
+}
+
+/** Returns the version that was committed before the committed one, whatever values came since. */
+function previousVersion({ committed, previous, earlier }: BundleState): Revision | null {
+  return earlier ?? (previous?.digest === committed?.digest ? null : previous);
 }
 
 /**

@@ -17,11 +17,11 @@ export function isUpgrade(
 ): boolean {
   if (isRemoved) return true;
   if (state?.committed == null) return marks === null || compareVersionOrder(pair, marks.pair) > 0;
-  const { committed, previous } = state;
+  const { committed, previous, earlier } = state;
   // A hotfix 1.2.1 may be published after 1.3.0. The step from it to 1.3.0 is still an upgrade, and
   // the rollback to it is not.
   if (isHigherVersion(version, committed.version)) return true;
-  if (digest === previous?.digest && isHigherVersion(committed.version, version)) return false;
+  if (digest === (earlier ?? previous)?.digest && isHigherVersion(committed.version, version)) return false;
   return compareVersionOrder(pair, committed.pair) > 0;
 }
 

@@ -69,7 +69,7 @@ export function ownerBlock(
   if (owner.hold !== null) return { waitsFor: "hold", message: owner.hold, until: null };
   // After a rollback, the previous version is the newer one, and going there is no return.
   const isReturn = state !== null && compareVersions(candidate, state.running) <= 0;
-  if (isReturn && (isSame(state.committed) || isSame(state.previous))) return null;
+  if (isReturn && [state.committed, state.previous, state.earlier].some(isSame)) return null;
   const isApproved = covers(owner.approvals.get(candidate.bundle), candidate, state?.committed ?? null);
   if (!isApproved && owner.settings.approve === true)
     return { waitsFor: "approval", message: "the site's owner has not approved it yet", until: null };
@@ -79,7 +79,10 @@ export function ownerBlock(
     : { waitsFor: "approval", message: `${NO_CLOCK}, so the owner must approve it`, until: null };
 }
 
-/** An approval also covers the versions through which the site must go to the approved one. */
+/**
+ * An approval also covers the versions through which the site must go to the approved one. They may
+ * have any values, because the site learns of a step only when the hub assigns it.
+ */
 function covers(approval: Approval | undefined, candidate: Candidate, committed: Revision | null): boolean {
   if (approval === undefined) return false;
   if (approval.objects === candidate.objects) return true;

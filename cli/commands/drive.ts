@@ -1,10 +1,10 @@
-import { stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Command } from "commander";
 import type { DriveContent, VisitAnswer } from "../../hub/common/contract/drives.ts";
 import { joinFile as joinFileSchema } from "../../shared/documents/join-file.ts";
 import { validate } from "../../shared/documents/validate.ts";
-import { AppError, formatError } from "../../shared/errors.ts";
+import { AppError, formatError, messageOf } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { DRIVE_PATHS, type Visit, visit } from "../../shared/messages/drive.ts";
@@ -89,7 +89,14 @@ async function read(context: CliContext, path: string, options: PersonOptions): 
   const results: ({ file: string } & VisitAnswer)[] = [];
   for (const file of files) {
     try {
-      results.push({ file, ...(await hub.importVisit({ visit: readVisit(file), who: options.who })) });
+      const content = readVisit(file);
+      const answer = await hub.importVisit({ visit: content, who: options.who });
+      results.push({ file, ...answer });
+      // The hub soon forgets a request without a token, so that one may be needed again.
+      if (!isFile && ("token" in content || answer.state === "accepted"))
+        await rm(file).catch((error: unknown) =>
+          context.printNotes("warning", [`the join request stays on the drive: ${messageOf(error)}`]),
+        );
     } catch (error) {
       if (!(error instanceof AppError) || files.length === 1 || error.code === "unreachable") throw error;
       context.printNotes("left out", [`${file}: ${formatError(error)}`]);

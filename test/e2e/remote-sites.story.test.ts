@@ -153,6 +153,7 @@ describe("a ship and a plant", LONG, () => {
       out: expect.stringMatching(/the drive has no record with its keys.*request to join is in/s),
     });
     expect(await skerry("drive", "read", drive)).toContain("Next: skerry site accept --batch sites");
+    expect(readdirSync(join(drive, "reports"))).toEqual([]);
     await waitFor(async () => expect((await plant.status()).joining?.message).toContain("must accept"));
     await skerry("site", "accept", "--batch", "sites", "--key", "../keys/site");
     await setPassword("first");

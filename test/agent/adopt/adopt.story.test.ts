@@ -1,12 +1,21 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { readOnlySqliteStore } from "../../../agent/store/sqlite.ts";
 import { tryLockFile } from "../../../shared/database/file-lock.ts";
-import { type AttackedSite, attackedSite, type Owner, ownerOf, until, v } from "../../attacks/site.ts";
+import { type AttackedSite, attackedSite, type Owner, ownerOf, until, untilCommitted, v } from "../../attacks/site.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { commitToMirror } from "../../lab/mirror/folder.ts";
 import { keys, signedSite } from "../../support/fleet.ts";
@@ -160,6 +169,74 @@ it("goes back to the previous version, and no further", async () => {
   expect(await back()).toMatchObject({ code: 0, out: expect.stringContaining("pos 1.0.0: committed") });
   await runs("v1");
   expect(await back()).toMatchObject({ code: 1, out: expect.stringContaining("no earlier version") });
+});
+
+it("goes back to the earlier version after a change of only the record, and keeps that record", async () => {
+  stick.publish(v(2));
+  await command([folder, "--report", "--config", site.config]);
+  site.git.faults.cut = false;
+  for (const number of [2, 3]) {
+    site.owner.record(signedSite({ number }));
+    await site.assign(v(2), { record: number });
+    await waitUntil(() => site.item()?.record === number && site.item()?.state === "committed");
+  }
+  expect(await command(["--back", "pos", "--config", site.config])).toEqual({ code: 0, out: "pos 1.0.0: adopted\n" });
+  await runs("v1");
+  await untilCommitted(site, v(1));
+  expect(site.item()?.record).toBe(3);
+});
+
+/** The site runs the hotfix 1.0.1, which was published after 1.1.0. The stick has both. */
+async function runHotfix(): Promise<void> {
+  const hotfix = v(3, { version: "1.0.1" });
+  site.git.faults.cut = false;
+  site.owner.publish(hotfix);
+  await site.assign(hotfix);
+  await untilCommitted(site, hotfix);
+  stick.publish(v(2));
+  stick.publish(hotfix);
+}
+
+it("takes a site on a hotfix through the version that `from` names", async () => {
+  await runHotfix();
+  stick.publish(v(4, { version: "1.2.0", from: [1, 2] }));
+  expect(await adopt()).toEqual({ code: 0, out: "pos 1.2.0: adopted; the site installs 1.1.0 first\n" });
+  await runs("v4");
+});
+
+it("takes a second hotfix, and then does not skip a step that is below its floor", async () => {
+  await runHotfix();
+  const second = v(4, { version: "1.0.2" });
+  stick.publish(second);
+  expect(await adopt()).toEqual({ code: 0, out: "pos 1.0.2: adopted\n" });
+  await untilCommitted(site, second);
+  stick.publish(v(5, { version: "1.2.0", from: [1, 2] }));
+  expect(await adopt()).toEqual({
+    code: 1,
+    out: expect.stringMatching(/^pos 1.2.0: cannot start: 1.2.0 needs 1.1.0 first, which the site refuses: .*floor/),
+  });
+});
+
+it("follows its sources again at a site without a hub, once they have a newer version", async () => {
+  await site.stop();
+  appendFileSync(site.config, "adopt: always\n");
+  for (const file of globSync(join(site.dataDir, "agent.db*"))) rmSync(file);
+  site.git.faults.cut = false;
+  await site.start();
+  const settle = (...args: string[]) => command([...args, "--report-to", "-", "--config", site.config]);
+  await waitUntil(async () => (await settle()).out.includes("pos 1.0.0: committed"));
+  stick.publish(v(2));
+  await settle(folder);
+  await runs("v2");
+  site.owner.publish(v(3));
+  await runs("v3");
+  await settle();
+  // The version that a person has left does not end the adoption.
+  await settle("--back", "pos");
+  await settle();
+  expect(await site.greeting()).toBe("v2");
+  site.owner.publish(v(4));
+  await runs("v4");
 });
 
 it("reports a folder that does not exist", async () => {

@@ -148,6 +148,7 @@ it.each([
   ],
   ["the previous version", siteAt(2, { previous: revision(1) }), "1.1.0", "adopt"],
   ["no version that the site has just left", siteAt(1, { previous: revision(2) }), "1.1.0", "refuse"],
+  ["no older record of the same version", siteAt(2, { previous: { ...revision(2), record: 1 } }), "1.2.0", "refuse"],
   ["nowhere from the first version", siteAt(1), "1.1.0", "refuse"],
 ])("a person goes back to %s", (_title, site, version, what) => {
   expect(chooseRollback(site)).toMatchObject({ do: what, version });

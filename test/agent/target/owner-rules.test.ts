@@ -59,6 +59,11 @@ it.each<[string, Candidate, Partial<OwnerState>, string | null]>([
   ["the approved version with other values", v(3, "other"), approved(3), "approval"],
   ["another version than the approved one", v(3), approved(4), "approval"],
   ["a step to the approved version", v(3), approved(4, [1, 3]), null],
+  ["a step with values that the owner has not seen", v(3, "other"), approved(4, [1, 3]), null],
+  ["a step during a hold", v(3), { ...approved(4, [1, 3]), hold: "production" }, "hold"],
+  ["a version in between that the site does not need", v(3), approved(4, [1, 2]), "approval"],
+  ["other values for the running version, as a step", v(2, "other"), approved(4, [1, 3]), "approval"],
+  ["other values for the version at the end of the steps", v(4, "other"), approved(4, [1, 3]), "approval"],
   ["a version after the approved one", v(5), approved(4, [1, 3]), "approval"],
   ["an approved version outside the window", v(3), { ...approved(3), window: CLOSED }, "window"],
   ["an approved version during a hold", v(3), { ...approved(3), hold: "production" }, "hold"],
@@ -80,6 +85,10 @@ it("an approval covers the step from a hotfix that was published after the step"
   const state = { ...stateOf(2, 1), running: hotfix, committed: hotfix };
   expect(waitsFor(v(3), approved(6, [1, 3]), state)).toBeNull();
   expect(waitsFor(v(4), approved(6, [1, 3]), state)).toBe("approval");
+});
+
+it("a return needs no approval after a change of only the record", () => {
+  expect(waitsFor(v(1), {}, { ...stateOf(2, 2), earlier: revision(1) })).toBeNull();
 });
 
 it("going forward again after a rollback is no return", () => {
