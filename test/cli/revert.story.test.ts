@@ -22,7 +22,7 @@ test("status and revert warn of data that a phase with noReturn has migrated", a
   expect(await revert()).toMatchObject({ code: 0, err: [`warning: ${warning}`] });
   await lab.pass(8);
   expect(lab.site("s-1").version("pos")).toBe("1.1.0");
-  expect(await text("rollout", "history", "pos")).toMatch(/Z {2}pos-3 reverted by bob /);
+  expect(await text("rollout", "history", "pos")).toMatch(/09:01 {2}pos-3 reverted by bob /);
 });
 
 test("a held site shows its way back, and takes it while the fix waits in its first wave", async () => {
@@ -50,7 +50,7 @@ test("a site that may not go back needs a person, until a fix has reached it", a
   const needsYou = /✗ 1 site cannot roll back from pos 1.2.0, which was reverted: s-6/;
   expect(await text("fleet", "status")).toMatch(needsYou);
   expect(await row("s-6")).toMatch(
-    /failed .* cannot roll back from pos [\d.]+, because it did not run pos before; release a fix$/,
+    /^s-6 +cannot roll back .* from pos [\d.]+: it did not run pos before; release a fix$/,
   );
   lab.publish(4);
   deploy(lab, "1.3.0", "4b8c2d3", "  - { name: south, sites: { region: south }, soak: 1h }");
