@@ -58,7 +58,7 @@ function messages(assignedDigest: string) {
 }
 
 /** These need a login, an answer of the site, or a diff. */
-const OTHER_ROUTES = /\/(?:me|people|audit|joins|objects|\{hash\})$/;
+const OTHER_ROUTES = /\/(?:me|people|audit|joins|drive|objects|\{hash\})$/;
 
 test("no signed report or event of one site breaks a view of the fleet", async () => {
   const lab = await hubWithTwoSites();
