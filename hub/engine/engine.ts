@@ -429,9 +429,11 @@ export class Engine implements HubPort, BusEvents {
       this.publisher.sendAssignments(assignments);
       const isSettled = runs.length + assignments.length === 0 && since?.changed.size === 0;
       if (isSettled) nextDecisionMs = decision.cache.nextCheckAt - now;
+      // The wait may have ended during this decision, which has still counted with it.
+      if (returning !== null) this.wakeTimer.wakeWithin(this.reconnectWait.remainingMs(clock.monotonic()));
     } finally {
       const freezeMs = nextFreezeChange(clock.now(), state.meta) - clock.now();
-      this.wakeTimer.wakeWithin(Math.min(nextDecisionMs, freezeMs, this.reconnectWait.remainingMs(clock.monotonic())));
+      this.wakeTimer.wakeWithin(Math.min(nextDecisionMs, freezeMs));
     }
   }
 

@@ -40,8 +40,8 @@ export class ReconnectWait {
     return { reconnected: this.total - this.missing.size, of: this.total, missing };
   }
 
-  /** Returns the time until the wait ends, or infinity if it is already over. */
+  /** Returns the time until the wait ends, or 0 if it is already over. */
   remainingMs(now: number): number {
-    return this.status(now) === null ? Number.POSITIVE_INFINITY : this.until - now;
+    return this.status(now) === null ? 0 : this.until - now;
   }
 }

@@ -1,6 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ReconnectWait } from "../../../hub/engine/reconnect-wait.ts";
 import { memberOf } from "../rollout/samples.ts";
+import { ShopLab } from "../views/shop-lab.ts";
 
 /** One site never returns. The result is the number of seconds for which the hub waits. */
 function secondsOfWait(returns: readonly number[]): number {
@@ -24,4 +25,28 @@ test.each([
   ["a fleet that returns only after the wait has ended", spread(3_000, 61, 70), 60],
 ])("the wait fits %s", (_, returns, seconds) => {
   expect(secondsOfWait(returns)).toBe(seconds);
+});
+
+test("a run goes on if the wait ends while the hub decides", async () => {
+  const lab = await ShopLab.running();
+  await lab.kill();
+  for (const site of lab.sites.values()) site.dark = true;
+  // Node's timers can fire a moment early, and a decision takes time.
+  const { clock } = lab;
+  const [after, monotonic] = [clock.after.bind(clock), clock.monotonic.bind(clock)];
+  const lastMoment = monotonic() + 59_999;
+  let spentMs = 0;
+  const early = (ms: number): number => (monotonic() + ms === lastMoment + 1 ? ms - 1 : ms);
+  vi.spyOn(clock, "after").mockImplementation((ms, run) => after(early(ms), run));
+  vi.spyOn(clock, "monotonic").mockImplementation(
+    () => monotonic() + (monotonic() < lastMoment ? 0 : (spentMs += 0.4)),
+  );
+  await lab.start();
+  await lab.release("1.1.0");
+  await lab.pass(44);
+  expect(lab.view("pos-2")?.words).toMatch(/^The hub has just started/);
+  clock.advance(999);
+  await lab.settle();
+  await lab.pass(2);
+  expect(lab.view("pos-2")?.words).not.toMatch(/^The hub has just started/);
 });

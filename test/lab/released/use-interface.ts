@@ -202,11 +202,12 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
   const commit = (await fleet.run("git rev-parse origin/main")).out.trim();
   await until(release === "0.1.0" ? "skerry rollout ls" : `skerry rollout status pos --commit ${commit}`, /pos-\d/);
   const waitEndsAt = performance.now() + RECONNECT_WAIT_MS;
+  // This run asks for its approval only after the hub's wait for the sites.
+  if (release === "0.7.0") await until("skerry rollout status printer", /An approver must/);
   for (const what of uses) {
     // The records of these reverts have notified sites. No status there shows the hub's wait.
     const isLateRevert = ["0.4.0", "0.6.0"].includes(release) && what.includes("rollout revert");
-    // The run of `printer` in 0.7.0 asks for its approval only after that wait.
-    if (isLateRevert || release === "0.7.0") await sleep(Math.max(0, waitEndsAt - performance.now()));
+    if (isLateRevert) await sleep(Math.max(0, waitEndsAt - performance.now()));
     await use(what);
   }
   fleet.startAgent(site);
