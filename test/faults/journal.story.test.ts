@@ -77,6 +77,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/sign/newer-in-history.ts": "a note that only saves time, written whole",
   "cli/sign/sign-file.ts": "temporary files for ssh-keygen",
   "cli/sign/signed-files.ts": "the commands that write signed files",
+  "cli/commands/drive.ts": "deletes a join request that the hub has; reading it again changes nothing",
   "cli/commands/login.ts": "one file, written whole: without it, the person signs in again",
   "cli/git/hooks.ts": "temporary files",
   "cli/git/write-commit.ts": "temporary files",
