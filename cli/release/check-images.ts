@@ -1,4 +1,3 @@
-import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
@@ -108,11 +107,7 @@ async function usesOf({ context, checkout }: SigningContext, plan: ReleasePlan):
 
 /** Only the hub knows the nodes. The result is empty if it cannot be asked. */
 async function architecturesOfSites(context: SigningContext["context"]): Promise<Map<string, string[]>> {
-  let sites: readonly SiteView[] = [];
-  await askHub(context, async (hub) => {
-    ({ sites } = await hub.sites());
-    return true;
-  });
+  const sites = (await askHub(context, async (hub) => (await hub.sites()).sites)) || [];
   return new Map(sites.map(({ id, facts }) => [id, (facts?.nodes ?? []).flatMap((node) => node.architecture || [])]));
 }
 

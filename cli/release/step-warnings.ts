@@ -1,5 +1,4 @@
 /** A site that was offline skips versions, unless `from` makes it take them as steps. */
-import type { FleetExport } from "../../hub/common/contract/fleet-export.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { isJob, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { phaseOf } from "../../shared/kubernetes/object-selector.ts";
@@ -28,8 +27,8 @@ export async function stepWarnings(context: CliContext, repository: Repository, 
     .toSorted(compareVersions);
   if (from === undefined && migrating.length === 0) return [];
 
-  const fleet = await fleetOf(context);
-  if (fleet === null) {
+  const fleet = await askHub(context, (hub) => hub.fleet());
+  if (fleet === false) {
     const dropped = from === undefined ? droppedJobs(before, built) : [];
     return dropped.map((job) => skipWarning(version, job, "a site that has missed that version", before.manifest));
   }
@@ -73,14 +72,4 @@ function droppedJobs(earlier: BundleVersion, later: BundleVersion): string[] {
 
 function skipWarning(version: string, job: string, sites: string, { version: first }: { version: string }): string {
   return `${version} drops ${job}, which ${first} runs in a phase with noReturn, so ${sites} would never run it. Add \`from: ${first}\` to bundle.yaml, so that sites get ${first} first`;
-}
-
-/** Returns null if the hub cannot be asked. */
-async function fleetOf(context: CliContext): Promise<FleetExport | null> {
-  let fleet: FleetExport | null = null;
-  await askHub(context, async (hub) => {
-    fleet = await hub.fleet();
-    return true;
-  });
-  return fleet;
 }
