@@ -3,9 +3,8 @@ import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
 import { detailOf, siteRowOf } from "../../hub/common/findings/causes.ts";
 import { STATE_LABELS, shownState, worstFirst } from "../../hub/common/findings/site-state.ts";
-import { CONNECTION } from "../../hub/common/texts/labels.ts";
-import { localWhy } from "../../hub/common/texts/site-reason.ts";
-import { formatTime, type ReaderNow } from "../../hub/common/texts/time-text.ts";
+import { CONNECTION, versionName } from "../../hub/common/texts/labels.ts";
+import { formatTime, type ReaderNow, withLocalTimes } from "../../hub/common/texts/time-text.ts";
 import { formatCsv } from "../../shared/format-csv.ts";
 import type { OutputFormat } from "../../shared/output/formats.ts";
 import { ownValue } from "../../shared/own-value.ts";
@@ -112,18 +111,18 @@ function bundlesOf({ bundles }: SiteRow): string {
 }
 
 /** Returns a text such as `pos 1.0.0 -> 1.1.0` if the site should run another version. */
-export function bundleText({ bundle, version, digest, wanted }: SiteRow["bundles"][number]): string {
-  const current = version ?? digest?.slice(0, 12) ?? "-";
-  const next = wanted === null || wanted.digest === digest ? "" : ` -> ${wanted.version ?? wanted.digest.slice(0, 12)}`;
-  return `${bundle} ${current}${next}`;
+export function bundleText(running: SiteRow["bundles"][number]): string {
+  const { bundle, digest, wanted } = running;
+  const next = wanted === null || wanted.digest === digest ? "" : ` -> ${versionName(wanted)}`;
+  return `${bundle} ${digest === null ? "-" : versionName(running)}${next}`;
 }
 
 /** Warnings come first, because a narrow terminal cuts the end. */
 function detailsOf(site: SiteRow, now: ReaderNow, isWanted: (finding: FindingView) => boolean = isWorthALine): string {
   const { bundles, findings = [] } = site;
   const own = worstFirst(findings).filter((finding) => isWanted(finding) && !isToldByBundle(finding, site));
-  const ofBundles = bundles.flatMap(({ bundle, why, opensAt }) =>
-    why === null ? [] : `${bundles.length === 1 ? "" : `${bundle}: `}${localWhy(why, opensAt, now)}`,
+  const ofBundles = bundles.flatMap(({ bundle, why }) =>
+    why === null ? [] : `${bundles.length === 1 ? "" : `${bundle}: `}${withLocalTimes(why, now)}`,
   );
   const details = (isFirst: boolean): string[] =>
     own.filter((finding) => (finding.bundle === undefined) === isFirst).map((finding) => detailOf(finding, now));

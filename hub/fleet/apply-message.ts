@@ -9,6 +9,7 @@ import { withKnownCrashes } from "./known-crashes.ts";
 import { withTrueHealth } from "./older-health.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
+import { unhealthySince } from "./unhealthy-since.ts";
 
 /** A report names at most this many refusals. */
 const MAX_REFUSALS = 16;
@@ -43,7 +44,13 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       const complete = withKnownNetwork(withKnownFacts(message.body, site), site);
       const sent = withTrueHealth(withBlockCodes(complete, site.report?.body), site);
       const body = withKnownCrashes(sent, site, at);
-      const report = { body, at, ...(body !== sent && { hasOldCrashes: true as const }) };
+      const since = unhealthySince(body, site.report, at);
+      const report = {
+        body,
+        at,
+        ...(body !== sent && { hasOldCrashes: true as const }),
+        ...(since && { unhealthySince: since }),
+      };
       const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
       const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(site, body), body, at), body);
       return withRefusals({ ...known, boot: body.boot, heardAt: at, presence: "online", report }, refusals);

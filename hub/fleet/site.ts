@@ -21,7 +21,14 @@ export interface Site {
    * counts were taken from the report before it. With `imported`, a person has brought it on a USB
    * drive, so it says what the site ran, and proves nothing about the present.
    */
-  report: { body: Report; at: number; hasOldCrashes?: true; imported?: true } | null;
+  report: {
+    body: Report;
+    at: number;
+    hasOldCrashes?: true;
+    imported?: true;
+    /** Says by bundle when the hub first heard that it is unhealthy. No decision reads it. */
+    unhealthySince?: Readonly<Record<string, number>>;
+  } | null;
   /**
    * Lists by bundle what the site committed before its newest report, oldest first. Use `commitsOf`
    * to read the complete list.

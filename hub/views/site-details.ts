@@ -31,6 +31,7 @@ interface SiteFacts {
 
 export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
   const { member, events, versions, runs, changes, now } = facts;
+  const known = { versions, removals: digestsWith("removes", facts) };
   const { record, bundles, sets = {} } = member;
   const { displayName: _name, address: _address, ...machine } = member.description ?? {};
   const variables = Object.entries(sets).map(([bundle, names]): [string, string[]] => [bundle, [...names]]);
@@ -40,16 +41,16 @@ export function siteDetails(row: SiteRow, facts: SiteFacts): SiteDetails {
     record: { number: record, bundles: [...bundles], variables: Object.fromEntries(variables), ...machine },
     bundles: row.bundles.map((bundle) => ({
       ...bundle,
-      lastFailure: lastFailure(events, bundle.bundle, versions, member),
+      lastFailure: lastFailure(events, bundle.bundle, known, member),
       ...withoutLogs(bundle, facts),
       ...actionsOf(bundle, facts),
       ...(bundle.state === "committed" &&
         commitsOf(member.site, bundle.bundle).length === 1 && { isFirstVersion: true }),
       revertsTo: facts.preview.revertsTo.get(bundle.bundle),
-      history: pastVersions(events, bundle.bundle, versions),
+      history: pastVersions(events, bundle.bundle, known),
       diff: preparedDiff(bundle.bundle, member, runs),
     })),
-    changes: siteChanges(events, { versions, removals: digestsWith("removes", facts) }),
+    changes: siteChanges(events, known),
     connections: connectionSpans(changes, { connection: row.connection, heardAt: member.site.heardAt, now }),
     verbs: facts.preview.verbs,
     actions: SITE_VERBS.map((verb) => ({

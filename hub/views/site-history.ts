@@ -2,6 +2,7 @@ import type { SiteDetails } from "../common/contract/site.ts";
 import { obstacleKindOf } from "../fleet/blocked.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { StoredEvent } from "../store/store.ts";
+import { type KnownVersions, versionOf } from "./known-versions.ts";
 import { isForOtherSites } from "./wanted-refusals.ts";
 
 type BundleDetails = SiteDetails["bundles"][number];
@@ -12,14 +13,14 @@ const FAILURE_KINDS: ReadonlySet<string> = new Set(["failed", "reverting", "refu
 export function pastVersions(
   events: readonly StoredEvent[],
   bundle: string,
-  versions: ReadonlyMap<string, string>,
+  known: KnownVersions,
 ): BundleDetails["history"] {
   const history: BundleDetails["history"] = [];
   let until: string | null = null;
   for (const { event } of events) {
     const { kind, digest, at } = event;
     if (event.bundle !== bundle || digest === undefined || (kind !== "committed" && kind !== "reverted")) continue;
-    history.push({ version: versions.get(digest) ?? null, digest, how: kind, from: at, until });
+    history.push({ ...versionOf(digest, known), how: kind, from: at, until });
     until = at;
   }
   return history;
@@ -32,7 +33,7 @@ export function pastVersions(
 export function lastFailure(
   events: readonly StoredEvent[],
   bundle: string,
-  versions: ReadonlyMap<string, string>,
+  known: KnownVersions,
   member: FleetMember,
 ): BundleDetails["lastFailure"] {
   const own = events.filter(({ event }) => event.bundle === bundle);
@@ -45,6 +46,7 @@ export function lastFailure(
     return obstacle !== "waits" && !hasPassed && !isForOtherSites(member, { bundle, digest, code });
   });
   if (found === undefined) return null;
-  const { at, digest = null, code = null, object = null, words: message = null } = found.event;
-  return { at, version: digest === null ? null : (versions.get(digest) ?? null), digest, code, object, message };
+  const { at, digest, code = null, object = null, words: message = null } = found.event;
+  const version = digest === undefined ? { version: null, digest: null } : versionOf(digest, known);
+  return { at, ...version, code, object, message };
 }

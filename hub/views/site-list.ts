@@ -19,7 +19,6 @@ import { revertedReasons, siteReasons } from "./site-reasons.ts";
 import { siteContext, siteView } from "./site-view.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "./version-traits.ts";
-import { windowOpenings } from "./window-openings.ts";
 
 export interface SiteQuery extends SiteFilter {
   selector: LabelSelector;
@@ -80,7 +79,6 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
   const reasonOf = siteReasons(context);
   const reverted = revertedReasons(snapshot);
   const leftBehind = leftBehindReasons(snapshot);
-  const windows = context.runs.map(({ run }) => ({ run, opensAt: windowOpenings(run.spec.windows, context.now) }));
   return (member) => {
     const view = siteView(member, context);
     return {
@@ -97,12 +95,7 @@ export function siteRows(snapshot: Snapshot, connections: Connections): (member:
             ? inRun
             : withBehind(inRun ?? reverted(member, bundle), behind, bundle, view);
         const reasons = [reason, warning, leftBehind(member, bundle)].filter((each) => each !== null);
-        const deferring = windows.findLast(
-          ({ run }) => run.target.bundle === bundle.bundle && run.sites.get(member.id)?.outcome === "deferred",
-        );
-        const opensAt = deferring?.opensAt(member.labels) ?? behind?.opensAt;
-        const why = reasons.join("; ") || outdatedReason(member, bundle, readsLabels);
-        return { ...bundle, why, ...(opensAt && { opensAt }) };
+        return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
       }),
     };
   };

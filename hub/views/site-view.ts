@@ -14,6 +14,7 @@ import { causeViews, machineWarnings } from "./findings/released-fields.ts";
 import { siteFindings } from "./findings/site-findings.ts";
 import { offlineSince, visitedAt } from "./findings/state-detectors.ts";
 import { withEarlierTrouble } from "./gate-advice.ts";
+import { versionOf } from "./known-versions.ts";
 import { settingsView } from "./network-settings.ts";
 import { siteCrashesView } from "./site-crashes.ts";
 import { factsView } from "./site-facts.ts";
@@ -103,7 +104,7 @@ function bundlesOf(member: FleetMember, context: SiteContext, findings: readonly
 function bundleView(
   bundle: string,
   member: FleetMember,
-  { versions, root, runs, now }: SiteContext,
+  { versions, removals, root, runs, now }: SiteContext,
   findings: readonly Finding[],
 ): BundleView {
   const body = member.site.report?.body;
@@ -112,12 +113,11 @@ function bundleView(
   const images = body?.images?.find((entry) => entry.bundle === bundle);
   const blocked = blockedView(member, bundle);
   const crashes = item && siteCrashesView(member.site, item, { now, versions });
-  const withVersion = (digest: string) => ({ digest, version: versions.get(digest) ?? null });
+  const withVersion = (digest: string) => versionOf(digest, { versions, removals });
   const delegation = root === null ? undefined : delegationFor(root, bundle);
   return {
     bundle,
-    version: item === undefined ? null : withVersion(item.digest).version,
-    digest: item?.digest ?? null,
+    ...(item === undefined ? { version: null, digest: null } : withVersion(item.digest)),
     values: item?.values ?? null,
     record: item?.record ?? null,
     ...(item?.previous !== undefined && { previous: item.previous }),

@@ -33,16 +33,13 @@ export function suspensionsOf(
  * Returns a text such as
  * `pos is suspended until 2026-11-02T10:00:00Z by the hub: the printer hangs (ada)`.
  */
-export function describeSuspension(
-  { bundle, by, note, seconds, until }: ReportedSuspension,
-  format = (at: string): string => at,
-): string {
-  const end = until === undefined ? `for ${formatDuration(seconds)}` : `until ${format(until)}`;
+export function describeSuspension({ bundle, by, note, seconds, until }: ReportedSuspension): string {
+  const end = until === undefined ? `for ${formatDuration(seconds)}` : `until ${until}`;
   const side = by === "hub" ? "by the hub" : "by people at the site";
   return `${bundle ?? "every bundle"} is suspended ${end} ${side}${note === "" ? "" : `: ${note}`}`;
 }
 
 /** Returns null if there are no suspensions. */
 export function describeSuspensions(all: readonly ReportedSuspension[] = []): string | null {
-  return all.map((each) => describeSuspension(each)).join("; ") || null;
+  return all.map(describeSuspension).join("; ") || null;
 }

@@ -77,7 +77,8 @@ rules: |
   Each site has its `state` and its `findings`, and the fleet has the findings that are about no site.
   A finding has its `cause`, its subject, `since`, the `words` of whoever gave a reason, `facts`, and
   `explainedBy`. Later releases may add causes and states. In `skerry fleet status -o json`,
-  `findings` has the entries of the status with their texts.
+  `findings` has the entries of the status with their texts. For `unhealthy`, `since` is when the hub
+  first heard of it.
 
   The older fields are computed from the findings. `causes` lists the released cause of each finding,
   and the first one (`cause`) sets the `condition`. `attention` has the entries that need a person,

@@ -1,8 +1,8 @@
 import { Command, Option } from "commander";
 import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import type { FleetVerbAnswer, SiteChange } from "../../../hub/common/contract/verb.ts";
-import { freezesEndedByResume, freezeText, localPauseText } from "../../../hub/common/texts/freeze-text.ts";
-import { formatTime } from "../../../hub/common/texts/time-text.ts";
+import { freezesEndedByResume, freezeText, pauseText } from "../../../hub/common/texts/freeze-text.ts";
+import { formatTime, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
 import { changeTexts, upgradeWaitLines } from "../../../hub/common/texts/upgrade-text.ts";
 import { REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -108,9 +108,9 @@ function answerLines(answer: FleetVerbAnswer, isFreeze: boolean, now: number): s
     ...(verb === "pause" && !isFreeze ? ["new rollouts start paused, until `skerry fleet resume`"] : []),
     ...(cancelled?.map((freeze) => `cancelled the freeze ${freezeText(freeze, now)}`) ?? []),
     ...(verb === "resume" && isFreeze && cancelled === undefined ? ["the freeze is cancelled"] : []),
-    ...(isStillPaused ? [`the fleet stays paused ${localPauseText(paused, freezes, now)}`] : []),
+    ...(isStillPaused ? [`the fleet stays paused ${withLocalTimes(pauseText(paused), now)}`] : []),
     ...freezes.filter(({ hasBegun }) => !hasBegun || verb === "pause").map((each) => `freeze ${freezeText(each, now)}`),
-    ...left.map(({ run, why }) => `${run} stays paused ${why}`),
+    ...left.map(({ run, why }) => `${run} stays paused ${withLocalTimes(why, now)}`),
     ...changeTexts(allowed).map((change) => `allowed the change of ${change}`),
     ...upgradeWaitLines(waiting),
   ];

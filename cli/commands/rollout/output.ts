@@ -1,10 +1,11 @@
+import type { CrashesView } from "../../../hub/common/contract/crashes.ts";
 import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
 import { crashDetails } from "../../../hub/common/texts/crash-text.ts";
 import { forecastClause, forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
 import { waveState } from "../../../hub/common/texts/gate-text.ts";
 import { formatCount, runVersion, standingText } from "../../../hub/common/texts/labels.ts";
 import { otherTrouble, runHeadline } from "../../../hub/common/texts/run-headline.ts";
-import { atTime, formatTime } from "../../../hub/common/texts/time-text.ts";
+import { atTime, formatTime, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
 import { revertEffect, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
 import { listFirst } from "../../../shared/list-first.ts";
@@ -30,7 +31,8 @@ function standingLines(rollout: RolloutView): string[] {
 
 /** If the run has no time, its status already says what it waits for. */
 export function runLine(run: RunView, now: number): string {
-  return whatHappened(run) + (forecastClause(run, now) === null ? "" : ` ${forecastSentence(run, now)}`);
+  const forecast = forecastClause(run, now) === null ? "" : ` ${forecastSentence(run, now)}`;
+  return withLocalTimes(whatHappened(run), now) + forecast;
 }
 
 function titleOf({ id, bundle, version, removes }: RunView): string {
@@ -48,11 +50,17 @@ function summaryLines(run: RunView, now: number): string[] {
   const { phase, words, next } = run;
   const headline = runHeadline(run);
   const head = headline ? [`${titleOf(run)} ${phase}: ${headline.text}`, words] : [whatHappened(run)];
+  const isPausedBy = ({ pausedRuns }: CrashesView): boolean =>
+    run.blockers?.[0]?.kind === "crashes" && pausedRuns.includes(run.id);
   return [
-    ...head,
+    ...head.map((line) => withLocalTimes(line, now)),
     ...[forecastSentence(run, now) ?? []].flat(),
     ...reasonLines(run),
-    ...(run.crashes ?? []).flatMap((each) => [crashDetails(each), ...(next?.includes(each.next) ? [] : [each.next])]),
+    // The advice of the crashes that have paused the run is the run's own next step.
+    ...(run.crashes ?? []).flatMap((each) => [
+      withLocalTimes(crashDetails(each), now),
+      ...(isPausedBy(each) ? [] : [each.next]),
+    ]),
     ...(run.inCommon ?? []).map((trait) => `in common: ${trait.words}`),
     ...(next === undefined ? [] : [next]),
     ...[otherTrouble(run) ?? []].flat(),
@@ -83,7 +91,7 @@ export function runDetails(
     `started ${atTime(startedAt, now)}, ${run.phase} since ${formatTime(since, now)}${run.back ? ", a return" : ""}`,
     ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
-    ...(run.suspended ?? []).map(({ site, ...suspension }) => `${site}: ${describeSuspension(suspension)}`),
+    ...(run.suspended ?? []).map(({ site, ...each }) => `${site}: ${withLocalTimes(describeSuspension(each), now)}`),
     ...left.map(({ site, why }) => `left out ${site}: ${why}`),
     ...(dryRun.length === 0 ? [] : ["", ...dryRun]),
     ...(revert === null ? [] : ["", ...revertLines(revert)]),

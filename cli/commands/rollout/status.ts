@@ -2,6 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
 import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts";
 import { failedFirst, runVersion } from "../../../hub/common/texts/labels.ts";
+import { withLocalTimes } from "../../../hub/common/texts/time-text.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -70,7 +71,7 @@ export function rolloutLsCommand(context: CliContext): Command {
           run?.id ?? "-",
           run?.phase ?? "-",
           ...standingCells(standing),
-          refused ?? (deleted ? "its file was deleted" : (run?.words ?? "no run yet")),
+          refused ?? (deleted ? "its file was deleted" : withLocalTimes(run?.words ?? "no run yet", context.now)),
         ],
       );
       context.printTable([["NAME", "VERSION", "RUN", "PHASE", ...STANDING_TITLES, "STATUS"], ...rows]);

@@ -17,10 +17,17 @@ import { worstFirst } from "../../../hub/common/findings/site-state.ts";
 import { changeDetails, changeText } from "../../../hub/common/texts/change-text.ts";
 import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts/crash-text.ts";
 import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
-import { CONNECTION, flagText, headText, podText, STATE } from "../../../hub/common/texts/labels.ts";
+import {
+  CONNECTION,
+  flagText,
+  headText,
+  podText,
+  STATE,
+  targetName,
+  versionName,
+} from "../../../hub/common/texts/labels.ts";
 import { networkRows } from "../../../hub/common/texts/network-text.ts";
-import { localWhy } from "../../../hub/common/texts/site-reason.ts";
-import { atTime, formatTime } from "../../../hub/common/texts/time-text.ts";
+import { atTime, formatTime, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { describeImages } from "../../../shared/messages/report.ts";
@@ -227,7 +234,7 @@ function bundleRows(bundle: Bundle, now: number): Cell[][] {
   return [
     ["", ""],
     ["bundle", versionText(bundle, now)],
-    ...(why === null ? [] : [["  status", { text: localWhy(why, bundle.opensAt, now), tone: "bad" as const }]]),
+    ...(why === null ? [] : [["  status", { text: withLocalTimes(why, now), tone: "bad" as const }]]),
     ...(objects === null
       ? []
       : [["  objects", `${objects.healthy} of ${objects.total} healthy, ${objects.drifted} changed by others`]]),
@@ -237,7 +244,7 @@ function bundleRows(bundle: Bundle, now: number): Cell[][] {
     ...(lastFailure == null ? [] : [["  last failure", failureText(lastFailure, now)]]),
     ...(before === undefined
       ? []
-      : [["  ran before", `${before.version ?? before.digest} until ${formatTime(before.until ?? "", now)}`]]),
+      : [["  ran before", `${versionName(before)} until ${formatTime(before.until ?? "", now)}`]]),
     ...actions.map((action) => ["  action", actionText(action)]),
     ...(bundle.actionsRefused === undefined ? [] : [["  note", `no action can start: ${bundle.actionsRefused}`]]),
   ];
@@ -249,7 +256,7 @@ function versionText(bundle: Bundle, now: number): string {
   const running = `${bundleText({ ...bundle, wanted: null })}, ${STATE[state]}${since === null ? "" : ` since ${formatTime(since, now)}`}`;
   return wanted === null || wanted.digest === digest
     ? running
-    : `${running}; should run ${wanted.version ?? wanted.digest.slice(0, 12)}`;
+    : `${running}; should ${wanted.removes ? "be removed" : `run ${versionName(wanted)}`}`;
 }
 
 function crashRows({ crashes }: Bundle, now: number): Cell[][] {
@@ -279,10 +286,9 @@ function actionText({ name, description, parameters }: ActionView): string {
 }
 
 function failureText(
-  { at, version, code, object, message }: NonNullable<BundleDetails["lastFailure"]>,
+  { at, version, removes, code, object, message }: NonNullable<BundleDetails["lastFailure"]>,
   now: number,
 ): string {
-  return [`${formatTime(at, now)} with ${version ?? "an unknown version"}`, code, object, message]
-    .filter((part) => part !== null)
-    .join(": ");
+  const name = targetName({ version: version ?? "an unknown version", removes });
+  return [`${formatTime(at, now)} with ${name}`, code, object, message].filter((part) => part !== null).join(": ");
 }

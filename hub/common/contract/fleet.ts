@@ -85,9 +85,13 @@ const code = z.enum(ERROR_CODES);
 
 const suspension = z.object(reportedSuspension.shape);
 
+/** Is set if `version` is the removal of the bundle. Hubs before 0.8.0 leave it out. */
+export const removes = z.optional(z.literal(true));
+
 const refusedState = z.object({
   digest: shortDigest,
   version: z.nullable(version),
+  removes,
   code,
   /** This is the site's explanation, or null if the site sent none. */
   words: z.nullable(z.string()),
@@ -103,6 +107,7 @@ export const bundleView = z.object({
   /** This is the running version, or null if no run of this hub has its digest. */
   version: z.nullable(version),
   digest: z.nullable(shortDigest),
+  removes,
   /**
    * `values` is the hash of the hub's values, and `record` is the number of the site record, with
    * which the running version was rendered.
@@ -156,6 +161,7 @@ export const bundleView = z.object({
     z.object({
       version: z.nullable(version),
       digest: shortDigest,
+      removes,
       values: valuesHash,
       record: positiveInteger,
       run: dnsLabel,
@@ -577,8 +583,7 @@ export const eventView = z.object({
   bundle: z.nullable(dnsLabel),
   digest: z.nullable(shortDigest),
   version: z.nullable(version),
-  /** Is set if `version` is the removal of the bundle. Hubs before 0.8.0 leave it out. */
-  removes: z.optional(z.literal(true)),
+  removes,
   code: z.nullable(code),
   object: z.nullable(z.string()),
   words: z.nullable(z.string()),

@@ -13,16 +13,14 @@ import { ERROR_CODES } from "../../../shared/errors.ts";
 import { SITE_VERBS } from "../../../shared/run-verbs.ts";
 import { USER_ROLES } from "../../../shared/user-roles.ts";
 import { changeOrigin } from "./change-origin.ts";
-import { bundleView, CONDITIONS, eventView, siteView } from "./fleet.ts";
+import { bundleView, CONDITIONS, eventView, removes, siteView } from "./fleet.ts";
 
 /** These schemas describe lists of sites, and everything that the hub knows about one site. */
 
 /** Says in one sentence why the site does not run what it should. Otherwise it is null. */
 const why = z.nullable(z.string());
-/** Says when the site's next window opens, if its update waits. Hubs before 0.8.0 leave it out. */
-const opensAt = z.optional(timestamp);
 
-export const siteRow = z.extend(siteView, { bundles: z.array(z.extend(bundleView, { why, opensAt })) });
+export const siteRow = z.extend(siteView, { bundles: z.array(z.extend(bundleView, { why })) });
 
 const conditionCounts = z.partialRecord(z.enum(CONDITIONS), count);
 
@@ -47,6 +45,7 @@ const pastVersion = z.object({
   /** This is null if the hub knows no version with this digest. */
   version: z.nullable(version),
   digest: shortDigest,
+  removes,
   /** `reverted` means that the site rolled back to this version. */
   how: z.enum(["committed", "reverted"]),
   from: timestamp,
@@ -58,8 +57,7 @@ const changedVersion = z.object({
   /** This is null if the hub knows no version with this digest. */
   version: z.nullable(version),
   digest: shortDigest,
-  /** Is set if this is the removal of the bundle. */
-  removes: z.optional(z.literal(true)),
+  removes,
 });
 
 /** Describes one change of a bundle at a site, according to the site's events. */
@@ -87,6 +85,7 @@ const siteFailure = z.object({
   at: timestamp,
   version: z.nullable(version),
   digest: z.nullable(shortDigest),
+  removes,
   code: z.nullable(z.enum(ERROR_CODES)),
   object: z.nullable(z.string()),
   message: z.nullable(z.string()),
@@ -126,7 +125,6 @@ export const siteDetails = z.extend(siteView, {
   bundles: z.array(
     z.extend(bundleView, {
       why,
-      opensAt,
       /** This is the bundle's last failure, even if another version has run since. */
       lastFailure: z.nullable(siteFailure),
       /**

@@ -3,7 +3,7 @@ import { listFirst } from "../../../shared/list-first.ts";
 import type { FindingView } from "../contract/finding.ts";
 import type { FleetView } from "../contract/fleet.ts";
 import { formatCount } from "../texts/labels.ts";
-import type { ReaderNow } from "../texts/time-text.ts";
+import { type ReaderNow, withLocalTimes } from "../texts/time-text.ts";
 import { type Found, type Overview, SEVERITIES, type Severity, type SiteGroup, type Step } from "./cause.ts";
 import { type AnyFinding, detailOf, fleetRowOf, groupKey, rowOf, siteRowOf } from "./causes.ts";
 
@@ -91,7 +91,8 @@ function fleetText(findings: readonly Found<unknown>[], { explains, fleet, now }
   const { title = "", because, brief, next, steps = [] } = texts[0] ?? {};
   const listed = new Set(explains.flatMap(({ sites }) => sites));
   if (brief?.sites.every((site) => listed.has(site))) return { title, because, lines: [], next: brief.next, steps };
-  return { title, because, lines: texts.flatMap(({ lines = [] }) => lines).slice(0, 2 * MAX_LINES), next, steps };
+  const lines = texts.flatMap((text) => text.lines ?? []).slice(0, 2 * MAX_LINES);
+  return { title, because, lines: lines.map((line) => withLocalTimes(line, now)), next, steps };
 }
 
 function siteText(findings: readonly (Found<unknown> & AnyFinding)[], count: number, now: ReaderNow): Text {

@@ -2,7 +2,7 @@
 
 import { listFirst } from "../../../shared/list-first.ts";
 import { dependencyText } from "../texts/dependency-text.ts";
-import { localPauseText, RESTORED_ADVICE, RESTORED_TITLE } from "../texts/freeze-text.ts";
+import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "../texts/freeze-text.ts";
 import { formatCount, formatDuration } from "../texts/labels.ts";
 import { lostHistoryText } from "../texts/lost-history-text.ts";
 import { atTime, formatTime } from "../texts/time-text.ts";
@@ -66,9 +66,9 @@ export const HUB_CAUSES = {
   "fleet-paused": fleetRow<{ isFrozen: boolean; until: string | null }>({
     severity: "warning",
     label: "fleet is paused",
-    text: ({ facts: { isFrozen, until } }, { paused, freezes = [] }, now) => ({
+    text: ({ facts: { isFrozen, until } }, { paused }, now) => ({
       title: `The fleet is ${isFrozen ? "frozen" : "paused"}`,
-      lines: paused == null ? [] : [`All rollouts were paused ${localPauseText(paused, freezes, now)}`],
+      lines: paused == null ? [] : [`All rollouts were paused ${pauseText(paused)}`],
       next:
         until === null
           ? "To continue, run `skerry fleet resume --reason TEXT`."

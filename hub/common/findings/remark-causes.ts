@@ -7,7 +7,7 @@ import { command } from "../texts/behind-reasons.ts";
 import { clockText } from "../texts/facts-text.ts";
 import { flagText, type Release, targetName } from "../texts/labels.ts";
 import { RECONNECT_ADVICE, reconnectText } from "../texts/network-text.ts";
-import { atTime, formatTime } from "../texts/time-text.ts";
+import { atTime, formatTime, withLocalTimes } from "../texts/time-text.ts";
 import { type SiteRow, siteRow } from "./cause.ts";
 import { type Crashes, crashesText, nameOf, releaseStep } from "./site-causes.ts";
 
@@ -108,7 +108,7 @@ export const REMARK_CAUSES = {
     severity: "warning",
     label: "suspended",
     delaysBundles: true,
-    what: ({ facts }, now) => describeSuspension(facts, (at) => formatTime(at, now)),
+    what: ({ facts }, now) => withLocalTimes(describeSuspension(facts), now),
     title: ({ sites, first }) => `${first.bundle ?? "Every bundle"} is suspended at ${sites}`,
     differsBySite: true,
   }),

@@ -80,7 +80,7 @@ function lastRun(runs: Overview["runs"], name: string | undefined): RunView | un
 function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ version: string; digest: string; values: string }> {
   return {
     ...row,
-    text: ({ bundle, facts }, { crashes = [], runs }, now) => {
+    text: ({ bundle, facts }, { crashes = [], runs }) => {
       const view = crashes.find(({ digest, values }) => digest === facts.digest && values === facts.values);
       if (view === undefined) return { title: `${bundle} ${facts.version}: ${row.label}` };
       const risen = crashes.filter((each) => each.bundle === bundle && each.verdict === "risen");
@@ -90,7 +90,7 @@ function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ version: str
       const verbs: Verb[] = view.revertsTo === null ? ["resume"] : ["revert", "resume"];
       return {
         title: view.title,
-        lines: (risen.includes(view) ? risen : [view]).map((each) => crashDetails(each, now)),
+        lines: (risen.includes(view) ? risen : [view]).map(crashDetails),
         next: view.next,
         steps: verbs.flatMap((verb) => ofVersion.flatMap((run) => stepsOf(run, verb))),
       };

@@ -1,9 +1,8 @@
 import type { Crash, CrashCounts, CrashesView } from "../contract/crashes.ts";
 import type { BundleView } from "../contract/fleet.ts";
 import type { SiteObjectList } from "../contract/site.ts";
-import { formatCount, type Label } from "./labels.ts";
+import { formatCount, formatMinute, type Label } from "./labels.ts";
 import { sitesOf } from "./site-health.ts";
-import { formatTime, type ReaderNow } from "./time-text.ts";
 
 /** The web UI, the command line, events and alerts share these sentences about crashes. */
 
@@ -18,9 +17,9 @@ export function crashTitle({ bundle, version, verdict, replaces, before }: Crash
 }
 
 /** Says which version crashes, how often, where, since when and why, and how it was before. */
-export function crashSentences(facts: CrashFacts, now: ReaderNow = null): string {
+export function crashSentences(facts: CrashFacts): string {
   const { bundle, version, verdict, crashes, sites, of, unknown, since, cause, partial } = facts;
-  const period = `since ${formatTime(since, now)}`;
+  const period = `since ${formatMinute(since)}`;
   const why = cause === null ? "" : `, ${causeText(cause, sites)}`;
   const sentences = [
     crashes === 0
@@ -39,8 +38,8 @@ export function crashSentences(facts: CrashFacts, now: ReaderNow = null): string
 }
 
 /** Says what has happened, in the order in which the sentences are shown. */
-export function crashDetails(view: CrashesView, now: ReaderNow = null): string {
-  return [crashSentences(view, now), ...view.inCommon.map((trait) => `In common: ${trait.words}.`)].join(" ");
+export function crashDetails(view: CrashesView): string {
+  return [crashSentences(view), ...view.inCommon.map((trait) => `In common: ${trait.words}.`)].join(" ");
 }
 
 function causeText(cause: NonNullable<CrashCounts["cause"]>, sites: number): string {
@@ -48,11 +47,11 @@ function causeText(cause: NonNullable<CrashCounts["cause"]>, sites: number): str
 }
 
 function pastText({ before, replaces, of }: CrashFacts): string {
-  const past = replaces === undefined ? "before this version" : `before the crashes of ${replaces} began`;
-  if (before === null) return `No crashes were counted ${past}, so there is nothing to compare with`;
+  const past = replaces === undefined ? "this version" : `the crashes of ${replaces} began`;
+  if (before === null) return `No crashes were counted before ${past}, so there is nothing to compare with`;
   const had = `${of === 1 ? "this site" : "these sites"} had ${crashCount(before.crashes)}`;
-  if (before.isAsLong) return `In as much time ${past}, ${had}`;
-  return `${past.replace("b", "B")}, ${had}, but ${of === 1 ? "it has" : "they have"} only a short history`;
+  if (before.isAsLong) return `In as much time before ${past}, ${had}`;
+  return `Before ${past}, ${had}, but ${of === 1 ? "it has" : "they have"} only a short history`;
 }
 
 /** For example: `OOMKilled in shop/till`. */

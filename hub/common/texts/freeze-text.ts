@@ -2,28 +2,14 @@ import type { FleetView, FreezeView } from "../contract/fleet.ts";
 import { formatTime, type ReaderNow } from "./time-text.ts";
 import { blockersOf } from "./verdict.ts";
 
-type Pause = Pick<NonNullable<FleetView["paused"]>, "by">;
-
 /** For example: `from 20 Dec 00:00 until 4 Jan 06:00, by ada: holidays`. */
 export function freezeText({ from, until, who, reason }: Omit<FreezeView, "hasBegun">, now: ReaderNow): string {
   return `from ${formatTime(from, now)} until ${until === null ? "a person resumes" : formatTime(until, now)}, by ${who}: ${reason}`;
 }
 
 /** For example: `by ada: the tills do not print`. */
-export function pauseText({ by }: Pause): string {
+export function pauseText({ by }: NonNullable<FleetView["paused"]>): string {
   return by.map(({ who, reason }) => `by ${who}: ${reason}`).join("; ");
-}
-
-/** The stored reason of a freeze has its end in UTC, so this text is written from `freezes`. */
-export function localPauseText(paused: Pause, freezes: readonly FreezeView[], now: ReaderNow): string {
-  const begun = freezes
-    .filter(({ hasBegun }) => hasBegun)
-    .map(({ who, reason, until }) => ({
-      who,
-      reason: `freeze${until === null ? "" : ` until ${formatTime(until, now)}`}: ${reason}`,
-    }));
-  const others = paused.by.filter(({ isFreeze }) => !isFreeze);
-  return pauseText(begun.length === 0 ? paused : { by: [...begun, ...others] });
 }
 
 export const RESTORED_TITLE = "The hub may have lost decisions, and has paused all rollouts";

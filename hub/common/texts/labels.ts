@@ -131,6 +131,11 @@ export function releaseName(target: Release & { bundle?: string | undefined }): 
   return target.removes ? `the removal of ${target.bundle}` : `${target.bundle} ${target.version}`;
 }
 
+/** Names what a site runs or should run in a list. An unknown version has only its digest. */
+export function versionName({ version, digest, removes }: Pick<BundleView, "version" | "digest" | "removes">): string {
+  return removes ? "removal" : (version ?? digest?.slice(0, 12) ?? "none");
+}
+
 /** Names a version in a sentence. A removal has a number too, but people think of no version. */
 export function targetName({ version, removes }: Release): string {
   return removes ? "the removal" : version;

@@ -3,8 +3,7 @@ import { isHealthy } from "../../../shared/messages/report.ts";
 import { describeSuspensions, suspensionsOf } from "../../../shared/messages/suspension.ts";
 import type { BundleView, SiteView } from "../contract/fleet.ts";
 import { CODE_TEXT } from "./code-text.ts";
-import { hasWantedFailed } from "./labels.ts";
-import { atTime, type ReaderNow } from "./time-text.ts";
+import { hasWantedFailed, targetName } from "./labels.ts";
 
 /**
  * This module explains why a site or one of its bundles is not in the desired state. The API, the
@@ -85,12 +84,6 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
   ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
 };
 
-/** The API writes the opening of a window into `why` in UTC. People get it in their own zone. */
-export function localWhy(why: string, opensAt: string | undefined, now: ReaderNow): string {
-  if (opensAt === undefined || now === null) return why;
-  return why.replace(`at ${opensAt}`, atTime(opensAt, now)).replace(atTime(opensAt, null), atTime(opensAt, now));
-}
-
 export function describePin(version: string, { id }: SiteView): string {
   return `was sent back from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
 }
@@ -155,8 +148,8 @@ function causeOf({ code, words }: BundleView["refused"][number]): string {
   return words ?? CODE_TEXT[code];
 }
 
-function nameOf({ version, digest }: { version: string | null; digest: string | null }): string {
-  return version ?? digest?.slice(0, 12) ?? "it";
+function nameOf({ version, digest, removes }: Pick<BundleView, "version" | "digest" | "removes">): string {
+  return targetName({ version: version ?? digest?.slice(0, 12) ?? "it", removes });
 }
 
 function detail(text: string | null): string {

@@ -30,6 +30,17 @@ export function atTime(at: string, now: ReaderNow): string {
   return day === null ? `at ${time}` : `${day.isDate ? "on " : ""}${day.text} at ${time}`;
 }
 
+const SENTENCE_TIME = /(?<!\S)(at|since|until) (\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d):\d\dZ| (\d\d:\d\d) UTC)/g;
+
+/** The finished sentences of the API have their times in UTC. This gives them the reader's zone. */
+export function withLocalTimes(text: string, now: ReaderNow): string {
+  if (now === null) return text;
+  return text.replace(SENTENCE_TIME, (_, word: string, day: string, ofTimestamp?: string, ofMinute?: string) => {
+    const at = `${day}T${ofTimestamp ?? ofMinute}:00Z`;
+    return word === "at" ? atTime(at, now) : `${word} ${formatTime(at, now)}`;
+  });
+}
+
 /** For a log, whose lines are compared and searched: `2026-12-30 21:31:05`. */
 export function formatLogTime(at: string): string {
   return wallClock(Date.parse(at)).toISOString().slice(0, 19).replace("T", " ");

@@ -3,6 +3,7 @@ import { forecastSentence } from "../../common/texts/forecast-text.ts";
 import { stepText } from "../../common/texts/gate-text.ts";
 import { failedFirst, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
+import { withLocalTimes } from "../../common/texts/time-text.ts";
 import { cards, withExplained } from "../state/cards.ts";
 import { hubNow, TimeAgo } from "./clock.tsx";
 import { PauseButtons, PlannedFreezes, ResumeButton } from "./fleet-pause.tsx";
@@ -52,7 +53,7 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
           </div>
           {!onCards.has(run.id) && (
             <p class="because">
-              <WithCode text={run.words} />
+              <WithCode text={withLocalTimes(run.words, hubNow())} />
             </p>
           )}
           <Forecast run={run} />

@@ -7,9 +7,10 @@ import { gateSentences, stepText } from "../../common/texts/gate-text.ts";
 import { formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { bundleHref, rolloutHref } from "../../common/texts/links.ts";
 import { otherTrouble, runHeadline } from "../../common/texts/run-headline.ts";
+import { withLocalTimes } from "../../common/texts/time-text.ts";
 import { BehindList } from "../parts/behind.tsx";
 import { Advice, Cards } from "../parts/cards.tsx";
-import { TimeAgo } from "../parts/clock.tsx";
+import { hubNow, TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
@@ -87,7 +88,7 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
       </PageTitle>
       <RunHeadline run={run} />
       <div class="because">
-        <WithCode text={run.words} />
+        <WithCode text={withLocalTimes(run.words, hubNow())} />
         <Reasons reasons={run.reasons} />
       </div>
       <Forecast run={run} />

@@ -4,10 +4,10 @@ import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
 import { siteRowOf } from "../../common/findings/causes.ts";
 import { recentCrash } from "../../common/texts/crash-text.ts";
-import { hasWantedFailed, isPresentFailure, STATE } from "../../common/texts/labels.ts";
+import { hasWantedFailed, isPresentFailure, STATE, versionName } from "../../common/texts/labels.ts";
 import { bundleHref } from "../../common/texts/links.ts";
 import { isMoving } from "../../common/texts/site-health.ts";
-import { localWhy } from "../../common/texts/site-reason.ts";
+import { withLocalTimes } from "../../common/texts/time-text.ts";
 import { Elapsed, hubNow, TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
@@ -33,7 +33,7 @@ interface Props {
 /** Shows the running version, the assigned version, why they differ, and the earlier versions. */
 export function SiteBundle({ site: view, bundle, details, now }: Props) {
   const site = view.id;
-  const { bundle: name, version, digest, values, record, state, since, objects, images, wanted, crashes } = bundle;
+  const { bundle: name, digest, values, record, state, since, objects, images, wanted, crashes } = bundle;
   const isSame = wanted !== null && wanted.digest === digest;
   const allowsLogs = (of = "") => details?.withoutLogs?.includes(of) !== true;
   const crash = recentCrash(crashes);
@@ -53,7 +53,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
       <dl>
         <div>
           <dt>Runs</dt>
-          <dd>{digest === null ? "nothing" : <Version version={version} digest={digest} />}</dd>
+          <dd>{digest === null ? "nothing" : <Version {...bundle} />}</dd>
         </div>
         {wanted !== null && (
           <div>
@@ -93,7 +93,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         <>
           {details.why !== null && !isExplained && (
             <p class="site-why">
-              This site <WithCode text={`${localWhy(details.why, details.opensAt, hubNow())}.`} />
+              This site <WithCode text={`${withLocalTimes(details.why, hubNow())}.`} />
             </p>
           )}
           {images !== undefined && (images.state !== "downloading" || details.why === null) && (
@@ -188,10 +188,10 @@ function Failure({
   );
 }
 
-function Version({ version, digest }: { version: string | null; digest: string }) {
+function Version(named: Pick<BundleView, "version" | "digest" | "removes">) {
   return (
-    <code class="version" title={`digest ${digest}…`}>
-      {version ?? digest.slice(0, 8)}
+    <code class="version" title={`digest ${named.digest}…`}>
+      {versionName(named)}
     </code>
   );
 }

@@ -1,7 +1,7 @@
 import type { SiteDetails } from "../../common/contract/site.ts";
 import { changeDetails, changeText } from "../../common/texts/change-text.ts";
 import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { formatDuration } from "../../common/texts/labels.ts";
+import { formatDuration, versionName } from "../../common/texts/labels.ts";
 import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Fold } from "../parts/fold.tsx";
@@ -18,11 +18,11 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
       {history
         .slice(0, MAX_VERSIONS)
         .toReversed()
-        .map(({ version, digest, how, from, until }) => {
+        .map(({ how, from, until, ...version }) => {
           const seconds = Math.max(0, (Date.parse(until ?? now) - Date.parse(from)) / 1000);
           return (
             <li key={from} class={`history-${how}`} style={{ flexGrow: Math.sqrt(seconds) }} title={`since ${from}`}>
-              <b>{version ?? digest.slice(0, 8)}</b>
+              <b>{versionName(version)}</b>
               <span>
                 {how === "reverted" && "after a rollback, "}
                 {formatDuration(seconds)}
@@ -71,11 +71,11 @@ interface FailureProps {
 
 /** The message is quoted exactly as its source, such as the API server, wrote it. */
 export function LastFailure({ failure, isPast, isQuoted }: FailureProps) {
-  const { at, version, digest, code, object, message } = failure;
+  const { at, digest, code, object, message } = failure;
   return (
     <div class={isPast ? "last-failure past" : "last-failure"}>
       <p>
-        Last failure <TimeAgo at={at} />: <b>{version ?? digest?.slice(0, 8)}</b>{" "}
+        Last failure <TimeAgo at={at} />: {digest !== null && <b>{versionName(failure)}</b>}{" "}
         {message === null && code !== null && CODE_TEXT[code]} {object !== null && <code>{object}</code>}
       </p>
       {message !== null && !isQuoted && <blockquote>{message}</blockquote>}

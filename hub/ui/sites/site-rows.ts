@@ -6,6 +6,7 @@ import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
 import { SEVERITIES } from "../../common/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
 import { STATE_LABELS, shownState, worstFirst } from "../../common/findings/site-state.ts";
+import { versionName } from "../../common/texts/labels.ts";
 import { labelKeys } from "../fleet/grouping.ts";
 
 const DAY_MS = 86_400_000;
@@ -22,10 +23,6 @@ export function bundleNames(sites: readonly SiteView[]): string[] {
 
 export function bundleAt({ bundles }: SiteView, name: string): BundleView | undefined {
   return bundles.find(({ bundle }) => bundle === name);
-}
-
-export function versionName({ version, digest }: Pick<BundleView, "version" | "digest">): string {
-  return version ?? digest?.slice(0, 8) ?? "none";
 }
 
 /** Returns the findings with the worst first. A column of its own says that a site is offline. */

@@ -1,14 +1,14 @@
 import type { SiteView } from "../../common/contract/fleet.ts";
 import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
 import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
-import { formatCount, hasWantedFailed } from "../../common/texts/labels.ts";
+import { formatCount, hasWantedFailed, versionName } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { Elapsed, hubNow } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { WithCode } from "../parts/summary.tsx";
 import { hrefWith, queryValue } from "../state/router.ts";
 import { chosenCauses } from "./filter.ts";
-import { bundleAt, explanations, versionName } from "./site-rows.ts";
+import { bundleAt, explanations } from "./site-rows.ts";
 
 const PAGE_ROWS = 50;
 

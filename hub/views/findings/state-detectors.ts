@@ -1,7 +1,7 @@
 /** These detectors find what keeps a site from being healthy. */
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
-import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/report.ts";
+import { isReportOf } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { type Finding, siteRowOf } from "../../common/findings/causes.ts";
 import { CODE_TEXT } from "../../common/texts/code-text.ts";
@@ -9,6 +9,7 @@ import { isMoving } from "../../common/texts/site-health.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned, FleetMember, Site } from "../../fleet/site.ts";
+import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
 import { failureOf, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { assignedBundles, missingBundle } from "../behind.ts";
 import { siteExplanation } from "../failure-reasons.ts";
@@ -189,13 +190,14 @@ function unfinishedUpdate(member: FleetMember, bundle: string): Finding {
   return { cause: item.state === "reverting" ? "rolling-back" : "updating", bundle, words, since: item.since };
 }
 
-function unhealthyObjects({ member, items }: SiteFacts): readonly Finding[] {
-  return items
-    .filter((item) => isSettled(item) && !isHealthy(item))
-    .map((item) => {
-      const blocked = member.site.report?.body.blocked?.find(({ bundle }) => bundle === item.bundle);
-      return { cause: "unhealthy", bundle: item.bundle, words: runningProblem({ ...item, blocked }) ?? undefined };
-    });
+function unhealthyObjects({ member: { site }, items }: SiteFacts): readonly Finding[] {
+  return items.filter(isUnhealthy).map((item) => {
+    const { bundle } = item;
+    const blocked = site.report?.body.blocked?.find((entry) => entry.bundle === bundle);
+    const since = ownValue(site.report?.unhealthySince, bundle);
+    const words = runningProblem({ ...item, blocked }) ?? undefined;
+    return { cause: "unhealthy", bundle, words, ...(since !== undefined && { since: formatTimestamp(since) }) };
+  });
 }
 
 function missingBundles({ member, context }: SiteFacts): readonly Finding[] {

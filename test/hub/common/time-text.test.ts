@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { atTime, formatProgress, formatTime } from "../../../hub/common/texts/time-text.ts";
+import { atTime, formatProgress, formatTime, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
 
 const NOW = Date.parse("2026-12-30T21:30:00Z");
 
@@ -19,6 +19,17 @@ test.each([
 test("a text that is read elsewhere has the date and names its zone", () => {
   vi.stubEnv("TZ", "Europe/Berlin");
   expect(atTime("2026-12-30T23:40:00Z", null)).toBe("at 2026-12-30 23:40 UTC");
+});
+
+test.each([
+  ["Paused by ada: freeze until 2027-01-04T05:00:00Z: holidays", "Paused by ada: freeze until 4 Jan 06:00: holidays"],
+  ["the window opens at 2026-12-31T01:00:00Z", "the window opens tomorrow at 02:00"],
+  ["pos has crashed 4 times since 2026-12-30 20:52 UTC, mostly", "pos has crashed 4 times since 21:52, mostly"],
+  ["x509: current time 2026-12-30T21:30:07Z is after", "x509: current time 2026-12-30T21:30:07Z is after"],
+  ["`skerry fleet pause --until 2027-01-04T05:00:00Z`", "`skerry fleet pause --until 2027-01-04T05:00:00Z`"],
+])("a reader in Berlin sees the sentence %s", (sentence, local) => {
+  vi.stubEnv("TZ", "Europe/Berlin");
+  expect([withLocalTimes(sentence, NOW), withLocalTimes(sentence, null)]).toEqual([local, sentence]);
 });
 
 test.each([

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { bundleText } from "../../../cli/inspect/site-table.ts";
 import { filesOfBundle, signedBundle } from "../../support/fleet.ts";
 import { BY_ADA, ShopLab } from "../views/shop-lab.ts";
 
@@ -128,4 +129,16 @@ test("a site that had left a removal before the hub's upgrade gets the bundle on
   expect(lab.attention()).toMatchObject([{ reason: expect.stringMatching(/^s-4: lacks the bundle pos .* upgraded/) }]);
   await lab.follow(lab.attention()[0]?.next);
   expect(fleet.versions()).toBe("1.1.0 1.1.0 1.1.0 1.1.0");
+});
+
+test("the lists of sites never show a removal as a version", async () => {
+  const fleet = await RemovalLab.open();
+  const { lab } = fleet;
+  const shown = (id: string) => lab.row(id)?.bundles.map((bundle) => [bundleText(bundle), bundle.why]);
+  lab.site("s-3").waits = true;
+  await fleet.label("s-3", "west");
+  expect(shown("s-3")).toEqual([["pos 1.1.0 -> removal", expect.stringContaining("the removal")]]);
+  lab.site("s-4").waits = true;
+  await fleet.label("s-4", "shop");
+  expect(shown("s-4")).toEqual([["pos removal -> 1.1.0", expect.not.stringContaining("1.4.0")]]);
 });

@@ -143,7 +143,7 @@ test("the last failure of a site is no wait, and no version for other sites", ()
     const events = oldestFirst
       .toReversed()
       .map((event) => ({ row: 1, site: "s-1", at: NOW, event: { ...base, ...event } }));
-    return lastFailure(events, "pos", new Map(), siteOf("s-1"))?.code;
+    return lastFailure(events, "pos", { versions: new Map(), removals: new Set() }, siteOf("s-1"))?.code;
   };
   const noClock = { code: "assignment", words: "no-clock: the clock is not synced" } as const;
   const failed = { kind: "reverting", code: "kube", words: "denied" } as const;
