@@ -208,7 +208,9 @@ export class People {
 
   site(verb: Exclude<SiteVerb, "sync"> | "revert", site: string): Promise<void> {
     const request = { site, verb, ...(verb === "revert" && { bundles: ["pos"] }), ...this.signature() };
-    return this.command({ did: `site ${verb}`, site }, () => this.world.hub.actOnSite(request));
+    const { dark, darkSince } = this.world.site(site).agent;
+    const absence = dark && { awaySince: darkSince - NOW };
+    return this.command({ did: `site ${verb}`, site, ...absence }, () => this.world.hub.actOnSite(request));
   }
 
   mayHaveHolds(): boolean {

@@ -320,6 +320,14 @@ export const REGION_CASES: readonly Case[] = [
     ends: { n1: "v1.2.0 > v1.2.0@2", n2: "v1.1.0 > v1.1.0@2", n3: "v1.1.0 > v1.1.0@2", s1: "v1.2.0", others: "v1.1.0" },
   },
   {
+    name: "a shop that has rolled back while it was away is not sent back once more",
+    sequence:
+      "regions, pause: north releases, wait, n3 is slow, north releases bad for shop 3, wait, n3 leaves, wait, " +
+      "n3 is sent back",
+    ends: { n1: "v1.3.0", n2: "v1.3.0", n3: "v1.2.0 > v1.3.0 (crashed) > v1.2.0", others: "v1.1.0" },
+    shows: /was sent back from v1.3.0 by a person/,
+  },
+  {
     name: "new records end no pin",
     sequence:
       "regions, pause: north releases, wait, n3 is sent back, north releases, north reverts, secret set, " +

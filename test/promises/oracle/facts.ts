@@ -115,7 +115,9 @@ export type Deed =
   | Restore
   | { did: "fleet pause" | "fleet resume" | "backup" }
   | { did: "freeze"; from: number; until: number }
-  | { did: SiteDeed | "join" | "repair" | "lose disk"; site: string }
+  /** `awaySince` is set if the site has had no link since that time. */
+  | { did: SiteDeed; site: string; awaySince?: number }
+  | { did: "join" | "repair" | "lose disk"; site: string }
   /** Until the next repair, an object at one site is in the way of this version. */
   | { did: "block"; version: string }
   | { did: "new record"; site: string; number: number; isClosed: boolean }

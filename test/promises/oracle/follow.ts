@@ -72,7 +72,7 @@ export function follow(past: Past, deed: Event): void {
     case "site release":
       return void intent.holds.delete(deed.site);
     case "site revert":
-      return pinSite(past, deed.site);
+      return pinSite(past, deed.site, deed.awaySince);
     case "site retry":
       intent.sentBackFrom.delete(deed.site);
       return void intent.pins.delete(deed.site);
@@ -81,11 +81,12 @@ export function follow(past: Past, deed: Event): void {
   }
 }
 
-function pinSite(past: Past, site: string): void {
+/** A site that is away may have rolled back by itself. People mean what they last saw there. */
+function pinSite(past: Past, site: string, awaySince: number = past.now): void {
   const { intent, now } = past;
   const files = [...intent.wishes.values()].map(({ file }) => file);
   const named = files.filter((file) => file.bundle === "pos" && past.selects(file, site));
-  const left = past.history(site, "pos").at(-1);
+  const left = past.history(site, "pos").findLast(({ at }) => at <= awaySince);
   intent.sentBackFrom.set(site, left);
   intent.pins.set(site, { at: now, left, named, mayHaveEnded: false, waitsForResume: false });
 }

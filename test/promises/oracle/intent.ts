@@ -90,7 +90,7 @@ export interface Rollback {
 
 /** A person has sent one site back with `site revert`. */
 export interface Pin {
-  /** The site ran this release at the time. */
+  /** The site ran this release at the time, or when it lost its link. */
   left: Release | undefined;
   /** The files named these releases at the time. */
   named: Release[];

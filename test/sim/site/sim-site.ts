@@ -51,6 +51,8 @@ export class SimSite {
   readonly id: string;
   /** It has no connection to the hub. */
   dark = false;
+  /** Says when `darken` last cut the site off. */
+  darkSince = 0;
   /** It hears the hub, but all that it sends is lost. */
   isMute = false;
   /** It has no Git server and no mirror. */
@@ -111,6 +113,7 @@ export class SimSite {
   }
 
   darken(dark: boolean): void {
+    if (dark && !this.dark) this.darkSince = this.context.queue.now;
     this.dark = dark;
     if (dark) this.process?.link.cut();
   }
