@@ -87,7 +87,8 @@ function changedRuns(before: ReadonlyMap<string, Run>, after: ReadonlyMap<string
     const was = before.get(run.id) ?? run;
     const { id, phase } = run;
     if (hasResumed(was, run) || (phase.kind === "paused" && was.phase.kind !== "paused")) result.runs.push(id);
-    else if (phase.kind === "paused") result.left.push({ run: id, why: describePause(phase.because) });
+    else if (phase.kind === "paused")
+      result.left.push({ run: id, why: describePause(phase.because, { partial: true }) });
   }
   return result;
 }

@@ -3,6 +3,7 @@ import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { describeBlocked } from "../../shared/messages/blocked.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
+import type { RunStatus } from "../common/contract/run-status.ts";
 import { hasNotStarted, resultText } from "../common/texts/code-text.ts";
 import { targetName } from "../common/texts/labels.ts";
 import {
@@ -20,7 +21,8 @@ import type { Run } from "../rollout/model/run.ts";
 import { rolloutOf } from "../rollout/model/run-id.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import { describePause } from "../rollout/status/pause-text.ts";
-import { describeStatus } from "../rollout/status/run-status.ts";
+import { statusSentences } from "../rollout/status/run-status.ts";
+import { joinSentences } from "../rollout/status/sentences.ts";
 import { siteExplanation } from "./failure-reasons.ts";
 import type { FleetContext } from "./findings/detector.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
@@ -38,11 +40,7 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     run,
     openWave,
     opensAt: windowOpenings(run.spec.windows, now),
-    // Each waiting site repeats this text, so it leaves out the details of a pause.
-    status:
-      status.kind === "paused"
-        ? `The run is paused ${describePause(status.why, { partial: true })}`
-        : describeStatus(status).replace(/\.$/, ""),
+    status: briefStatus(status),
     excluded: new Map(run.plan.left.flatMap(({ site, why }) => (run.sites.has(site) ? [] : [[site, why]]))),
     // In a rollback, the site's previous version is assigned to it, so the assignment explains its
     // state.
@@ -101,6 +99,12 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     };
     return REASON_IN_RUN[progress?.outcome ?? "ineligible"](facts);
   };
+}
+
+/** Each waiting site repeats this text, so it leaves out the sentences that name other sites. */
+function briefStatus(status: RunStatus): string {
+  if (status.kind === "paused") return `The run is paused ${describePause(status.why, { partial: true })}`;
+  return joinSentences(statusSentences(status, {}).filter((each) => typeof each === "string")).replace(/\.$/, "");
 }
 
 /**

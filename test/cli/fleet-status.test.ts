@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../cli/commands/fleet/status-text.ts";
 import { fleetWithFindings } from "../../cli/inspect/older-hub.ts";
-import type { FleetView } from "../../hub/common/contract/fleet.ts";
+import type { FleetView, RunView } from "../../hub/common/contract/fleet.ts";
 import { allFindings, cardsOf } from "../../hub/common/findings/cards.ts";
+import { runHeadline } from "../../hub/common/texts/run-headline.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
 import { show } from "../promises/terminal.ts";
 
@@ -80,6 +81,25 @@ test("the count of a paused run includes the sites that have failed since the pa
     waves: run.waves.map((wave) => ({ ...wave, sites: [...wave.sites, late] })),
   }));
   expect(textOf({ ...fleet, runs })).toContain("failed at 2 of 2 sites in wave lab");
+});
+
+test("a freeze leaves the entry of a failed run as it is, and both name the same failure", async () => {
+  const lab = await pausedByFailure();
+  const [before] = entriesOf(await status(lab));
+  const { left } = await lab.hub.actOnFleet({ verb: "pause", ...BY_ADA, until: Date.parse("2027-01-04T00:00:00Z") });
+  expect(entriesOf(await status(lab))).toContain(before);
+  // The count from the moment of the pause may be out of date, so the answer has none.
+  expect(left).toEqual([{ run: "pos-2", why: 'because too many sites failed in wave "lab"' }]);
+});
+
+test("the table and the headline of a run both count a site that has become unhealthy as updated", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-2").sick.add("1.0.0");
+  await lab.pass(70);
+  expect(await status(lab)).toMatch(/^pos +1\.0\.0 +4 of 4 /m);
+  expect(runHeadline(lab.view("pos-1") as RunView)?.text).toBe(
+    "4 of 4 sites are updated, and pos is unhealthy at s-2.",
+  );
 });
 
 test("another cause at such a site has an entry of its own", async () => {

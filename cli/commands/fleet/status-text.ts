@@ -1,12 +1,13 @@
 /** This file writes `skerry fleet status` for people. */
 
-import type { BundleView, FleetView, RolloutView, RunView, SiteView } from "../../../hub/common/contract/fleet.ts";
+import type { FleetView, RolloutView, RunView } from "../../../hub/common/contract/fleet.ts";
 import { type Card, MAX_NAMES } from "../../../hub/common/findings/cards.ts";
 import type { Severity } from "../../../hub/common/findings/cause.ts";
 import { headline, stateCountsText } from "../../../hub/common/findings/headline.ts";
 import { needsPerson, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
 import { forecastClause } from "../../../hub/common/texts/forecast-text.ts";
 import { failedFirst, phaseLabel, runVersion } from "../../../hub/common/texts/labels.ts";
+import { runCounts } from "../../../hub/common/texts/run-headline.ts";
 import { formatTime } from "../../../hub/common/texts/time-text.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type Cell, formatParagraph, formatTable, type Terminal, type Tone } from "../../output/table.ts";
@@ -94,31 +95,15 @@ function rolloutRows(fleet: FleetView): Cell[][] {
   const rows = failedFirst(fleet.rollouts, runOf).map((rollout): Cell[] => {
     const run = runOf(rollout);
     if (run === undefined) return [rollout.name, rollout.version ?? "-", "-", "no run yet"];
+    const { done, all } = runCounts(run);
     return [
       rollout.name,
       runVersion(run),
-      updatedText(run, fleet),
+      `${done} of ${all}`,
       toned(stateText(run, rollout, Date.parse(fleet.now)), phaseLabel(run).tone),
     ];
   });
   return [["ROLLOUT", "VERSION", "UPDATED", "STATE"], ...rows];
-}
-
-/** A site that has become unhealthy since its update still counts. Retired sites are left out. */
-function updatedText({ id, waves }: RunView, { sites }: FleetView): string {
-  const outcomes = new Map(waves.flatMap((wave) => wave.sites.map(({ site, outcome }) => [site, outcome] as const)));
-  const isSettled = ({ state, digest, values, record, wanted }: BundleView): boolean =>
-    state === "committed" &&
-    wanted?.run === id &&
-    wanted.digest === digest &&
-    wanted.values === values &&
-    wanted.record === record;
-  const all = sites.filter((site) => site.condition !== "retired" && outcomes.has(site.id));
-  const isUpdated = (site: SiteView): boolean => {
-    const outcome = outcomes.get(site.id);
-    return outcome === "succeeded" || (outcome !== "reverted" && site.bundles.some(isSettled));
-  };
-  return `${all.filter(isUpdated).length} of ${all.length}`;
 }
 
 function stateText(run: RunView, { stable }: RolloutView, now: number): string {

@@ -75,7 +75,8 @@ export function siteShowCommand(context: CliContext): Command {
     if (objects !== null) {
       const rows = objectRows(objects, site);
       const heading = rows.length === 0 ? "no objects" : "objects:";
-      context.print("", objects.missing === null ? heading : `no list of objects: ${objects.missing}`);
+      const missing = objects.missing && withLocalTimes(objects.missing, context.now);
+      context.print("", missing ? `no list of objects: ${missing}` : heading);
       context.printDetails(rows);
     }
     if (site.changes?.length) {

@@ -6,6 +6,7 @@ import { command } from "../texts/behind-reasons.ts";
 import { crashDetails } from "../texts/crash-text.ts";
 import { FAILED_OUTCOMES } from "../texts/labels.ts";
 import { sitesOf } from "../texts/site-health.ts";
+import { blockersOf } from "../texts/verdict.ts";
 import { type FleetRow, type FleetText, fleetRow, type Overview, type Step } from "./cause.ts";
 
 /** `verbs` are in the order of their buttons, with the safe one first. */
@@ -39,7 +40,9 @@ function failureText(run: RunView): Partial<FleetText> {
   const [reason] = run.reasons;
   const lines = [run.words, ...(reason ? [`${reason.first[0]} reports: ${reason.words}`] : [])];
   const steps = stepsOf(run, "revert", "retry", "resume");
-  const why = run.because.kind === "paused" && run.because.also === undefined ? run.because.why : null;
+  // The brief text has only the failure, and a pause of the fleet has a card of its own.
+  const isOnlyCause = blockersOf(run).every(({ kind }) => ["gate", "fleet", "freeze"].includes(kind));
+  const why = run.because.kind === "paused" && isOnlyCause ? run.because.why : null;
   if (why?.kind !== "failures" && why?.kind !== "cannotPass") return { lines, steps };
   // The reason has the counts from the moment of the pause, and more sites may have failed since.
   const results = run.waves.find(({ name }) => name === why.wave)?.sites ?? [];

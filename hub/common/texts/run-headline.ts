@@ -1,4 +1,3 @@
-import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { RunView } from "../contract/fleet.ts";
 import { FAILED_OUTCOMES, hasFailed, type Tone } from "./labels.ts";
@@ -13,16 +12,12 @@ const MAX_NAMES = 3;
  * if the hub is too old to say which bundle is unhealthy, and for an archived run.
  */
 export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
-  const { bundle, unhealthy, waves, because, removes } = run;
+  const { bundle, unhealthy, because, removes } = run;
   if (unhealthy === undefined) return null;
   const own = unhealthy.find((each) => each.bundle === bundle);
   const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}`;
   const isTakenBack = because.kind === "reverting" || because.kind === "reverted";
-  const countOf = (...outcomes: SiteOutcome[]): number =>
-    waves.flatMap(({ counts }) => outcomes.map((outcome) => counts[outcome] ?? 0)).reduce((a, b) => a + b, 0);
-  const [done, failed] = [countOf("succeeded"), countOf(...FAILED_OUTCOMES)];
-  // Sites that are retired, or cannot run the version, were never meant to get it.
-  const all = waves.reduce((sum, { sites, counts }) => sum + sites.length - (counts.ineligible ?? 0), 0);
+  const { done, failed, all } = runCounts(run);
   const progress = removes
     ? `${bundle} is removed from ${sitesOf(done, all)}`
     : `${sitesOf(done, all)} ${isOrAre(done)} updated`;
@@ -32,6 +27,17 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
     : [progress, trouble ?? failures ?? []].flat().join(", and ");
   const isDoubtful = hasFailed(run) || isTakenBack || failed > 0 || run.crashes !== undefined;
   return { text: `${text}.`, tone: own ? "bad" : isDoubtful ? "warn" : done === 0 ? "none" : "good" };
+}
+
+/** A site that has become unhealthy since its update still counts as updated. */
+export function runCounts({ waves }: RunView): { done: number; failed: number; all: number } {
+  // Sites that are retired, or cannot run the version, were never meant to get it.
+  const sites = waves.flatMap((wave) => wave.sites).filter(({ outcome }) => outcome !== "ineligible");
+  return {
+    done: sites.filter(({ outcome, note }) => outcome === "succeeded" || note === "unhealthy").length,
+    failed: sites.filter(({ outcome }) => FAILED_OUTCOMES.includes(outcome)).length,
+    all: sites.length,
+  };
 }
 
 /** For example: `Apart from this rollout, cameras is unhealthy at s-7.` */

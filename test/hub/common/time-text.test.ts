@@ -32,6 +32,11 @@ test.each([
   expect([withLocalTimes(sentence, NOW), withLocalTimes(sentence, null)]).toEqual([local, sentence]);
 });
 
+test("the time at which a site was last heard gets the reader's zone too", () => {
+  vi.stubEnv("TZ", "Europe/Berlin");
+  expect(withLocalTimes("it is offline, last heard 2026-12-30T20:10:00Z", NOW)).toBe("it is offline, last heard 21:10");
+});
+
 test.each([
   [6, 10, "6 s of 10 s"],
   [8 * 60 + 59, 7200, "8 min of 2 h"],

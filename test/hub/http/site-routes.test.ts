@@ -72,10 +72,7 @@ it("says why a site does not run what it should", async () => {
   const list = await read(siteList, "/api/v1/sites?waiting=true");
   expect(list.sites.map(({ id, bundles }) => [id, bundles[0]?.why])).toEqual([
     ["s-1", "installs 1.2.0"],
-    [
-      "s-2",
-      'waits for wave rest of pos-2, which brings 1.2.0. In wave "lab", 0 of 1 sites are updated and healthy. The run waits for s-1 (applying)',
-    ],
+    ["s-2", 'waits for wave rest of pos-2, which brings 1.2.0. In wave "lab", 0 of 1 sites are updated and healthy'],
   ]);
 });
 
