@@ -440,6 +440,13 @@ export const REGION_CASES: readonly Case[] = [
     ends: { n3: "v1.1.1@2 > v1.1.0 > v1.1.0@3", s1: "v1.3.0", s2: "v1.1.1", s3: "v1.1.1", others: "v1.1.1 > v1.1.0" },
   },
   {
+    name: "a shop that brings a reverted version into the region of the revert is named",
+    sequence:
+      "regions, pause: north releases a hotfix, wait, south names the highest, wait, south reverts, n3 moves, wait",
+    ends: { n1: "v1.1.1", n2: "v1.1.1", n3: "v1.1.1", others: "v1.1.1 > v1.1.0" },
+    shows: /· pos v1\.1\.1 was reverted, but still runs at n1, n2, n3\n.*skerry rollout revert north/,
+  },
+  {
     name: "a shop that returns during a soak climbs through the version that it has missed",
     sequence: "regions, pause: n3 leaves, north releases, wait, north releases with from, n3 returns",
     ends: { n1: "v1.3.0", n2: "v1.3.0", n3: "v1.1.0 > v1.2.0 > v1.3.0", others: "v1.1.0" },

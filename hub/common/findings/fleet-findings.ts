@@ -19,9 +19,16 @@ export interface FleetState extends Pick<FleetView, "dependencies" | "problems" 
 }
 
 export function fleetFindings(fleet: FleetState): Finding[] {
-  return [faultsOfHub, restoredHub, crashingVersions, waitingRuns, rolloutFiles, pausedFleet, plannedFreezes].flatMap(
-    (detect) => detect(fleet),
-  );
+  return [
+    faultsOfHub,
+    restoredHub,
+    crashingVersions,
+    waitingRuns,
+    revertedVersionsInUse,
+    rolloutFiles,
+    pausedFleet,
+    plannedFreezes,
+  ].flatMap((detect) => detect(fleet));
 }
 
 function faultsOfHub(fleet: FleetState): Finding[] {
@@ -57,6 +64,13 @@ function waitingRuns(fleet: FleetState): Finding[] {
     const explainedBy = explanationOfPause(run, fleet);
     return { cause, run: id, rollout, bundle, since, ...(explainedBy !== undefined && { explainedBy }) };
   });
+}
+
+/** A revert covers one rollout or one wave, so other sites may stay on the version. */
+function revertedVersionsInUse({ runs }: FleetState): Finding[] {
+  return runs.flatMap(({ id, rollout, bundle, because }) =>
+    "keeping" in because ? { cause: "reverted-in-use", run: id, rollout, bundle } : [],
+  );
 }
 
 /** Returns null if the run does not need a person. */

@@ -1,4 +1,5 @@
 /** These causes are about a run, a rollout or a version. */
+import { listFirst } from "../../../shared/list-first.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
 import type { RunView } from "../contract/fleet.ts";
 import type { RolloutWarningCode } from "../contract/standing.ts";
@@ -8,6 +9,8 @@ import { FAILED_OUTCOMES } from "../texts/labels.ts";
 import { sitesOf } from "../texts/site-health.ts";
 import { blockersOf } from "../texts/verdict.ts";
 import { type FleetRow, type FleetText, fleetRow, type Overview, type Step } from "./cause.ts";
+
+const MAX_NAMES = 3;
 
 /** `verbs` are in the order of their buttons, with the safe one first. */
 function stepsOf(run: RunView | undefined, ...verbs: Verb[]): Step[] {
@@ -57,6 +60,23 @@ function failureText(run: RunView): Partial<FleetText> {
     because: `because it failed at ${sitesOf(failed.length, of)} in wave ${why.wave}`,
     lines,
     brief: { sites: failed.map(({ site }) => site), next },
+    steps,
+  };
+}
+
+function keepingText(run: RunView): Partial<FleetText> {
+  const { count = 0, first = [] } = ("keeping" in run.because && run.because.keeping) || {};
+  const names = listFirst(
+    first.map(({ site }) => site),
+    MAX_NAMES,
+    count,
+  );
+  const steps = stepsOf(run, "revert");
+  return {
+    title: `${subjectOf(run)} was reverted, but still runs at ${names}`,
+    lines: [],
+    next:
+      steps.length === 0 ? undefined : `To take it back there too, run ${command(`rollout revert ${run.rollout}`)}.`,
     steps,
   };
 }
@@ -114,6 +134,7 @@ export const ROLLOUT_CAUSES = {
   approval: runRow({ severity: "warning", label: "approval", alert: "approval" }, "needs an approval", (run) => ({
     steps: stepsOf(run, "approve"),
   })),
+  "reverted-in-use": runRow({ severity: "notice", label: "reverted version is in use" }, "was reverted", keepingText),
   "version-crashes": crashRow({ severity: "error", label: "crashes more than before", alert: "crashes" }),
   /** A version that only waits for its first quiet day is no reason to call somebody. */
   "fix-unproven": crashRow({ severity: "warning", label: "fix is not proven yet" }),
