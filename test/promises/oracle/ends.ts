@@ -60,7 +60,7 @@ function* judgePin(past: Past, site: string, history: readonly Held[]): Generato
   const pin = past.intent.pins.get(site);
   const from = history.at(-1);
   if (pin === undefined || pin.waitsForResume || from?.bundle !== "pos" || from.at > pin.at) return;
-  if (isSame(from, pin.left) && wayBack(past, site, history, { isByPerson: true, from }).isSure)
+  if (isSame(pin.left, from) && wayBack(past, site, history, { isByPerson: true, from }).isSure)
     yield { kind: "1: a site that a person has sent back stays", detail: `${site} stays on ${name(from)}` };
 }
 
