@@ -70,7 +70,8 @@ export const SITE_CAUSES = {
     isOfAgent: true,
     what: ({ site }) =>
       `two machines connect as this site, because a disk was copied; switch the copy off, then run ${command(`site release ${site}`)}`,
-    title: ({ sites }) => `Two machines connect as the same site at ${sites}, because a disk was copied`,
+    title: ({ sites, either }) =>
+      `${sites} ${either("connects", "connect")} from two machines, because a disk was copied`,
     next: ({ first }) => `Switch the copy off, and then run ${command(`site release ${first.site}`)}.`,
     steps: releaseStep,
   }),

@@ -3,7 +3,7 @@ import { cpSync, rmSync } from "node:fs";
 import { fetchStatus } from "../../../agent/status/client.ts";
 import type { FieldStory } from "./play.ts";
 
-const CURE = /two machines .*skerry site release shop-1/;
+const CURE = /two machines\b.*skerry site release shop-1/s;
 
 /** One machine is never taken for two. Two machines are, and the copy completes no rollout. */
 export const clone: FieldStory = {
