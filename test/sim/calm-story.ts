@@ -56,7 +56,8 @@ export class CalmStory {
     const version = {
       ...randomVersion(context.random, "pos", seq, context.queue.now),
       badAt: 0,
-      deadlineMs: 30 * MINUTE,
+      // The slowest site needs 47 minutes for an update.
+      deadlineMs: 60 * MINUTE,
     };
     const later = { sites: {}, after: `${context.random.integer(2, 20)}m` };
     version.scope = isDelayed ? [{ sites: { region: "north" } }, later] : [{ sites: {} }];
@@ -73,8 +74,10 @@ export class CalmStory {
     const zone = random.pick(["Europe/Berlin", "site"]);
     const windows = [{ cron: "*/20 * * * *", for: `${random.integer(2, 10)}m`, zone }];
     if (!this.isExact && random.chance(0.3)) windows.push({ cron: "6-59/20 * * * *", for: "3m", zone });
-    // A wave that selects labels may have no site, and the hub refuses such a file.
-    const bySize = (waves as object[]).filter((wave) => !("sites" in wave));
+    // A wave that selects labels, or too small a share, may have no site, and the hub refuses that.
+    const bySize = (waves as { upTo?: string | number }[])
+      .filter((wave) => !("sites" in wave))
+      .map((wave) => (wave.upTo === "40%" ? { ...wave, upTo: "70%" } : wave));
     return {
       kind: "Rollout/v1",
       bundle: "pos",
@@ -82,7 +85,7 @@ export class CalmStory {
       sites: {},
       waves: bySize.map((wave) => ({ ...wave, approve: undefined, soak: `${random.integer(0, 12)}m` })),
       quorum,
-      site: { reportEvery: this.isExact ? "5s" : "30s" },
+      site: { deadline: "90m", reportEvery: this.isExact ? "5s" : "30s" },
       ...(random.chance(0.7) && { windows }),
       ...(!this.isExact && { pace: random.chance(0.4) ? { perMinute: random.integer(1, 3) } : pace }),
       // A site that waits for its signed delay is not ready, which would pause the run.

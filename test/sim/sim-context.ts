@@ -17,6 +17,8 @@ export interface SimContext {
    * Machines keep their speed.
    */
   stretch: number;
+  /** Is true if the sites download and apply a version in an instant. */
+  isInstant?: boolean;
 }
 
 /** The present quality of the network. */

@@ -92,7 +92,15 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
     const { origin: _, ...sent } = stored;
     return sent;
   });
-  const context: SimContext = { queue, random, trace, checker, network: { ...GOOD_NETWORK }, stretch };
+  const context: SimContext = {
+    queue,
+    random,
+    trace,
+    checker,
+    network: { ...GOOD_NETWORK },
+    stretch,
+    isInstant: isExact,
+  };
   const repository = new SimRepository(HELD_ROOT, queue);
   const environment = { context, disk, gone, repository, root: HELD_ROOT };
   const hosts = new Hosts([new HubHost("one", environment), new HubHost("two", environment)]);
@@ -100,7 +108,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const versions = new Map<string, Version>();
   const sites: SimSite[] = [];
   const addSite = () => {
-    const site = makeSite(context, sites.length, { repository, hosts, versions, isInstant: isExact });
+    const site = makeSite(context, sites.length, { repository, hosts, versions });
     sites.push(site);
     return site;
   };
@@ -156,12 +164,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
 function makeSite(
   context: SimContext,
   index: number,
-  {
-    repository,
-    hosts,
-    versions,
-    isInstant,
-  }: Pick<StoryContext, "repository" | "hosts" | "versions"> & { isInstant: boolean },
+  { repository, hosts, versions }: Pick<StoryContext, "repository" | "hosts" | "versions">,
 ): SimSite {
   const { random } = context;
   const id = `s-${index}`;
@@ -178,7 +181,7 @@ function makeSite(
   const record = siteDocument({ fleet: FLEET, id, labels, bundles: ["pos", "web"], reportKeys: [line(key)] });
   repository.sign(record);
   const clusters = new Map<string, SimCluster>();
-  const slowness = isInstant ? 0 : random.chance(0.1) ? 20 : 1;
+  const slowness = context.isInstant ? 0 : random.chance(0.1) ? 20 : 1;
   const clusterOf = (bundle: string) => {
     const cluster =
       clusters.get(bundle) ?? new SimCluster(random, (version, values) => behaviourOf(version, id, values));

@@ -49,7 +49,7 @@ export class SimDownloads {
     const isVain = behaviourOf(version, site) === "unfetched" || shelf.isForged(version.digest);
     if (isVain || sources.isCutOff() || underway.has(version.digest)) return;
     underway.add(version.digest);
-    context.queue.after(context.random.delay(4_000), () => {
+    context.queue.after(context.isInstant ? 0 : context.random.delay(4_000), () => {
       if (this.over) return;
       underway.delete(version.digest);
       if (sources.isCutOff()) return;
