@@ -13,6 +13,7 @@ import {
 } from "./facts.ts";
 import { mayBeAssigned } from "./readiness.ts";
 import { opened } from "./run-start.ts";
+import { hasWindowClosed } from "./windows.ts";
 
 /**
  * Checks the gates that a run has passed. It counts everything again from the reports that the hub
@@ -141,8 +142,11 @@ function tally(checker: Facts, run: ObservedRun, wave: number, now: number, pass
       continue;
     }
     found.countedAtMost += 1;
-    if (report.body.held === undefined) found.countedAtLeast += 1;
     const verdict = verdictOf(report.body, given);
+    // When its window closes, a site that is still downloading loses its assignment.
+    const hasBegun = verdict !== "neither" || (item !== undefined && given.digest.startsWith(item.digest));
+    if (report.body.held === undefined && (hasBegun || !hasWindowClosed(checker, run, site, now)))
+      found.countedAtLeast += 1;
     const unwellFor = given.unwellSince === null ? 0 : now - given.unwellSince;
     // A person who promotes a later wave accepts the sites that have broken by then.
     const mayBeWaived = checker.asks.wasPromoted(run.id, wave + 1);

@@ -1,3 +1,4 @@
+import { durationMs } from "../../../shared/documents/schema-types.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 
 const MINUTE_MS = 60_000;
@@ -12,8 +13,20 @@ export const SITE_ZONES = Object.keys(ZONES);
 export function checkWindow(checker: Facts, { id, purpose, spec }: ObservedRun, site: string, at: number): void {
   const [window] = spec.windows ?? [];
   if (window === undefined || purpose.kind === "return" || spec.lane === "emergency") return;
-  const zone = window.zone === "site" ? (checker.zones.get(site) ?? "") : window.zone;
-  const minute = (Math.floor(at / MINUTE_MS) + (ZONES[zone] ?? 0)) % EVERY;
+  const minute = minutesSinceOpening(checker, window.zone, site, at);
   if (minute >= FOR)
     checker.fail("window", `${id} assigns ${site} its version ${minute - FOR} minutes after the window`, [site, id]);
+}
+
+/** Looks only at the first window of the file. */
+export function hasWindowClosed(checker: Facts, { spec }: ObservedRun, site: string, at: number): boolean {
+  const [window] = spec.windows ?? [];
+  return (
+    window !== undefined && minutesSinceOpening(checker, window.zone, site, at) * MINUTE_MS >= durationMs(window.for)
+  );
+}
+
+function minutesSinceOpening(checker: Facts, zone: string, site: string, at: number): number {
+  const offset = ZONES[zone === "site" ? (checker.zones.get(site) ?? "") : zone] ?? 0;
+  return (Math.floor(at / MINUTE_MS) + offset) % EVERY;
 }
