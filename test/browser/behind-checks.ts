@@ -117,8 +117,8 @@ export const BEHIND_CHECKS: readonly Check[] = [
     run: async (stage) => {
       const restored = lostDecisions("this hub was restored from a copy", Date.UTC(2026, 11, 1));
       stage.hub.show({ ...withLateShops({}), restored });
-      const page = await stage.open();
-      await page.getByText("a pause or a revert since 2026-12-01T00:00:00Z may have been lost").waitFor();
+      const page = await stage.open({ timezoneId: "UTC" });
+      await page.getByText(/a pause or a revert since 1 Dec (2026 )?00:00 may have been lost/).waitFor();
       await page.getByRole("button", { name: "Resume all" }).waitFor();
       await lookAt(stage, page, "lost-decisions");
       stage.hub.show({ restored: undefined } as object);
