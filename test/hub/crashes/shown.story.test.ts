@@ -40,8 +40,8 @@ test("both statuses and the alert say it once, and name the way back", async () 
   const inTerminal = sentence.replace(/\d{4}-\d\d-\d\d (\S+) UTC/, "$1");
   expect(String((await show(lab.hub)).fleet).replaceAll(/\s+/g, " ")).toContain(inTerminal);
   expect(readFileSync(join(import.meta.dirname, "../../../docs/operate/crashes.md"), "utf8")).toContain(inTerminal);
-  const status = runDetails(lab.view("pos-2") as RunView, null, 0).join("\n");
-  expect([status.split(sentence).length, status.split(WAY_BACK).length]).toEqual([2, 2]);
+  const status = runDetails(lab.view("pos-2") as RunView, null, lab.clock.now()).join("\n");
+  expect([status.split(inTerminal).length, status.split(WAY_BACK).length]).toEqual([2, 2]);
   const alert = nextAlerts(NO_ALERTS, lab.alerts(), lab.clock.now()).alerts.find(({ kind }) => kind === "crashes");
   const context = { fleet: "shops", page: null, health: fleetHealth(lab.fleet().sites) };
   expect(alert && notificationOf(alert, context)).toMatchObject({
