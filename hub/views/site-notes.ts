@@ -1,7 +1,8 @@
-import { isHealthy, isReportOf, isSettled } from "../../shared/messages/report.ts";
+import { isHealthy, isReportOf } from "../../shared/messages/report.ts";
 import { suspensionsOf } from "../../shared/messages/suspension.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Failure, RunStatus, SiteNote, SiteSample } from "../common/contract/run-status.ts";
+import { isUnhealthy } from "../fleet/unhealthy-since.ts";
 import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
 import type { FleetFacts } from "./run-summary.ts";
 
@@ -28,7 +29,7 @@ export function siteNotes(bundle: string, { members, healthOf }: Pick<FleetFacts
         return isTrue("disconnected", isOffline());
       case "verifying": {
         const item = itemOf(site, bundle);
-        if (item !== undefined && isSettled(item) && !isHealthy(item)) return { note: "unhealthy" };
+        if (item !== undefined && isUnhealthy(item)) return { note: "unhealthy" };
         return isTrue("disconnected", isOffline());
       }
       case "timedOut": {
