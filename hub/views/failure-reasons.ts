@@ -1,8 +1,9 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import { isHealthy, isSettled, type ReportItem } from "../../shared/messages/report.ts";
+import type { ReportItem } from "../../shared/messages/report.ts";
 import type { ReasonView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import { isUnhealthy } from "../fleet/unhealthy-since.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
@@ -45,7 +46,7 @@ function reasonAt(
  * Returns the site's message about why a version has become unhealthy after the site committed it.
  */
 export function healthProblem(item: ReportItem): string | null {
-  return isSettled(item) && !isHealthy(item) ? (item.waitingOn ?? null) : null;
+  return isUnhealthy(item) ? (item.waitingOn ?? null) : null;
 }
 
 /**

@@ -12,29 +12,36 @@ const MAX_NAMES = 3;
  * if the hub is too old to say which bundle is unhealthy, and for an archived run.
  */
 export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
-  const { bundle, unhealthy, because, removes } = run;
+  const { bundle, unhealthy, removes } = run;
   if (unhealthy === undefined) return null;
   const own = unhealthy.find((each) => each.bundle === bundle);
   const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}`;
-  const isTakenBack = because.kind === "reverting" || because.kind === "reverted";
   const { done, failed, all } = runCounts(run);
   const progress = removes
     ? `${bundle} is removed from ${sitesOf(done, all)}`
     : `${sitesOf(done, all)} ${isOrAre(done)} updated`;
   const failures = failed === 0 ? undefined : `${failed.toLocaleString("en")} ${failed === 1 ? "has" : "have"} failed`;
-  const text = isTakenBack
+  const text = isTakenBack(run)
     ? (trouble ?? `No site reports that ${bundle} is unhealthy`)
     : [progress, trouble ?? failures ?? []].flat().join(", and ");
-  const isDoubtful = hasFailed(run) || isTakenBack || failed > 0 || run.crashes !== undefined;
+  const isDoubtful = hasFailed(run) || isTakenBack(run) || failed > 0 || run.crashes !== undefined;
   return { text: `${text}.`, tone: own ? "bad" : isDoubtful ? "warn" : done === 0 ? "none" : "good" };
 }
 
-/** A site that has become unhealthy since its update still counts as updated. */
-export function runCounts({ waves }: RunView): { done: number; failed: number; all: number } {
+function isTakenBack({ because }: RunView): boolean {
+  return because.kind === "reverting" || because.kind === "reverted";
+}
+
+/**
+ * A site that has become unhealthy since its update still counts as updated. After a revert, the
+ * same note is about the version that the site has returned to.
+ */
+export function runCounts(run: RunView): { done: number; failed: number; all: number } {
   // Sites that are retired, or cannot run the version, were never meant to get it.
-  const sites = waves.flatMap((wave) => wave.sites).filter(({ outcome }) => outcome !== "ineligible");
+  const sites = run.waves.flatMap((wave) => wave.sites).filter(({ outcome }) => outcome !== "ineligible");
+  const unhealthy = isTakenBack(run) ? 0 : sites.filter(({ note }) => note === "unhealthy").length;
   return {
-    done: sites.filter(({ outcome, note }) => outcome === "succeeded" || note === "unhealthy").length,
+    done: sites.filter(({ outcome }) => outcome === "succeeded").length + unhealthy,
     failed: sites.filter(({ outcome }) => FAILED_OUTCOMES.includes(outcome)).length,
     all: sites.length,
   };

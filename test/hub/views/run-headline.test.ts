@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import type { RunView } from "../../../hub/common/contract/fleet.ts";
 import { runVersion, standingText } from "../../../hub/common/texts/labels.ts";
-import { otherTrouble, runHeadline } from "../../../hub/common/texts/run-headline.ts";
+import { otherTrouble, runCounts, runHeadline } from "../../../hub/common/texts/run-headline.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
 
@@ -43,6 +43,22 @@ test("the headline of a run with a failure is not green, also if the site has ro
     text: "3 of 4 sites are updated, and 1 has failed.",
     tone: "warn",
   });
+});
+
+test("a site that is unhealthy counts as updated, but not after it has rolled back", async () => {
+  const lab = await ShopLab.running();
+  const updatedIfUnhealthy = (): number => {
+    const run = lab.view("pos-2") as RunView;
+    const waves = run.waves.map((wave) => ({
+      ...wave,
+      sites: wave.sites.map((site) => ({ ...site, outcome: "verifying" as const, note: "unhealthy" })),
+    }));
+    return runCounts({ ...run, waves }).done;
+  };
+  await lab.release("1.1.0");
+  expect(updatedIfUnhealthy()).toBe(4);
+  await lab.ask("revert", "pos-2");
+  expect(updatedIfUnhealthy()).toBe(0);
 });
 
 test("a soak is shown in the units that people use", async () => {
