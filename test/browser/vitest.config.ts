@@ -6,6 +6,8 @@ export default defineConfig({
   test: {
     root: join(import.meta.dirname, "../.."),
     include: ["test/browser/*.browser.test.ts"],
+    // Pages and commands show times in the zone of the machine.
+    env: { TZ: "UTC" },
     reporters: ["verbose"],
     // Playwright sends the source text of functions to the browser, so Vite must not rewrite it.
     experimental: { viteModuleRunner: false, nodeLoader: false },
