@@ -2,14 +2,9 @@
  * `npm test` runs the quick tests, and with a filter it looks for stories, too. `--stories` runs only
  * stories. `--long` runs stories, including those with `@long` in their name, and `*.long.test.ts`.
  */
-import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 import { closeWith, runVitest } from "./support/run-vitest.ts";
 import { parseSuiteArgs } from "./support/suite-args.ts";
-
-// The workers, and the programs that tests start, share compiled code through this folder.
-const { directory } = enableCompileCache();
-if (directory !== undefined) process.env["NODE_COMPILE_CACHE"] ??= directory;
 
 const { values, selection } = parseSuiteArgs({ stories: { type: "boolean" }, long: { type: "boolean" } });
 

@@ -1,4 +1,5 @@
 import { spawnSync } from "node:child_process";
+import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 import type { TestCase, Vitest } from "vitest/node";
 import { isolateGit } from "./isolate-git.ts";
@@ -15,6 +16,9 @@ const ROOT = join(import.meta.dirname, "../..");
 /** Runs the tests of a configuration. No projects means all. */
 export async function runVitest(config: string, selection: Selection, projects: string[] = []): Promise<Counts> {
   isolateGit();
+  // The workers, and the programs that tests start, share compiled code through this folder.
+  const { directory } = enableCompileCache();
+  if (directory !== undefined) process.env["NODE_COMPILE_CACHE"] ??= directory;
   // Runners that need only `closeWith` should not load vitest.
   const { startVitest } = await import("vitest/node");
   const { filters, name, watch = false, skipsLong = false } = selection;
