@@ -206,7 +206,7 @@ test("a cluster never gets the value of another, and a broken one holds back no 
   expect(fleet.read(LIST)).toMatch(/\ns-1,.*,first\ns-2,.*,\n$/);
 });
 
-test("the import of one cluster names the others, and does not replace their bundles", async () => {
+test("the import of one cluster names the others, and does not replace their bundles @long", async () => {
   const { ada, sh, settings } = await oldFleet({
     ...TILL,
     ...forSites((site) => ({ [`clusters/${site}/all.yaml`]: kustomization("till", "apps/till", withStore(site)) })),
@@ -221,7 +221,7 @@ test("the import of one cluster names the others, and does not replace their bun
   expect(settings("till").variables).toEqual({ STORE: {} });
 });
 
-test("each cluster gets the branch that it follows", async () => {
+test("each cluster gets the branch that it follows @long", async () => {
   const cluster = (branch: string): string =>
     kustomization("till", "till") +
     object(
@@ -241,7 +241,7 @@ test("each cluster gets the branch that it follows", async () => {
   expect(fleet.read(LIST)).toMatch(/\ns-1,.*,spring\ns-2,.*,winter\n$/);
 });
 
-test("all clusters share one download of a remote resource", async () => {
+test("all clusters share one download of a remote resource @long", async () => {
   let downloads = 0;
   const server = createServer((_, response) => {
     downloads += 1;

@@ -84,7 +84,7 @@ describe("hooks", () => {
   test.each([
     ["pre-commit", `${EDIT} && git add ${TILL}`, "changed files during the commit"],
     ["post-commit", `${EDIT} && git commit --quiet --amend --no-edit ${TILL}`, "changed the version"],
-  ])("what a %s hook changes is signed only after it was shown", async (name, script, words) => {
+  ])("what a %s hook changes is signed only after it was shown @long", async (name, script, words) => {
     const fleet = await releaseFleet();
     await fleet.ok(...RELEASE);
     const refs = fleet.refs();
@@ -100,7 +100,7 @@ describe("hooks", () => {
     ["pre-commit", "commit"],
     ["commit-msg", "commit"],
     ["pre-push", "push"],
-  ])("a refusal by %s is called that, and the same command goes on without it", async (name, what) => {
+  ])("a refusal by %s is called that, and the same command goes on without it @long", async (name, what) => {
     const fleet = await releaseFleet();
     await fleet.write(TILL, THREE);
     localHook(fleet, name, "echo not on Fridays; exit 1");
@@ -112,7 +112,7 @@ describe("hooks", () => {
     expect(publishedText(fleet)).toContain('"replicas":3');
   });
 
-  test("another failure is not blamed on a hook that has passed", async () => {
+  test("another failure is not blamed on a hook that has passed @long", async () => {
     const fleet = await releaseFleet();
     await fleet.write(TILL, THREE);
     localHook(fleet, "pre-commit", "git rev-parse --verify --quiet none; exit 0");

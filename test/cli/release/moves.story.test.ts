@@ -143,7 +143,7 @@ test("`movesTo` moves a whole bundle to a new one, and the diff of a removal mar
   expect((await marks()).filter((line) => line.endsWith("(stays with the bundle labels)"))).toHaveLength(3);
 });
 
-test("a rename warns of an unfinished move, and of sites from which the old bundle was removed", async () => {
+test("a rename warns of an unfinished move, and of sites from which the old bundle was removed @long", async () => {
   const fleet = await twoBundles();
   await fleet.write("bundles/pos/manifests/spooler.yaml", map("spooler", MOVES));
   const source = fleet.read("bundles/pos/bundle.yaml");

@@ -50,7 +50,7 @@ test("one command removes a bundle from some sites, and releases and labels go o
   ]);
 });
 
-test("two signers remove a bundle from some sites with the same command", async () => {
+test("two signers remove a bundle from some sites with the same command @long", async () => {
   const fleet = await releaseFleet(ROOT_YAML);
   await addSites(fleet, SITES);
   await fleet.ok("release", "pos", ...ADA, ...BOB);

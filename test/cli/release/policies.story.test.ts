@@ -328,12 +328,12 @@ warn_only contains "x" if data.missing
   expect(unused?.toSorted()).toEqual(["README.md", "data/limits.yaml", "exempt_test.yaml", "room.yaml"]);
 });
 
-test("Rego: a policy for Kubernetes without a rule that conftest runs is never a pass", async () => {
+test("Rego: a policy for Kubernetes without a rule that conftest runs is never a pass @long", async () => {
   const files = { "policies/a.rego": "package shops\nallow if input.spec.replicas == 1" };
   await expectStrictFindings(files, ["the policy has no rule named deny"]);
 });
 
-test("Rego: each rule counts the objects that it applies to, in the folder that the fleet names", async () => {
+test("Rego: each rule counts the objects that it applies to, in the folder that the fleet names @long", async () => {
   const fleet = await releaseFleet();
   const ada = await withFiles(fleet, { ...STRICT, "policies/replicas.rego": REGO });
   expect(await ada.ok(CHECK)).toContain(example("shops.deny_replicas of"));
@@ -465,7 +465,7 @@ const LATEST = {
   ),
 };
 
-test("a rule that only a digest satisfies warns, unless it asks for the digest", async () => {
+test("a rule that only a digest satisfies warns, unless it asks for the digest @long", async () => {
   const forImages = (name: string, image: string) =>
     rule(name, { pattern: { spec: { containers: [{ image }] } } }, { match: matching("Pod") });
   const deny = (message: string, condition: string): string =>
@@ -492,7 +492,7 @@ ${deny("Pin it.", "not is_pinned(container.image)")}${deny("Ask ops@example.com 
   expect(failed(await ada.refused(CHECK), "policy")).toEqual(["shops.deny", "tags/autogen-version"]);
 });
 
-test("Rego: a rule with an exception, a helper or a function does not count as having judged", async () => {
+test("Rego: a rule with an exception, a helper or a function does not count as having judged @long", async () => {
   const ada = await withFiles(await releaseFleet(), {
     ...STRICT,
     "policies/limits.rego": `package shops

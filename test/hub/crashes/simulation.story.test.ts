@@ -29,7 +29,7 @@ function median(hours: readonly (number | null)[]): number | undefined {
   return hours.map((each) => each ?? Number.POSITIVE_INFINITY).toSorted((a, b) => a - b)[Math.floor(hours.length / 2)];
 }
 
-test("at most 2 of 100 harmless releases to 400 sites are blamed within a week", () => {
+test("at most 2 of 100 harmless releases to 400 sites are blamed within a week @long", () => {
   const blamed = releases(100, { sites: 400, addedPerDay: 0 }).filter((hours) => hours !== null);
   expect(blamed.length).toBeLessThanOrEqual(2);
 }, 900_000);
@@ -68,20 +68,23 @@ test.each([
   [400, 2],
   [400, 6],
   [40, 6],
-])("a backend that fails at %i sites in hour %i of a rollout is hardly ever blamed on a version", (sites, hour) => {
-  // Version 2 has run for four days. Version 3 goes to 5 % of the sites, then to 25 %, then to all.
-  const laterUpdates = (site: number) => [site % 20 === 0 ? 96 : site % 4 === 0 ? 100 : 108];
-  const trouble = { from: 96 + hour, until: 98 + hour, perHour: 2 };
-  const hours = [
-    ...range(95, trouble.from),
-    ...range(trouble.from, trouble.until, 1 / 12),
-    ...range(trouble.until, 130),
-  ];
-  const runs = SEEDS.map((seed) => listedAt(seed, { sites, addedPerDay: 0, laterUpdates, trouble }, hours).flat());
-  expect(runs.filter((entries) => entries.length === 0)).toEqual([]);
-  for (const version of [2, 3])
-    expect(runs.filter((entries) => entries.some(isBlamed(version))).length, `${version}`).toBeLessThanOrEqual(1);
-});
+])(
+  "a backend that fails at %i sites in hour %i of a rollout is hardly ever blamed on a version @long",
+  (sites, hour) => {
+    // Version 2 has run for four days. Version 3 goes to 5 % of the sites, then to 25 %, then to all.
+    const laterUpdates = (site: number) => [site % 20 === 0 ? 96 : site % 4 === 0 ? 100 : 108];
+    const trouble = { from: 96 + hour, until: 98 + hour, perHour: 2 };
+    const hours = [
+      ...range(95, trouble.from),
+      ...range(trouble.from, trouble.until, 1 / 12),
+      ...range(trouble.until, 130),
+    ];
+    const runs = SEEDS.map((seed) => listedAt(seed, { sites, addedPerDay: 0, laterUpdates, trouble }, hours).flat());
+    expect(runs.filter((entries) => entries.length === 0)).toEqual([]);
+    for (const version of [2, 3])
+      expect(runs.filter((entries) => entries.some(isBlamed(version))).length, `${version}`).toBeLessThanOrEqual(1);
+  },
+);
 
 test("with three releases a day, a bad one is blamed, its fixes are not, and its entry ends", () => {
   const laterUpdates = (site: number) => range(8, 72, 8).map((hour) => hour + (site % 10 === 0 ? 0 : 2));

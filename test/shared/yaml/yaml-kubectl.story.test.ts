@@ -58,7 +58,7 @@ const TAKEN: ReadonlySet<string> = new Set([
   "a: 1\n---\ntext\n",
 ]);
 
-describe("reads as kubectl 1.36.3, recorded by test/k8s/yaml.k8s.test.ts", () => {
+describe("reads as kubectl 1.36.3, recorded by test/k8s/long/yaml.k8s.test.ts", () => {
   const readings = recordedReadings();
 
   it("every case is recorded", () => {

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { KUBECTL_READINGS, type KubectlReading, recordedReadings, yamlCases } from "../support/yaml-golden.ts";
-import { findBinaries } from "./binaries.ts";
+import { KUBECTL_READINGS, type KubectlReading, recordedReadings, yamlCases } from "../../support/yaml-golden.ts";
+import { findBinaries } from "../binaries.ts";
 
 const run = promisify(execFile);
 
