@@ -1,10 +1,11 @@
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { type Desired, desiredVersion } from "../desired/desired-version.ts";
+import { offeredVersion } from "../desired/offered-version.ts";
 import { freeSlots, recordAssignments, type TakeSlot } from "../desired/pace.ts";
 import { isStop } from "../facts/blockers.ts";
 import { type BundleFacts, deletedRollouts, type RunFacts } from "../facts/bundle-facts.ts";
-import { siteState } from "../facts/evidence.ts";
+import { isVisited, siteState } from "../facts/evidence.ts";
 import type { ReconnectStatus } from "../gates/reconnect-status.ts";
 import { soakOf } from "../gates/wave-gate.ts";
 import { isReturn } from "../model/purpose.ts";
@@ -176,7 +177,9 @@ export class SiteEvaluator {
       const { run, now } = context;
       const index = run.sites.indexOf(id);
       if (index === undefined) {
-        const wave = desired ? waveToJoin(run, desired) : null;
+        // The run assigns nothing to a visited site, but a drive has its version only if it joins.
+        const wanted = site && isVisited(site) ? offeredVersion(site.member, facts, "drive") : desired;
+        const wave = wanted ? waveToJoin(run, wanted) : null;
         if (wave !== null) changes.push([id, pendingProgress(wave, now)]);
         hasNewFact ||= wave !== null;
         continue;

@@ -123,3 +123,33 @@
     - rule: Another rollout can bring the missing version
       when: v3 is from v2, north completes v3, c returns, west names v2 only-c, c commits, west loses its file, north names v3
       expect: { c gets: v3 }
+
+- given: a opens, b opens, c opens, north completes v1, c leaves
+  rules:
+    - rule: A version that has completed only for other labels is no step
+      when: north completes v2 only-a, v3 is from v2, north names v3, c returns
+      expect: { c gets: nothing, c has reason: '/which has completed only for other labels/' }
+    - rule: A version that the site may not run is no step
+      when: v2 has only a in its scope, north completes v2, v3 is from v2, north names v3, c returns
+      expect: { c gets: nothing, c has reason: '/which the site may not run/' }
+    - rule: A version that was reverted after it had completed is no step
+      when: north completes v2, revert north, v3 is from v2, north names v3, c returns
+      expect: { c gets: nothing, c has reason: '/which was reverted or aborted/' }
+    - rule: The stop of another version is not the reason why a step is missing
+      when: north names v2, north names v2.1, abort north, v3 is from v2, north names v3, c returns
+      expect: { c has reason: '/which has not completed in this rollout/' }
+    - rule: A removal is no step
+      when: v2 removes the bundle, north completes v2, north completes v3, v4 is from v2, north names v4, c returns
+      expect: { c gets: v3 }
+    - rule: The run says if the repository lacks the version that `from` names
+      when: v3 is from v2, north names v3, c returns
+      expect: { c has reason: '/which the fleet repository does not have/' }
+    - rule: A site that has the content already needs no step for other values
+      when: v3 is from v2, c returns, c installs v3 by USB, north names v3+5
+      expect: { c gets: v3+5 }
+    - rule: A site does not begin a step while it installs something else
+      when: north completes v2, v3 is from v2, c returns, c begins an unknown v1.1, north names v3
+      expect: { c is behind: step, c is assigned by: nothing }
+    - rule: A site that a person has reverted from a step does not take it again
+      when: north completes v2, c returns, c commits, c is pinned, c commits, v3 is from v2, north names v3
+      expect: { c gets: nothing }

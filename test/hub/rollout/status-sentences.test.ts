@@ -19,6 +19,10 @@ const FOR_CRASHES: PauseReason = { kind: "person", who: "hub", reason: "pos 1.2.
 const UNSTARTED: Failure = { site: "a", outcome: "timedOut", code: "assignment" };
 const UNHEALTHY: Failure = { site: "b", outcome: "reverted", code: "unhealthy" };
 
+const SICK: Failure = { site: "a", outcome: "verifying", code: null, note: "unhealthy" };
+const AWAY = sampleOf("offline", "a", "b");
+const V2: StatusDetails = { version: "1.2.0" };
+
 const one = (site: Partial<Failure>) => ({
   count: 1,
   first: [{ site: "a", outcome: "applying", code: null, ...site } as const],
@@ -91,6 +95,93 @@ it.each<[string, RunStatus, RegExp, StatusDetails?]>([
     "it names an excused site if it would otherwise name none",
     { ...COMPLETED, behind: { ...sampleOf("reverted", "a"), count: 3 }, excused: ["a"] },
     /a \(reverted\) and 2 more are behind\.$/,
+  ],
+  ["only a limited role reads whose sites are counted", COMPLETED, /^Completed: [^.]*\.$/],
+  [
+    "a removal counts the sites that have removed the bundle",
+    COMPLETED,
+    /2 of 5 sites have removed/,
+    { removes: true },
+  ],
+  ["a removal at one site", { ...COMPLETED, healthy: 1 }, /1 of 5 sites has removed/, { removes: true }],
+  [
+    "offline sites get the version later",
+    { ...COMPLETED, behind: AWAY },
+    /a, b are offline, and get 1\.2\.0 when they connect/,
+    V2,
+  ],
+  [
+    "a site that has just lost its connection does too",
+    { ...COMPLETED, behind: one({ outcome: "notified", note: "disconnected" }) },
+    /a is offline, and gets 1\.2\.0 when it connects/,
+    V2,
+  ],
+  [
+    "that is not promised while the fleet is paused",
+    { ...COMPLETED, behind: AWAY, fleetPaused: true },
+    /are offline\. The fleet/,
+    V2,
+  ],
+  [
+    "that is not promised for a stopped version",
+    { ...COMPLETED, behind: AWAY, stopped: BY_ADA },
+    /are offline\. The version/,
+    V2,
+  ],
+  [
+    "a site that is applying has the version already",
+    { ...COMPLETED, behind: one({ note: "disconnected" }) },
+    /a is offline\.$/,
+    V2,
+  ],
+  [
+    "a site that is verifying has it too",
+    { ...COMPLETED, behind: one({ outcome: "verifying", note: "disconnected" }) },
+    /a is offline\.$/,
+    V2,
+  ],
+  [
+    "sites that are not named need not be offline",
+    { ...COMPLETED, behind: { ...AWAY, count: 9 } },
+    /7 more are behind\.$/,
+    V2,
+  ],
+  [
+    "a site that has become unhealthy is not behind",
+    { ...COMPLETED, behind: one(SICK) },
+    /\. a has become unhealthy since the update\.$/,
+  ],
+  [
+    "unhealthy sites and sites that are behind are named apart",
+    { ...COMPLETED, behind: { count: 3, first: [SICK, { ...SICK, site: "b" }, { ...UNHEALTHY, site: "c" }] } },
+    /a, b have become unhealthy since the update\. c \(reverted\) is behind\.$/,
+  ],
+  [
+    "sites that are not named may be either",
+    { ...COMPLETED, behind: { ...one(SICK), count: 3 } },
+    /a \(unhealthy\) and 2 more are unhealthy or behind\.$/,
+  ],
+  [
+    "a site that keeps a reverted version is named",
+    { ...REVERTED, keeping: one({}) },
+    /\. a is still on the reverted version\.$/,
+  ],
+  [
+    "a site that has begun does not turn offline",
+    { ...MOVING, waitingFor: one({ note: "disconnected" }) },
+    /a \(not connected\)/,
+  ],
+  [
+    "a site that has not begun soon does",
+    { ...MOVING, waitingFor: one({ outcome: "notified", note: "disconnected" }) },
+    /a \(not connected, soon counted as offline\)/,
+  ],
+  ["a timeout is named in words", { ...MOVING, waitingFor: one({ outcome: "timedOut" }) }, /a \(timed out\)/],
+  ["a quorum has its numbers", QUORUM, /1 of 4 sites is available, and the gate needs 3\.$/],
+  [
+    "a hub that has just started names the missing sites",
+    { ...QUORUM, returning: true, offline: one({}) },
+    /a is missing\.$/,
   ],
   ["a site that is offline waits for no window", { ...QUORUM, deferred: sampleOf("offline", "a") }, /too few/],
   ["a rollback without a known version names none", REVERTED, /have rolled back\.$/],

@@ -3,6 +3,7 @@ import { versionKey } from "../../../../hub/fleet/commits.ts";
 import { askAgain, revertSite } from "../../../../hub/rollout/requests/site-requests.ts";
 import { durationMs, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import type { BlockReason } from "../../../../shared/messages/blocked.ts";
+import type { OwnerWait } from "../../../../shared/messages/owner.ts";
 import type { ReportedState } from "../../../../shared/messages/report.ts";
 import type { RunVerb } from "../../../../shared/run-verbs.ts";
 import { reportOf } from "../samples.ts";
@@ -57,6 +58,28 @@ const OF_SITE: Events<TableSite> = {
     const target = unknown ? lookUp(VERSIONS, name) : site.hub.version(name);
     site.disk.update({ ...target, record: site.state.member.record }, "committed");
     site.report();
+  },
+  "is visited": (site) => site.importReport(),
+  "(adopts|begins) its drive": (site, verb) => {
+    const { targets = [], record = 1 } = site.drive() ?? {};
+    for (const target of targets) site.disk.update({ ...target, record }, verb === "adopts" ? "committed" : "applying");
+    site.importReport();
+  },
+  "has an owner": (site) => {
+    site.offers = [];
+    site.report();
+  },
+  "waits for its owner's (approval|hold|window)": (site, waitsFor) => {
+    site.offers = [{ ...site.wanted(), waitsFor: waitsFor as OwnerWait }];
+    site.accept();
+  },
+  "is approved": (site) => {
+    site.offers = [site.wanted()];
+    site.accept();
+  },
+  "is approved for another bundle": (site) => {
+    site.offers = [{ ...site.wanted(), bundle: "web" }];
+    site.accept();
   },
   "begins an unknown (\\S+)": (site, name) => {
     site.disk.update({ ...lookUp(VERSIONS, name), record: 1 }, "applying");

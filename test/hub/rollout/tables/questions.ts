@@ -16,6 +16,8 @@ import { lookUp, nameOf } from "./vocabulary.ts";
 const OF_SITE: Readonly<Record<string, (site: TableSite, run: string) => string>> = {
   gets: (site) => nameOf(site.offered()),
   runs: ({ disk }) => nameOf(disk.state?.running),
+  "gets by drive": describeDrive,
+  "has the drive note": (site) => words([site.drive()?.note]),
   "is assigned": (site) => describeItem(site, "run"),
   "is assigned by": ({ state: { sent } }) => words([sent?.run, sent?.kind]),
   prepares: (site) => describeItem(site, "prepare"),
@@ -87,6 +89,13 @@ const FLAGS = ["back", "retry", "ended", "emergency", "notAfter"] as const;
 
 function describeItem(site: TableSite, mode: Assignment["mode"]): string {
   return words([nameOf(site.revision(mode)), ...FLAGS.filter((flag) => site.item(mode)?.[flag])]);
+}
+
+function describeDrive(site: TableSite): string {
+  const drive = site.drive();
+  if (drive === null) return "no entry";
+  const { targets, record, back } = drive;
+  return words([...targets.map((target) => nameOf({ ...target, record })), back && "back"]);
 }
 
 function words(parts: readonly (string | false | null | undefined)[], otherwise = "nothing"): string {

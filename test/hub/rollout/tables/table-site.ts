@@ -2,11 +2,13 @@ import type { Revision } from "../../../../agent/store/store.ts";
 import { isSameRevision } from "../../../../agent/target/bundle-state.ts";
 import type { FleetMember, Site } from "../../../../hub/fleet/site.ts";
 import { withEndedPins } from "../../../../hub/rollout/desired/pin.ts";
+import { type DriveVersions, versionsForDrive } from "../../../../hub/rollout/desired/versions-for-drive.ts";
 import { type SiteState, siteState } from "../../../../hub/rollout/facts/evidence.ts";
 import type { Answer } from "../../../../hub/rollout/requests/site-requests.ts";
 import { compareVersionOrder, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
 import type { Assignment } from "../../../../shared/messages/assignment.ts";
+import type { ReportedOwner } from "../../../../shared/messages/owner.ts";
 import type { Report, ReportItem } from "../../../../shared/messages/report.ts";
 import { hashValues } from "../../../../shared/render/values-hash.ts";
 import { memberOf, reportOf, withReport } from "../samples.ts";
@@ -22,6 +24,8 @@ export class TableSite {
   disk = new ScenarioSite();
   isOnline = true;
   unhealthyObjects = 0;
+  /** This is set if the site has an owner, and says what the owner has decided. */
+  offers: ReportedOwner["offers"] | undefined;
   #accepted: Report["assignment"];
 
   constructor(id: string, hub: TableHub) {
@@ -86,12 +90,27 @@ export class TableSite {
     if (!this.isOnline) return;
     const { member } = this.state;
     const items = [...this.otherBundles, ...this.disk.item(86_400, this.unhealthyObjects)];
+    const owner = this.offers && { owner: { approve: true, offers: this.offers, approvals: [] } };
     const { site } = withReport(
       member,
-      { ...reportOf({}, this.#accepted), record: member.record, items, ...more },
+      { ...reportOf({}, this.#accepted), record: member.record, items, ...owner, ...more },
       this.hub.now,
     );
     this.store({ ...withEndedPins(site, member.assigned, this.hub.runs), presence: "online" });
+  }
+
+  /** Returns what `skerry drive write` would put on a drive for the site now. */
+  drive(): DriveVersions | null {
+    return versionsForDrive(this.state.member, this.hub.facts());
+  }
+
+  /** A visitor brings the site's report to the hub. The site itself has no connection. */
+  importReport(): void {
+    this.isOnline = true;
+    this.report();
+    this.isOnline = false;
+    const { report } = this.state.member.site;
+    this.store({ presence: "offline", report: report && { ...report, imported: true } });
   }
 
   store(facts: Partial<Site>): void {

@@ -1,0 +1,121 @@
+# A USB drive has what the hub would assign to the site now. The visitor chooses the moment.
+
+- given: a opens, b opens, north completes v1, c is visited
+  rules:
+    - rule: A new machine gets the stable version by drive
+      expect: { c gets by drive: v1, c has the drive note: nothing }
+    - rule: The hub assigns nothing to a site whose newest report came on a drive
+      expect: { c gets: nothing, c is behind: drive }
+    - rule: A site that has never reported counts as an empty machine
+      when: d has a record
+      expect: { d gets by drive: v1 }
+    - rule: A visited site that moves to a rollout gets its stable version by drive
+      when: d opens in the west, d is visited, d moves north
+      expect: { d gets by drive: v1, d is: ineligible }
+    - rule: It gets the stable version also while a newer one soaks
+      when: north names v2 soaking, d opens in the west, d is visited, d moves north
+      expect: { d gets by drive: v1, d has the drive note: 'not 1.2.0: its wave has not begun' }
+    - rule: It then gets the newer version with the last wave
+      when: north names v2 canary, d opens in the west, d is visited, d moves north, a commits
+      expect: { d gets by drive: v2 }
+    - rule: 'With `late: ignore`, it gets nothing, like any other site'
+      when: north completes v2 ignoring-late, d opens in the west, d is visited, d moves north
+      expect: { d gets by drive: nothing }
+    - rule: A drive has nothing for a site that no rollout selects
+      when: d opens in the west, d is visited
+      expect: { d gets by drive: no entry, d is behind: 'no' }
+    - rule: A drive has no bundle that the site record does not list
+      when: c drops the bundle
+      expect: { c gets by drive: no entry }
+    - rule: A new machine that is held gets nothing, and the command says why
+      when: c is held
+      expect: { c gets by drive: nothing, c has the drive note: 'not 1.1.0: the site is held' }
+    - rule: An imported report makes a site ineligible in a run
+      when: c adopts its drive, north names v2
+      expect: { c is: ineligible, c has reason: it is updated by USB drive, c gets: nothing }
+    - rule: A site that connects and reports is an ordinary site again
+      when: c adopts its drive, north completes v2, c returns
+      expect: { c gets: v2 }
+
+- given: a opens, b opens, c opens, north completes v1, c is visited
+  rules:
+    - rule: A drive has the version that the site runs already
+      expect: { c gets by drive: v1, c has the drive note: nothing }
+    - rule: It has that version also if no rollout selects the site any more
+      when: c moves west
+      expect: { c gets by drive: v1, c has the drive note: nothing }
+    - rule: A drive has the version of a wave that has begun
+      when: north names v2
+      expect: { c gets by drive: v2, c has the drive note: nothing }
+    - rule: A drive has the values of the rollout file
+      when: north names v1+5
+      expect: { c gets by drive: v1+5 }
+    - rule: Waves apply to a drive
+      when: north names v2 soaking
+      expect: { c gets by drive: v1, c has the drive note: 'not 1.2.0: its wave has not begun' }
+    - rule: Pauses apply to a drive
+      when: north names v2, pause north
+      expect: { c gets by drive: v1, c has the drive note: 'not 1.2.0: its run is paused or stopped' }
+    - rule: A pause after failures applies to a drive
+      when: north names v2, a fails
+      expect: { c gets by drive: v1 }
+    - rule: Holds of the hub apply to a drive
+      when: north names v2, c is held
+      expect: { c gets by drive: v1, c has the drive note: 'not 1.2.0: the site is held' }
+    - rule: A hold needs no note if the site has the version
+      when: c is held
+      expect: { c gets by drive: v1, c has the drive note: nothing }
+    - rule: Windows do not apply to a drive
+      when: north names v2 nightly
+      expect: { a gets: nothing, c gets by drive: v2 }
+    - rule: The pace does not apply to a drive
+      when: north names v2 one-by-one
+      expect: { b gets: nothing, c gets by drive: v2 }
+    - rule: A wave that has only sites with drives pauses its run, but its drives get the version
+      when: north names v2 only-c
+      expect: { north is: paused, c gets by drive: v2 }
+    - rule: A drive does not have a version that was aborted, although the site runs it
+      when: north names v2, c adopts its drive, abort north
+      expect: { c gets by drive: nothing, c has the drive note: 1.2.0 is stopped }
+    - rule: A drive does not repeat a version that the site had not committed
+      when: north names v2, c begins its drive, pause north
+      expect: { c gets by drive: nothing }
+    - rule: A drive takes a site back from a reverted version
+      when: north names v2, c adopts its drive, revert north
+      expect: { c gets by drive: v1 back, c has the drive note: a rollback }
+    - rule: A drive takes a site back if the file goes back
+      when: north completes v2, c adopts its drive, north names v1
+      expect: { c gets by drive: v1 back }
+    - rule: A drive has the steps from the version that the site last reported
+      when: north completes v2, v3 is from v2, north completes v3
+      expect: { c gets by drive: v2 v3 }
+    - rule: It has no step that the site has taken
+      when: north completes v2, c adopts its drive, v3 is from v2, north completes v3
+      expect: { c gets by drive: v3 }
+    - rule: A new secret needs a run, and the command names it
+      when: c has a new secret
+      expect: { c gets by drive: v1, c has the drive note: /^not its newest values.*--records-only/ }
+    - rule: That run puts the new record on the drive
+      when: c has a new secret, start north --records-only
+      expect: { c gets by drive: v1#2, c has the drive note: nothing }
+    - rule: The command says what keeps the new record from the drive
+      when: c has a new secret, start north --records-only, c is held
+      expect: { c gets by drive: v1, c has the drive note: 'not its newest values: the site is held' }
+
+- given: a opens, b opens, c opens, north completes v1, north completes v2
+  rules:
+    - rule: A drive takes back a site that a person has reverted
+      when: c is pinned, c is visited
+      expect: { c gets by drive: v1 back, c has the drive note: 'not 1.2.0: the site was reverted' }
+    - rule: A drive does not have a version that the run has seen fail at the site
+      when: north names v3 tolerant, a commits, b commits, c fails
+      expect: { c gets by drive: v2, c has the drive note: 'not 1.3.0: it failed at this site' }
+    - rule: An imported report is only history, so its failure leaves one more try
+      when: north names v3 tolerant, a commits, b commits, c fails, c is visited
+      expect: { c gets by drive: v3 }
+    - rule: The command says why a site stays on a version that was reverted
+      when: v3 has the floor v3, north names v3, c commits, c is visited, revert north
+      expect: { c gets by drive: nothing, c has the drive note: 1.3.0 is stopped }
+    - rule: A rollback has no steps, although its version has `from`
+      when: v3 is from v2, north completes v3, north names v4, c commits, c is visited, revert north
+      expect: { c gets by drive: v3 back }
