@@ -205,3 +205,36 @@
     - rule: A site that refuses the version is asked to prepare with its newest record
       when: north names v2 half-prepared, a refuses, a has a new record
       expect: { a prepares: v2#2 }
+
+- given: a opens, b opens, c opens, north completes v1
+  rules:
+    - rule: A site whose changed workload is scaled to zero does not help a wave to pass
+      when: north names v2 canary, a commits it untested without Pods
+      expect: { a is: deferred, a has code: not-found, b gets: nothing }
+    - rule: It counts if the version has not changed the Pods of that workload
+      when: north names v2 canary, a commits it tested without Pods
+      expect: { a is: succeeded, b gets: v2 }
+    - rule: It is up to date when the run has completed
+      when: north names v2, a commits it untested without Pods, b commits, c commits, 1s pass
+      expect: { north is: completed, a is: succeeded }
+    - rule: A return needs no proof from Pods
+      when: north completes v2, north names v1, a commits it untested without Pods
+      expect: { north is: rolling, a is: succeeded }
+    - rule: Neither does a rollback
+      when: north names v2, a commits, revert north, a commits it untested without Pods
+      expect: { north is: reverted, a is: reverted }
+    - rule: A site that a person has reverted during a run is not counted there
+      when: north names v2 soaking, a commits, a is pinned
+      expect: { a is: ineligible }
+    - rule: A site that is visited during its update is not counted any more
+      when: north names v2, a begins, a is visited
+      expect: { a is: ineligible }
+    - rule: A site that needs a missing step is not asked for a dry run
+      when: north names v2, b commits, c commits, v3 is from v2, north names v3 prepared
+      expect: { a prepares: nothing, b prepares: v3 }
+    - rule: A site shows no wait for a window before its wave
+      when: north names v2 canary nightly
+      expect: { a is: deferred, b is: pending }
+    - rule: A site shows no wait for a window before the run has begun
+      when: north names v2 after-south nightly
+      expect: { a is: pending }

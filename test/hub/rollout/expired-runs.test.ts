@@ -53,6 +53,7 @@ describe("with a retention", () => {
       "north-3",
     ],
     ["that step goes when the site is retired", { events: WITH_STEP, retired: ["a", "b"] }, "north-1 north-2 north-3"],
+    ["that step goes when no rollout selects the site", { events: `${WITH_STEP}, b moves west` }, "north-2 north-3"],
     ["the runs of the versions that a site ran stay", { events: FIVE, retired: [] }, ""],
     [
       "the first and last run of such a version stay, and the one that a site's assignment names",

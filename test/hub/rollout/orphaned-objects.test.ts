@@ -1,7 +1,9 @@
 import { expect, it } from "vitest";
 import { revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { orphanedObjects } from "../../../hub/rollout/requests/orphaned-objects.ts";
+import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
+import { fleetAfter } from "./tables/events.ts";
 
 /** The Deployment spooler and its claim move from pos to printer, which also gets a new Service. */
 const MOVING = ["deployment-spooler", "persistentvolumeclaim-spool"];
@@ -40,4 +42,30 @@ it.each([
 it("a site counts once, even if its version has two objects of the same kind and name", () => {
   const versions = VERSIONS.map((each) => ({ ...each, objects: [...each.objects, ...each.objects] }));
   expect(orphanedObjects("printer", [revertedAt("a", 2)], versions)).toMatchObject([{ sites: 1 }]);
+});
+
+it("an object has not moved from a bundle that the site does not run", () => {
+  const versions = [...VERSIONS.slice(2), { bundle: "kiosk", digest: digestOf(5), objects: MOVING }];
+  expect(orphanedObjects("printer", [revertedAt("a", 2)], versions)).toEqual([]);
+});
+
+it("a revert names no object if the hub does not know the objects of the earlier version", () => {
+  const versions = VERSIONS.filter(({ digest }) => digest !== digestOf(3));
+  expect(orphanedObjects("printer", [revertedAt("a", 2)], versions)).toEqual([]);
+});
+
+it("the preview of a revert names the version that sites return to, and the moved objects", () => {
+  const { hub } = fleetAfter("a opens, a runs base, north completes v1, north completes v2");
+  const versions = [
+    { bundle: "base", digest: digestOf(99), objects: ["deployment-spooler"] },
+    { bundle: "pos", digest: digestOf(1), objects: [] },
+    { bundle: "pos", digest: digestOf(2), objects: ["deployment-spooler"] },
+  ];
+  const previewWith = (known: typeof versions) =>
+    rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values(), known);
+  expect(previewWith(versions)).toMatchObject({
+    to: [{ version: "1.1.0", sites: 1 }],
+    deletes: [{ object: "deployment/spooler", movedFrom: "base", sites: 1 }],
+  });
+  expect(previewWith(versions.slice(1))).not.toHaveProperty("deletes");
 });

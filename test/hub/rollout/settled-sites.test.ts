@@ -16,6 +16,7 @@ function reporting(pos: Partial<ReportItem> = {}, more: Partial<Report> = {}): F
 const BEFORE = reporting();
 const HOUR = { crashes: 1, hours: 1, watched: 3600 };
 const COUNTS = { age: 3600, total: 1, watched: 3600, day: HOUR, before: HOUR };
+const IMPORTED = BEFORE.site.report && { ...BEFORE.site.report, imported: true as const };
 const HOLD = { who: "ada", reason: "stocktaking", at: 1 };
 
 test.each<[string, FleetMember | undefined, string[]]>([
@@ -29,6 +30,7 @@ test.each<[string, FleetMember | undefined, string[]]>([
   ["has lost its bundles", reporting({}, { items: [] }), []],
   ["is held locally", reporting({}, { held: "stocktaking" }), []],
   ["is held at the hub", { ...BEFORE, site: { ...BEFORE.site, hold: HOLD } }, []],
+  ["sends its report by USB drive", { ...BEFORE, site: { ...BEFORE.site, report: IMPORTED } }, []],
   ["gets other labels", { ...BEFORE, labels: { region: "south" } }, []],
   ["leaves the fleet", undefined, []],
 ])("a site that %s stays settled only for the other bundles", (_, after, bundles) => {

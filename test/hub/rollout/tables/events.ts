@@ -15,6 +15,8 @@ import { lookUp, OTHER_BUNDLES, PROPERTIES, VERSIONS } from "./vocabulary.ts";
 /** Each key is a regular expression, whose groups become the further arguments. */
 type Events<Subject> = Readonly<Record<string, (subject: Subject, ...words: string[]) => void>>;
 
+const STOPPED_WORKLOAD = { object: "apps/v1 Deployment shop/db", replicas: 0, wanted: 1 };
+
 /** These events follow the name of a site, which is one letter. */
 const OF_SITE: Events<TableSite> = {
   "has a record": () => {},
@@ -50,6 +52,11 @@ const OF_SITE: Events<TableSite> = {
     }),
   "is blocked by (.+)": (site, reason) => site.accept({ blocked: [{ bundle: "pos", reason: reason as BlockReason }] }),
   downloads: (site) => site.accept({ images: [{ ...site.wanted(), state: "downloading", message: "" }] }),
+  "commits it (untested|tested) without Pods": (site, state) => {
+    site.disk.update(site.update(), "committed");
+    const scaled = [{ ...STOPPED_WORKLOAD, ...(state === "untested" && { untested: true as const }) }];
+    site.accept({ items: site.disk.item(86_400, 0).map((item) => ({ ...item, scaled })) });
+  },
   "is ready": (site) => site.accept({ prepared: [site.wanted()] }),
   "would change (\\d) values?": (site, count) =>
     site.accept({ prepared: [{ ...site.wanted(), diff: count.repeat(16), ...(count === "0" && { harmless: true }) }] }),
