@@ -5,7 +5,7 @@ import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, targetOf } from "../facts/bundle-facts.ts";
 import { siteState, valuesSince } from "../facts/evidence.ts";
-import { stopsReaching } from "../facts/history.ts";
+import { stopsOf } from "../facts/history.ts";
 import type { Desired } from "./desired-version.ts";
 import { isChange, offeredVersion } from "./offered-version.ts";
 import { pathTo } from "./steps.ts";
@@ -43,9 +43,9 @@ export function versionsForDrive(member: FleetMember, facts: BundleFacts): Drive
   const present = item !== undefined && isSettled(item) ? targetOf(item, sent, facts) : undefined;
   const target = isChange(desired) || item === undefined ? revision?.target : present;
   const isRollback = reason === "rolling-back" || reason === "pinned";
-  const rollouts = owner === undefined ? [] : [owner.run.rollout];
-  const isStopped = target && !isRollback && stopsReaching(facts.history, versionKey(target), ...rollouts).length > 0;
-  const path = target && owner && !isRollback ? pathTo({ rollout: owner.run.rollout, target }, site, facts) : null;
+  const rollout = owner?.run.rollout ?? "";
+  const isStopped = target && !isRollback && stopsOf(facts.history, versionKey(target), rollout).length > 0;
+  const path = target && owner && !isRollback ? pathTo({ rollout, target }, site, facts) : null;
   const steps = path?.kind === "steps" ? path.steps.map(({ run }) => run.target) : [];
   const record = revision?.record ?? item?.record ?? member.record;
   return {
