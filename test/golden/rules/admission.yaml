@@ -375,3 +375,18 @@
     - rule: A file that no longer asks for it ends the pause
       when: north names v2
       expect: { north is blocked by: nothing, b gets: v2 }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: Site retry says that the mirror lacks the version
+      when: north names v2 tolerant, a commits, b fails, the mirror lacks v2, b is retried
+      expect: { refusal: /north-2 is paused .*mirror/ }
+    - rule: No window is open while the hub suspects its clock
+      when: the hub suspects its clock, north names v2 at-noon
+      expect: { a gets: nothing, a is: deferred }
+    - rule: A rollout without windows goes on meanwhile
+      when: the hub suspects its clock, north names v2
+      expect: { a gets: v2 }
+    - rule: A site that its first installation has left without a version can be retried
+      when: c opens, c fails, c has a new record, c is redeployed
+      expect: { c is assigned: v1#2 retry }

@@ -311,3 +311,27 @@
     - rule: A new name with a new version repeats nothing
       when: north names v2 soaking, in one commit north loses its file and east names v3 northern
       expect: { east repeats: nothing }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: A run that is no successor ends the deleted file when it has begun for its sites
+      when: lab completes v3 only-a, lab loses its file, north names v2
+      expect: { rollouts: north }
+    - rule: It does not end it before it has begun
+      when: lab completes v3 only-a, lab loses its file, north names v2 after-south
+      expect: { rollouts: lab north, lab serves: a }
+    - rule: A rollout without a file ends when another one has begun for all of its sites
+      when: north loses its file, east names v2 northern soaking
+      expect: { rollouts: east }
+    - rule: A site that is not in the plan of that rollout keeps it from ending
+      when: lab completes v1 only-a, north loses its file, lab names v2 only-a
+      expect: { north serves: b }
+    - rule: A copy that waited brings no version to sites that another rollout has taken
+      when: lab completes v1+5 only-a, the fleet is paused, east names v1 northern, north loses its file, the fleet resumes, sites follow
+      expect: { a runs: v1+5 }
+    - rule: A late site is in the plan of the new name, unless the file ignores late sites
+      when: c opens, north is renamed east
+      expect: { east plans: a b c }
+    - rule: A run that was aborted is no return under its new name
+      when: north names v2, abort north, north is renamed east
+      expect: { east is a return: 'no', east is: aborted }

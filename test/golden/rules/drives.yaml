@@ -44,6 +44,30 @@
     - rule: It has that version also if no rollout selects the site any more
       when: c moves west
       expect: { c gets by drive: v1, c has the drive note: nothing }
+    - rule: A replaced machine gets that version back by drive, also without a rollout
+      when: c returns, c moves west, c loses its disk, c is visited
+      expect: { c gets by drive: v1 }
+    - rule: A replaced machine gets it back while a newer version soaks
+      when: north names v2 soaking, c returns, c loses its disk, c is visited
+      expect: { c gets by drive: v1 }
+    - rule: A drive cannot have a version that the hub does not know
+      when: d opens in the west, d installs an unknown v5 by USB, d is visited
+      expect: { d gets by drive: nothing }
+    - rule: A drive has a version again that a person has started after its revert
+      when: north names v2, revert north, start north
+      expect: { c gets by drive: v2 }
+    - rule: A stopped stable version is not on the drive of an empty machine
+      when: d opens in the south, south names v1, abort south, e is visited
+      expect: { e gets by drive: nothing, e has the drive note: 1.1.0 is stopped }
+    - rule: A revert of values in another rollout does not keep them from the drive
+      when: north completes v1+5, d opens in the south, south completes v1, south completes v1+5, south names v1
+      expect: { c gets by drive: v1+5 }
+    - rule: A drive does not have the values that its own rollout has aborted
+      when: north names v1+5, c adopts its drive, abort north
+      expect: { c gets by drive: nothing }
+    - rule: The command says why a site cannot roll back
+      when: d is visited, d begins its drive, revert north
+      expect: { d gets by drive: nothing, d has the drive note: /^the site cannot roll back/ }
     - rule: A drive has the version of a wave that has begun
       when: north names v2
       expect: { c gets by drive: v2, c has the drive note: nothing }
@@ -119,3 +143,12 @@
     - rule: A rollback has no steps, although its version has `from`
       when: v3 is from v2, north completes v3, north names v4, c commits, c is visited, revert north
       expect: { c gets by drive: v3 back }
+
+- given: a opens, b opens, c opens, north completes v1, north names v2, c commits, abort north, north completes v3
+  rules:
+    - rule: A drive has the same rollback as an assignment, even to a version that was aborted
+      when: revert north
+      expect: { c gets: v2, c gets by drive: v2 back }
+    - rule: The same holds for a site that a person has reverted
+      when: c is pinned
+      expect: { c gets: v2, c gets by drive: v2 back }

@@ -34,6 +34,18 @@
     - rule: A pause applies after the approval
       when: north names v2, c is approved, pause north
       expect: { c gets: nothing }
+    - rule: A pause takes the offer away
+      when: north names v2, c waits for its owner's approval, a commits, pause north, b accepts, c accepts
+      expect: { c prepares: nothing }
+    - rule: A version that has failed at the site is not offered again
+      when: north names v2 tolerant, a commits, b commits, c is approved, c begins, c fails, 1h pass, c accepts
+      expect: { c prepares: nothing }
+    - rule: A new machine with an owner is asked to prepare too, and answers that it may start
+      when: d has an owner
+      expect: { d prepares: v1, d gets: nothing }
+    - rule: A site that has rolled back by itself confirms a revert without its owner
+      when: north names v2, c is approved, c fails, revert north, c accepts
+      expect: { c is: reverted, c prepares: nothing, north is: reverted }
     - rule: An approval is not for another version
       when: north names v2, c is approved, north names v3
       expect: { c gets: nothing, c prepares: v3 }
@@ -91,6 +103,12 @@
     - rule: The approval of another bundle covers no step
       when: north names v3, c is approved for another bundle
       expect: { c gets: nothing }
+    - rule: With `prepare`, an approved site takes its step before its dry run
+      when: north names v3 half-prepared, a is ready, b is ready, c is approved
+      expect: { c gets: v2 }
+    - rule: A site that has no way to the version is offered nothing
+      when: v5 is from v4, north names v5, c accepts
+      expect: { c prepares: nothing, c gets: nothing }
     - rule: A step waits for the owner's window
       when: north names v3, c waits for its owner's window
       expect: { c gets: nothing }

@@ -111,3 +111,12 @@
   rules:
     - rule: An emergency run takes sites over without a dry run
       expect: { a gets: v1 }
+
+- given: a opens, b opens, north names v1 guarded, a would change 1 value
+  rules:
+    - rule: A run that is aborted asks for no approval
+      when: abort north
+      expect: { north asks to approve: nothing }
+    - rule: Neither does a run that is reverted
+      when: revert north
+      expect: { north asks to approve: nothing }

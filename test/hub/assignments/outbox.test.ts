@@ -118,6 +118,23 @@ test("at most 35 sets are on the way, and what waits is replaced by a newer set"
 
 const setsOf = (sites: number) => Array.from({ length: sites }, (_, index) => setOf(`s-${index}`, 1));
 
+test("after a stop, the sets that are on the way are not followed by others", async () => {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  onTheWay = () => promise;
+  outbox.enqueue(setsOf(60));
+  await setImmediate();
+  const stopped = outbox.stop();
+  resolve();
+  await stopped;
+  expect(published).toHaveLength(35);
+});
+
+test("a fleet that is larger than the limit of sets on the way gets all of its sets", async () => {
+  outbox.enqueue(setsOf(100));
+  await setImmediate();
+  expect(published).toHaveLength(100);
+});
+
 test("after a failure, no further set is published before the retry, even if it is new", async () => {
   onTheWay = async () => {
     if (attempts === 1) throw new AppError("unreachable", "down");

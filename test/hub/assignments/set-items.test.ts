@@ -57,3 +57,21 @@ it("the dry run of another bundle does not delay a retry at an agent before 0.5.
   fleet.hub.settle();
   expect(fleet.site("a").item("prepare")).toMatchObject({ retry: true });
 });
+
+it.each([
+  ["north names v2", { mode: "prepare", version: "1.2.0" }, ["back", "retry"]],
+  ["north names v2, a is approved, a commits, revert north", { version: "1.1.0", back: true }, ["retry"]],
+])("after `%s`, the offer to an owner has only the flags that apply", (events, expected, absent) => {
+  const offer = fleetAfter(`a opens, north completes v1, a has an owner, ${events}`).site("a").item("prepare");
+  expect(offer).toMatchObject(expected);
+  for (const flag of absent) expect(offer).not.toHaveProperty(flag);
+});
+
+it("the hub remembers the origin of a version only if the site took it from another rollout", () => {
+  const originsAfter = (events: string) =>
+    fleetAfter(`a opens, north completes v1, ${events}`).site("a").state.sent?.origins;
+  expect(originsAfter("north names v2")).toBeUndefined();
+  expect(Object.values(originsAfter("b opens in the south, south completes v2, a moves south") ?? {})).toEqual([
+    "north",
+  ]);
+});

@@ -68,4 +68,5 @@ it("the preview of a revert names the version that sites return to, and the move
     deletes: [{ object: "deployment/spooler", movedFrom: "base", sites: 1 }],
   });
   expect(previewWith(versions.slice(1))).not.toHaveProperty("deletes");
+  expect(rollbackPreview(hub.run("north"), hub.facts(), [])).not.toHaveProperty("to");
 });

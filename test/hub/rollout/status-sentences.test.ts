@@ -177,6 +177,7 @@ it.each<[string, RunStatus, RegExp, StatusDetails?]>([
     /a \(not connected, soon counted as offline\)/,
   ],
   ["a timeout is named in words", { ...MOVING, waitingFor: one({ outcome: "timedOut" }) }, /a \(timed out\)/],
+  ["a run without a successor has ended", { kind: "superseded", by: "" }, /has ended, because its file was deleted/],
   ["a quorum has its numbers", QUORUM, /1 of 4 sites is available, and the gate needs 3\.$/],
   [
     "a hub that has just started names the missing sites",

@@ -131,6 +131,31 @@ describe("a site that was unhealthy before", () => {
     expect(after(rollingOut(count, sick), each(sitesOf(sick), FAILS_AGAIN))).toContain(`pos-1 ${phase}`);
   });
 
+  it("is excused up to a tenth of the sites that count, and a skipped site does not", () => {
+    const scenario = fleetOf(20, 2);
+    after(scenario, `rollout v2;   ${REVERTS}`);
+    after(scenario, `skip ada site=s-20 closed; ${each(sitesOf(19).slice(2), HEALTHY)}`);
+    expect(after(scenario, each(sitesOf(2), FAILS_AGAIN))).toContain("pos-1 reverting");
+  });
+
+  it("is not among the sites that the run waits for", () => {
+    const scenario = fleetOf(4, 1);
+    after(scenario, "rollout v2");
+    const output = after(
+      scenario,
+      `report s-1 committed v2 sick=till; report s-2 verifying v2; ${each(["s-3", "s-4"], HEALTHY)}`,
+    );
+    expect(output).toMatch(/The run waits for s-2 \(verifying\)\./);
+  });
+
+  it("does not excuse another site that has become unhealthy", () => {
+    const scenario = fleetOf(20, 1);
+    after(scenario, "rollout v2");
+    const healthy = each(sitesOf(20).slice(2), HEALTHY);
+    const output = after(scenario, `${healthy}; ${each(["s-1", "s-2"], "report ID committed v2 sick=till")}`);
+    expect(output).toMatch(/The run waits for s-2 [^]*excused s-1\n/);
+  });
+
   it("is still excused after an edit of the file", () => {
     const scenario = fleetOf(4, 1);
     after(scenario, "rollout v2");

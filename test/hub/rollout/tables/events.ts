@@ -163,6 +163,7 @@ const OF_FLEET: Events<TableFleet> = {
   "the hub is restored": ({ hub }) => Object.assign(hub.overrides, { term: 2, restored: "the hub was restored" }),
   // Each run keeps its own pause until it is resumed.
   "the restore ends": ({ hub }) => Object.assign(hub.overrides, { restored: null }),
+  "the hub suspects its clock": ({ hub }) => Object.assign(hub.overrides, { suspectsClock: true }),
   "the hub restarts": ({ hub }) =>
     Object.assign(hub.overrides, { returning: { reconnected: 1, of: 2, missing: ["b"] } }),
   "all sites have reconnected": ({ hub }) => Object.assign(hub.overrides, { returning: null }),
