@@ -1,6 +1,9 @@
 import { expect, it } from "vitest";
 import { phaseSince } from "../../../hub/rollout/gates/phase.ts";
+import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
+import { withEndOfRollout, withoutEndOfRollout } from "../../../hub/rollout/requests/deleted-files.ts";
 import { noticesOf } from "../../../hub/rollout/status/notices.ts";
+import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 const SOAKING = "a opens, b opens, north names v1 soaking, a commits";
@@ -57,4 +60,16 @@ it.each([
 it("the status of a paused run leaves out its empty lists", () => {
   const { hub } = fleetAfter("a opens, c opens in the south, north names v1, south names v1, revert south");
   expect(hub.decision?.states[0]?.status).toStrictEqual({ kind: "paused", why: expect.anything() });
+});
+
+it("a site that joins a run and has failed already gets a notice", () => {
+  const before = runOf([memberOf("a")]);
+  const sites = before.sites.with([["z", { ...pendingProgress(0, 0), outcome: "failed" }]]);
+  expect(noticesOf(before, { ...before, sites }).map(({ site }) => site)).toEqual(["z"]);
+});
+
+it("a file that comes back revives only a rollout that has ended", () => {
+  const run = runOf([memberOf("a")]);
+  expect(withoutEndOfRollout(withEndOfRollout(run, 5))).not.toHaveProperty("superseded");
+  expect(withoutEndOfRollout(run)).toBeNull();
 });

@@ -1,0 +1,64 @@
+import { expect, it } from "vitest";
+import { passedGate } from "../../../hub/rollout/gates/passed-gate.ts";
+import { waveSites } from "../../../hub/rollout/gates/wave-sites.ts";
+import type { Run } from "../../../hub/rollout/model/run.ts";
+import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import { SiteCounts } from "../../../hub/rollout/progress/site-counts.ts";
+import { memberOf, runOf, specOf } from "./samples.ts";
+
+type Marks = Partial<SiteProgress>;
+
+const EXCUSABLE: Marks = { outcome: "reverted", isExcusable: true };
+const BROKEN: Marks = { outcome: "verifying", isBroken: true };
+
+/** Makes a run with one wave. Its first sites have these marks, and all others are healthy. */
+function waveOf(size: number, marks: readonly Marks[], success = "100%"): { run: Run; counts: SiteCounts } {
+  const members = Array.from({ length: size }, (_, index) => memberOf(`s-${index}`));
+  const planned = runOf(members, { spec: specOf({ waves: [{ name: "rest", success }] }) });
+  const sites = planned.sites.with(
+    [...planned.sites].map(([id], index) => [id, { ...pendingProgress(0, 0), outcome: "succeeded", ...marks[index] }]),
+  );
+  const run = { ...planned, sites };
+  const counts = new SiteCounts(run, () => 0);
+  for (const [index, [id, progress]] of [...sites].entries()) counts.update(index, progress, memberOf(id), "pos");
+  return { run, counts };
+}
+
+it.each<[string, number, Marks[], number]>([
+  ["a tenth of a wave is excused", 20, [EXCUSABLE, EXCUSABLE, EXCUSABLE], 2],
+  ["sites that never count do not add to that tenth", 20, [EXCUSABLE, EXCUSABLE, { outcome: "skipped" }], 1],
+  ["a site that a person has waived needs no excuse", 4, [{ ...EXCUSABLE, isWaived: true }], 0],
+  ["a site that waits for its retry is not excused", 4, [{ outcome: "deferred", retriedAt: 1 }], 0],
+])("%s", (_, size, marks, excused) => {
+  expect(waveSites(0, waveOf(size, marks).counts).excused).toHaveLength(excused);
+});
+
+it.each<[string, Marks, number]>([
+  ["a waived site is not counted while it fails", { outcome: "failed", isWaived: true }, 3],
+  ["it is counted when it is healthy", { isWaived: true }, 4],
+])("%s", (_, marks, counted) => {
+  expect(waveSites(0, waveOf(4, [marks]).counts).count(["succeeded", "failed"])).toBe(counted);
+});
+
+it.each<[string, Marks, number]>([
+  ["a failed site still counts while its retry waits for the window", { outcome: "deferred", retriedAt: 1 }, 1],
+  ["it does not while its retry waits for another bundle", { outcome: "deferred", retriedAt: 1, code: "requires" }, 0],
+  ["a site that waits for its first try does not count", { outcome: "deferred" }, 0],
+])("%s", (_, marks, counted) => {
+  expect(waveSites(0, waveOf(4, [marks]).counts).awaitingRetry).toBe(counted);
+});
+
+it("a wave that has passed counts a broken site once, also if it has failed", () => {
+  const { run, counts } = waveOf(4, [{ ...BROKEN, outcome: "failed" }], "75%");
+  expect(passedGate(run, 0, counts)).toEqual({ kind: "pass" });
+});
+
+it("a wave that has passed waits for a broken site that it needs", () => {
+  const { run, counts } = waveOf(4, [BROKEN]);
+  expect(passedGate(run, 0, counts)).toMatchObject({ kind: "wait", because: { broken: true, healthy: 3, of: 4 } });
+});
+
+it("an excused site that has rolled back does not close a wave that has passed", () => {
+  const { run, counts } = waveOf(1, [EXCUSABLE]);
+  expect(passedGate(run, 0, counts)).toEqual({ kind: "pass" });
+});
