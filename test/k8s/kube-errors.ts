@@ -2,6 +2,7 @@ import { createServer, type Server } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Recorded } from "../support/kube-errors.ts";
+import { waitFor } from "../support/wait.ts";
 import { JSON_TYPE, namespace, type Provoker } from "./provoke.ts";
 
 /** Secret values contain this word, or `aHVudGVyMg` in base64. */
@@ -525,15 +526,17 @@ export const CASES: Readonly<Record<string, (on: Provoker) => Promise<Recorded>>
     // A list at a future resourceVersion waits for three seconds. This fills all places for
     // requests.
     const slow = { resourceVersion: "999999999", resourceVersionMatch: "NotOlderThan" };
-    const listing = Array.from({ length: 12 }, () =>
-      on.ask("GET", CONFIG_MAPS, undefined, { as: "stranger", query: slow }),
-    );
-    const answer = await on.until(
-      () => on.apply(`${CONFIG_MAPS}/a`, configMap("a"), { as: "stranger" }),
-      ({ status }) => status === 429,
-    );
-    await Promise.all(listing);
-    return answer;
+    const list = (): Promise<Recorded> => on.ask("GET", CONFIG_MAPS, undefined, { as: "stranger", query: slow });
+    return await waitFor(async () => {
+      const answers = await Promise.all(Array.from({ length: 12 }, list));
+      // The server doubles Retry-After after each second with several refusals. Only the first
+      // refusal, which has the lowest value, does not depend on the speed of the machine.
+      const [first] = answers
+        .filter(({ status }) => status === 429)
+        .toSorted((a, b) => (a.retryAfter ?? 0) - (b.retryAfter ?? 0));
+      if (first === undefined) throw new Error(`no request was throttled: ${answers.map(({ status }) => status)}`);
+      return first;
+    });
   },
   "watch, expired": async (on) => {
     // The watch cache of a kind starts with its definition.
