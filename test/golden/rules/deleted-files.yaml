@@ -34,7 +34,7 @@
     - rule: A successor takes only the sites that it selects
       when: in one commit north loses its file and lab names v1 only-a, c opens
       expect: { rollouts: lab north, north serves: b c, c is assigned by: north-1 }
-    - rule: A successor whose run has not begun ends nothing, but has the sites
+    - rule: A successor inherits the stable version even if a fleet pause keeps its run from beginning
       when: the fleet is paused, north is renamed east
       expect: { east stable: v1, east is: paused }
     - rule: A rollout for other sites inherits nothing
