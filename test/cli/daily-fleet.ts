@@ -84,7 +84,7 @@ const OBJECTS: SiteObjects = [
     objects: [
       {
         object: "apps/v1 Deployment shop/till",
-        drift: "spec.replicas is 1, by kubectl; it is put back",
+        drift: "changed; is put back",
         pods: { total: 1, first: [{ name: "till-7f6b-q8mzt", phase: "Running", ready: [1, 1], restarts: 2 }] },
       },
       { object: "v1 Service shop/till" },

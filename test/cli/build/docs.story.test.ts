@@ -8,6 +8,7 @@ const WITH_TOOLS = new Set(["Kustomize", "Helm", "Helm values for groups of site
 const PAGES = [
   "bundles/build.md",
   "bundles/delete-objects.md",
+  "bundles/dependencies.md",
   "bundles/health.md",
   "bundles/phases.md",
   "bundles/site-values.md",
