@@ -21,6 +21,7 @@ import { withUnpinnedImages } from "./unpinned-images.ts";
 
 /** More parallel requests gain nothing against one API server. */
 const PARALLEL_STEPS = 8;
+const RELEASE_ATTEMPTS = 10;
 
 export interface ExecutorDeps {
   kube: Kube;
@@ -220,11 +221,22 @@ async function keepIfUnchanged(
   return { outcome: "kept", object, differences: [], takenOver: [] };
 }
 
+/**
+ * The status of an autoscaled workload changes often, so a conflict is retried at once. A later
+ * cycle would be too late, because this cycle goes on to apply the workload without its replicas.
+ */
 async function releaseReplicas(ref: ObjectRef, { kube, live, journal }: ExecutorDeps): Promise<void> {
-  const workload = await kube.get(ref);
-  const ownership = workload === null ? null : takeScaledReplicas(workload);
-  if (workload === null || ownership === null) return;
-  live.recordApplied(await journaled(journal, "kube.reown", () => kube.setManagedFields(workload, ownership)));
+  for (let attempt = 1; ; attempt += 1) {
+    const workload = await kube.get(ref);
+    const ownership = workload === null ? null : takeScaledReplicas(workload);
+    if (workload === null || ownership === null) return;
+    try {
+      live.recordApplied(await journaled(journal, "kube.reown", () => kube.setManagedFields(workload, ownership)));
+      return;
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.errorClass !== "conflict" || attempt === RELEASE_ATTEMPTS) throw error;
+    }
+  }
 }
 
 function recordApply(

@@ -1,4 +1,4 @@
-import { expect } from "vitest";
+import { expect, onTestFinished, vi } from "vitest";
 import { type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { at } from "../../contract/kube/objects.ts";
 import { MERGE } from "./edits.ts";
@@ -42,10 +42,25 @@ function afterAutoscaler(next: readonly KubeObject[], replicas: number): Script 
   };
 }
 
+/** A controller writes to the workload between the agent's read and its first change of owners. */
+function withBusyWorkload(script: Script): Script {
+  return async (site, cluster) => {
+    const spy = vi.spyOn(cluster.kube, "setManagedFields").mockImplementationOnce(async (...request) => {
+      await change(cluster, "a-controller", till(1), { metadata: { annotations: { seen: "yes" } } }, MERGE);
+      return await cluster.kube.setManagedFields(...request);
+    });
+    onTestFinished(() => spy.mockRestore());
+    await script(site, cluster);
+    expect(at(await live(cluster, till(1)), "metadata", "annotations", "seen")).toBe("yes");
+  };
+}
+
 export const SUCCESSORS: Readonly<Record<string, Script>> = {
   "a version without the autoscaler gets its new number of replicas": afterAutoscaler([till(3)], 3),
   "a version without the autoscaler gets its unchanged number of replicas": afterAutoscaler([till(2)], 2),
   "a version without the autoscaler and without a number keeps the replicas": afterAutoscaler([till(null)], 4),
+  "a busy workload that loses its autoscaler gets its new number": withBusyWorkload(afterAutoscaler([till(3)], 3)),
+  "a busy workload that loses its autoscaler has no drift": withBusyWorkload(afterAutoscaler([till(null)], 4)),
   "a renamed autoscaler keeps the replicas": afterAutoscaler([till(3), autoscaler("renamed")], 4),
   "a workload that is scaled to zero stays so, also in the next version": async (site, cluster) => {
     await site.take(1, [till(1)]);
