@@ -73,7 +73,10 @@ END
 keep() { while :; do ("$@") &>>"log/${1##*/}.log" || true; sleep 1; done & }
 kubelet() {
   echo $BASHPID >/run/kubelet.pid
-  exec kubelet --kubeconfig kubeconfig --config kubelet.yaml --node-ip "$address" $(<kubelet.flags)
+  # The garbage collector keeps one container that does not run. Without a minimum age, that can be
+  # a container that is just starting, and then the crashed one before it is deleted with its log.
+  exec kubelet --kubeconfig kubeconfig --config kubelet.yaml --node-ip "$address" \
+    --minimum-container-ttl-duration 15s $(<kubelet.flags)
 }
 : >kubelet.flags
 export GOGC=400 # memory is less scarce than the processor
