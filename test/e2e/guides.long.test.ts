@@ -81,7 +81,7 @@ test("an urgent fix passes a freeze with two approvals, and reaches a site that 
 });
 
 test("a value in a site record changes only that site", async () => {
-  const page = "bundles/site-values.md";
+  const page = "sites/set-a-value.md";
   const stage = await runningFleet();
   const operator = await shellOf(stage, "operator", "operator");
   await stage.fleet.git("branch", "--set-upstream-to", "origin/main");
