@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. `promtool test rules test/deploy/alerts.test.yaml` tests them.
+# Alert rules for Prometheus. `promtool test rules test/deploy/*alerts.test.yaml` tests them.
 groups:
   - name: skerry-rollouts
     rules:

@@ -17,7 +17,8 @@ describe("with the real Prometheus", NEEDS_PROMETHEUS, () => {
   test("promtool finds no fault in the rules, and each does what its test says", () => {
     const run = (...args: string[]) => execFileSync(PROMTOOL, args, { cwd: ROOT, encoding: "utf8" });
     expect(run("check", "rules", "deploy/alerts.yaml")).toContain("SUCCESS: 30 rules found");
-    expect(run("test", "rules", "test/deploy/alerts.test.yaml")).toContain("SUCCESS");
+    for (const name of ["alerts", "slow-alerts"])
+      expect(run("test", "rules", `test/deploy/${name}.test.yaml`)).toContain("SUCCESS");
   });
 
   test("promtool finds no fault in the names and the format of the metrics", async () => {
