@@ -85,7 +85,7 @@ test("a waiting command gets the result of an action that ended while hub and ag
   expect([await run(), await pods()]).toEqual([await waiting, []]);
 });
 
-test("the hold of a site's owner refuses a restart and an action until it is released", async () => {
+test("the hold of a site's owner refuses a restart and an action until it is released @long", async () => {
   const tokenFile = temporaryFile("token");
   writeFileSync(tokenFile, "a-long-random-word");
   const clusters = await labClusters(1, undo, { hasWatchList: true });

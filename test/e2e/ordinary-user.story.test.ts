@@ -87,7 +87,7 @@ function writeMachine(dir: string, kubeconfig: string): void {
 }
 
 test(
-  "the first guide works at a second attempt, and so does the command with sudo behind a proxy",
+  "the first guide works at a second attempt, and so does the command with sudo behind a proxy @long",
   skipUnless(canRun, "needs root on Linux, and sudo"),
   async () => {
     const undo = new Undo();

@@ -99,7 +99,7 @@ metadata: { name: till, namespace: till, labels: { version: ${version} } }
 stringData: { pin: "\${PIN}" }
 `;
 
-test("a rotation after a revert changes no program, and the release follows a hotfix", {
+test("a rotation after a revert changes no program, and the release follows a hotfix @long", {
   timeout: 600_000,
 }, async () => {
   const clusters = await labClusters(2, undo, { hasWatchList: true });

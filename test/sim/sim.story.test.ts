@@ -18,12 +18,12 @@ it("a few stories hold all invariants, and replay exactly", async () => {
   expect(lines.at(-1)).toBe("3 passed, 0 failed, 0 skipped");
 });
 
-it("runs and plans give no time that is too late, and exact times for instant sites", async () => {
+it("runs and plans give no time that is too late, and exact times for instant sites @long", async () => {
   const lines = await sim("--calm", "--seeds", "4", "--sites", "6");
   expect(lines.at(-1)).toBe("4 passed, 0 failed, 0 skipped");
 });
 
-it("finds a planted bug, and prints how to replay it", async () => {
+it("finds a planted bug, and prints how to replay it @long", async () => {
   const lines = await sim("--seed", "1", "--sites", "9", "--plant", "a wave passes with one healthy site too few");
   const words = lines.join("\n");
   expect(words).toContain("a wave opens only if the gate before it has passed");

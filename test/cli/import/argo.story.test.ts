@@ -118,7 +118,7 @@ test("a chart from a tag of another repository gets its values in Argo CD's orde
   expect(secretsAtSite("till")).toEqual({ FRONT_DB_PASSWORD: "hidden" });
 });
 
-test("an ApplicationSet is expanded, helmCharts stay charts, and the rest is named", async () => {
+test("an ApplicationSet is expanded, helmCharts stay charts, and the rest is named @long", async () => {
   const set = (name: string, generator: string): string =>
     object(
       "ApplicationSet argoproj.io/v1alpha1",

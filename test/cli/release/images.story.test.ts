@@ -62,7 +62,7 @@ const withImages = (...images: string[]) =>
     images.map((image, index) => `        - name: c${index}\n          image: ${image}\n`).join(""),
   );
 
-test("a policy and --image leave other major versions alone, and keep a variant", async () => {
+test("a policy and --image leave other major versions alone, and keep a variant @long", async () => {
   const [fleet, { till, tags }] = await Promise.all([releaseFleet(), registryOfTills()]);
   const all = ["6.2.6-alpine", "6.2.7", "6.2.7-alpine", "15.4.0", "17.1.0", "17.2.0"];
   for (const tag of all) tags.set(`till:${tag}`, digest("a1"));

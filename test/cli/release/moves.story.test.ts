@@ -65,7 +65,7 @@ test("an object that simply changes its bundle gets a warning with the steps, an
   expect(inPipeline.out).toContain(`  - ${SPOOLER} (may be deleted before the bundle printer takes it over)`);
 });
 
-test("a move names different copies, old agents, and the sites that still need the giver's copy", async () => {
+test("a move names different copies, old agents, and the sites that still need the giver's copy @long", async () => {
   const fleet = await twoBundles();
   const hub = rollingHub();
   const url = await serveHub(hub, fleet.base);

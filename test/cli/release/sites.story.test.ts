@@ -55,7 +55,7 @@ test("sites are relabelled by selector and from a list, and those that are out o
   expect(fleet.read("sites/s-3.yaml")).toContain("VAT");
 });
 
-test("a bundle that stays behind at a site outside its scope is named, and can be removed there", async () => {
+test("a bundle that stays behind at a site outside its scope is named, and can be removed there @long", async () => {
   const fleet = await releaseFleet();
   await addSites(fleet, SITES);
   const north = BUNDLE_YAML.replace(/^scope:.*\n(?: .*\n)*/m, "scope: [{ sites: { region: north } }]\n");

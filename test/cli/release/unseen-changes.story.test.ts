@@ -60,7 +60,7 @@ test("a bundle with secret variables needs no line", async () => {
   expect(await warningsOf(fleet, version("b"), "secretVariables: [PW]\n")).toEqual([]);
 });
 
-test("it names Pods that no site restarts, and configuration that leaves while it is read", async () => {
+test("it names Pods that no site restarts, and configuration that leaves while it is read @long", async () => {
   const fleet = await releaseFleet();
   const byHand = workload("scale", ALL, { kind: "DaemonSet", spec: "updateStrategy: { type: OnDelete }" });
   await warningsOf(fleet, prices("tea: a") + byHand, "restartOnChange: true\n");

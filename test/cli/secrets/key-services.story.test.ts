@@ -227,7 +227,7 @@ test("bad input gets all errors at once, without a value, and changes nothing", 
   expect(fleet.git("status", "--porcelain")).toBe(before);
 });
 
-test("the examples for Vault and External Secrets work with a real Vault", async (context) => {
+test("the examples for Vault and External Secrets work with a real Vault @long", async (context) => {
   const address = `127.0.0.1:${await freePort()}`;
   const login = { VAULT_ADDR: `http://${address}`, VAULT_TOKEN: "test" };
   const { fleet, ada, values, valuesAt, encrypt, env, sh, install } = await company(context, ["sops", "vault"], login);

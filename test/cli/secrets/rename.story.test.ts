@@ -40,7 +40,7 @@ test("--same-as gives both bundles one value at each site, also at a shop that o
   expect(await ada.refused([...COPY, "--same-as", "printer", ...ADA])).toContain("printer/DB_PASSWORD has no value");
 });
 
-test("the release warns of values that differ now, or at shops that open later", async () => {
+test("the release warns of values that differ now, or at shops that open later @long", async () => {
   const { fleet, ada } = await renaming();
   await ada.ok([...COPY, "--random", ...ADA]);
   expect(await ada.ok(RELEASE)).toContain("DB_PASSWORD differs between pos and till at s-1, s-2, s-3.");
