@@ -1,7 +1,6 @@
 import type { Command } from "commander";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { resetNode } from "../install/set-up-node.ts";
-import { uninstallAgent } from "../install/uninstall.ts";
 import { withCluster } from "./open-cluster.ts";
 
 export function uninstallCommand(program: Command): Command {
@@ -14,6 +13,7 @@ export function uninstallCommand(program: Command): Command {
         for (const line of await resetNode(kube, systemClock)) process.stdout.write(`${line}\n`);
         const { eraseCopies } = await import("../install/erase-copies.ts");
         for (const line of await eraseCopies(kube, systemClock)) process.stdout.write(`${line}\n`);
+        const { uninstallAgent } = await import("../install/uninstall.ts");
         const deleted = await uninstallAgent(kube, systemClock);
         for (const object of deleted) process.stdout.write(`deleted ${object}\n`);
         process.stdout.write(deleted.length === 0 ? "There is no agent in this cluster.\n" : NEXT_STEPS);

@@ -1,8 +1,9 @@
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import { type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, type ObjectRef, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { Kube } from "../kube/kube.ts";
+import { AGENT_NAME } from "./agent-objects.ts";
 import { applyObjects, removeObject } from "./apply-install.ts";
 import { COPY_DAEMON_SET, erasePod, podSpecOf } from "./failover-objects.ts";
 import { pollUntil } from "./poll.ts";
@@ -10,6 +11,13 @@ import { PODS } from "./read-present.ts";
 import { listNodes, readFolder, removePodsOfDeadNodes } from "./set-up-failover.ts";
 
 const STEP_MS = 120_000;
+const RBAC = "rbac.authorization.k8s.io/v1";
+/** These can allow the agent to write its Deployment. With the first, it can restore the others. */
+const BINDINGS: readonly ObjectRef[] = [
+  { apiVersion: RBAC, kind: "ClusterRoleBinding", namespace: "", name: `${AGENT_NAME}-follow` },
+  { apiVersion: RBAC, kind: "ClusterRoleBinding", namespace: "", name: AGENT_NAME },
+  { apiVersion: RBAC, kind: "RoleBinding", namespace: AGENT_NAMESPACE, name: AGENT_NAME },
+];
 
 /**
  * Stops the agent, and empties its folder on each node. Kubernetes never deletes such a folder, and
@@ -29,8 +37,9 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
   await pollUntil(clock, STEP_MS, async () => {
     const pods = await inNamespace(PODS);
     await removePodsOfDeadNodes(kube, pods);
-    // The workloads are deleted in each round, because an agent can apply the Deployment of its
-    // bundle again until it has ended.
+    // An agent restores the Deployment of its bundle, and so starts its own successor, until the
+    // API server refuses that. So the bindings and the workloads are deleted in each round.
+    for (const binding of BINDINGS) await removeObject(kube, await kube.get(binding));
     const workloads = await listWorkloads();
     for (const workload of workloads) await removeObject(kube, workload);
     return workloads.length === 0 && !pods.some(({ metadata }) => /^skerry-(?:agent|copy)-/.test(metadata.name));

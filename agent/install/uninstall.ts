@@ -9,6 +9,7 @@ import { SHARED_VOLUME } from "./failover-objects.ts";
 import { INSTALLER_OBJECTS } from "./k3s-manifest.ts";
 import { pause } from "./poll.ts";
 import { PODS } from "./read-present.ts";
+import { removePodsOfDeadNodes } from "./set-up-failover.ts";
 
 const RBAC = "rbac.authorization.k8s.io/v1";
 /**
@@ -62,6 +63,9 @@ async function removeAndWait(kube: Kube, ref: ObjectRef, clock: Clock): Promise<
       // The API server refuses a second request to delete a namespace that is terminating.
       if (!(error instanceof KubeError) || !/^(?:conflict|terminating)$/.test(error.errorClass)) throw error;
     }
+    // A namespace stays until its last Pod is gone.
+    if (ref.kind === "Namespace")
+      await removePodsOfDeadNodes(kube, (await kube.list(PODS, { namespace: ref.name })).objects);
     await pause(clock);
   }
 }

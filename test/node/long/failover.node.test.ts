@@ -102,4 +102,6 @@ test("`install` repairs the agent, and `uninstall` ends, while a node is dead", 
   expect(await shop.skerryAgent(...install)).toContain("The agent of site s-1 is up.");
   await shop.untilBundle("app-till", { version: "1.0.0", state: "committed" });
   expect(await shop.skerryAgent("uninstall")).toMatch(/node box[23] may still have the keys of the site/);
+  // An agent that started again would restore its keys from the cluster.
+  expect(await shop.box(4).run("find", "/var/lib/volumes", "-type", "f")).toBe("");
 });
