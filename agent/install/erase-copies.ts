@@ -6,6 +6,7 @@ import type { Kube } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { applyObjects, removeObject } from "./apply-install.ts";
 import { COPY_DAEMON_SET, erasePod, podSpecOf } from "./failover-objects.ts";
+import { FOLLOW_NAME } from "./follow-rights.ts";
 import { pollUntil } from "./poll.ts";
 import { PODS } from "./read-present.ts";
 import { listNodes, readFolder, removePodsOfDeadNodes } from "./set-up-failover.ts";
@@ -14,7 +15,7 @@ const STEP_MS = 120_000;
 const RBAC = "rbac.authorization.k8s.io/v1";
 /** These can allow the agent to write its Deployment. With the first, it can restore the others. */
 const BINDINGS: readonly ObjectRef[] = [
-  { apiVersion: RBAC, kind: "ClusterRoleBinding", namespace: "", name: `${AGENT_NAME}-follow` },
+  { apiVersion: RBAC, kind: "ClusterRoleBinding", namespace: "", name: FOLLOW_NAME },
   { apiVersion: RBAC, kind: "ClusterRoleBinding", namespace: "", name: AGENT_NAME },
   { apiVersion: RBAC, kind: "RoleBinding", namespace: AGENT_NAMESPACE, name: AGENT_NAME },
 ];
@@ -42,8 +43,10 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
     for (const binding of BINDINGS) await removeObject(kube, await kube.get(binding));
     const workloads = await listWorkloads();
     for (const workload of workloads) await removeObject(kube, workload);
-    return workloads.length === 0 && !pods.some(({ metadata }) => /^skerry-(?:agent|copy)-/.test(metadata.name));
+    return workloads.length === 0 && !pods.some(writesToFolder);
   });
+  // A Pod that has not ended in time can write the keys again after they have been erased.
+  const nodesInUse = (await inNamespace(PODS)).filter(writesToFolder).map((pod) => objectAt(pod, "spec")["nodeName"]);
   const erase = async (node: string, number: number): Promise<boolean> => {
     if (like === undefined) return false;
     const pod = erasePod(folder, like, node, number);
@@ -53,9 +56,13 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
     return (await phase()) === "Succeeded";
   };
   const lines = (await listNodes(kube)).map(async ({ name, isReady }, number) =>
-    isReady && (await erase(name, number))
+    isReady && (await erase(name, number)) && !nodesInUse.includes(name)
       ? `emptied ${folder} on node ${name}`
       : `node ${name} may still have the keys of the site: delete ${folder} there`,
   );
   return await Promise.all(lines);
+}
+
+function writesToFolder(pod: KubeObject): boolean {
+  return /^skerry-(?:agent|copy)-/.test(pod.metadata.name);
 }

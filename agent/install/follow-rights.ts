@@ -7,7 +7,7 @@ import { AGENT_NAME } from "./agent-objects.ts";
 import { removeObject } from "./apply-install.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
-const NAME = "skerry-agent-follow";
+export const FOLLOW_NAME = "skerry-agent-follow";
 const MANAGE = ["get", "list", "watch", "create", "patch", "delete"];
 
 /**
@@ -22,12 +22,12 @@ export function followRights(): KubeObject[] {
     { apiGroups: [""], resources: ["namespaces"], verbs: ["get", "create", "patch"] },
   ] satisfies AsJson<V1PolicyRule>[];
   return [
-    { apiVersion, kind: "ClusterRole", metadata: { name: NAME }, rules } satisfies AsJson<V1ClusterRole>,
+    { apiVersion, kind: "ClusterRole", metadata: { name: FOLLOW_NAME }, rules } satisfies AsJson<V1ClusterRole>,
     {
       apiVersion,
       kind: "ClusterRoleBinding",
-      metadata: { name: NAME },
-      roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: NAME },
+      metadata: { name: FOLLOW_NAME },
+      roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: FOLLOW_NAME },
       subjects: [{ kind: "ServiceAccount", name: AGENT_NAME, namespace: AGENT_NAMESPACE }],
     } satisfies AsJson<V1ClusterRoleBinding>,
   ];

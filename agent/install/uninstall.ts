@@ -6,6 +6,7 @@ import { type Kube, KubeError } from "../kube/kube.ts";
 import { AGENT_NAME } from "./agent-objects.ts";
 import { removeObject } from "./apply-install.ts";
 import { SHARED_VOLUME } from "./failover-objects.ts";
+import { FOLLOW_NAME } from "./follow-rights.ts";
 import { INSTALLER_OBJECTS } from "./k3s-manifest.ts";
 import { pause } from "./poll.ts";
 import { PODS } from "./read-present.ts";
@@ -16,7 +17,7 @@ const RBAC = "rbac.authorization.k8s.io/v1";
  * `install`, `install --rights follow` and `install --k3s` create cluster-wide objects with these
  * names.
  */
-const CLUSTER_NAMES = [AGENT_NAME, `${AGENT_NAME}-follow`, "skerry-install"];
+const CLUSTER_NAMES = [AGENT_NAME, FOLLOW_NAME, "skerry-install"];
 
 /**
  * Deletes the agent with its keys, its data and its permissions. What its bundles installed stays.
