@@ -46,7 +46,8 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
     return workloads.length === 0 && !pods.some(writesToFolder);
   });
   // A Pod that has not ended in time can write the keys again after they have been erased.
-  const nodesInUse = (await inNamespace(PODS)).filter(writesToFolder).map((pod) => objectAt(pod, "spec")["nodeName"]);
+  const remaining = (await inNamespace(PODS)).filter(writesToFolder);
+  const nodesInUse = new Set(remaining.map((pod) => objectAt(pod, "spec")["nodeName"]));
   const erase = async (node: string, number: number): Promise<boolean> => {
     if (like === undefined) return false;
     const pod = erasePod(folder, like, node, number);
@@ -56,7 +57,7 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
     return (await phase()) === "Succeeded";
   };
   const lines = (await listNodes(kube)).map(async ({ name, isReady }, number) =>
-    isReady && (await erase(name, number)) && !nodesInUse.includes(name)
+    isReady && (await erase(name, number)) && !nodesInUse.has(name)
       ? `emptied ${folder} on node ${name}`
       : `node ${name} may still have the keys of the site: delete ${folder} there`,
   );
