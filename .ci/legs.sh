@@ -3,7 +3,7 @@ export SKERRY_MOSQUITTO=1 SKERRY_NGINX=1 SKERRY_HAPROXY=1 SKERRY_PROMETHEUS=1 SK
 export SKERRY_RABBITMQ=${SKERRY_CACHE:-$HOME/.cache/skerry}/rabbitmq-4.2.5
 
 declare -A commands
-names=() chosen=() lanes=()
+names=() defaults=() chosen=() lanes=()
 results=$(mktemp -d)
 trap 'kill -- "${lanes[@]/#/-}" 2>/dev/null || true; rm -rf "$results"' EXIT
 
@@ -16,24 +16,27 @@ leg() {
   commands[$1]=$(printf '%s\n' "${@:2}")
 }
 
-# choose LEG...: reads the arguments of the script. Without any, all legs are chosen.
+# choose LEG...: reads the arguments of the script. Without any, it chooses the legs in `defaults`,
+# or all legs if the script has set none.
 choose() {
   local name
+  [ ${#defaults[@]} -gt 0 ] || defaults=("${names[@]}")
   for name in "$@"; do
     [[ " ${names[*]} " != *" $name "* ]] || continue
     [[ $name = --help || $name = -h ]] || echo "There is no leg $name." >&2
     echo "usage: $0 [LEG...]"
     echo "legs: ${names[*]}"
+    [ "${defaults[*]}" = "${names[*]}" ] || echo "default: ${defaults[*]}"
     [[ $name = --help || $name = -h ]] && exit 0 || exit 2
   done
-  if [ $# = 0 ]; then chosen=("${names[@]}"); else chosen=("$@"); fi
+  if [ $# = 0 ]; then chosen=("${defaults[@]}"); else chosen=("$@"); fi
 }
 
 # prepare LEG...: installs what the chosen legs need, and builds the programs. The legs that are
 # named here need only the npm packages.
 prepare() {
   local name
-  if [[ ${#chosen[@]} = "${#names[@]}" || package-lock.json -nt node_modules/.package-lock.json ]]; then
+  if [[ ${chosen[*]} = "${defaults[*]}" || package-lock.json -nt node_modules/.package-lock.json ]]; then
     npm ci --no-audit --no-fund
   fi
   PATH=$PWD/node_modules/.bin:$PATH
@@ -48,15 +51,18 @@ prepare() {
 
 # Runs all commands of a leg, and prints their output as it comes, after the name of the leg.
 run_leg() {
-  local name=$1 log=$results/$1.log start=$SECONDS verdict=passed command id
+  local name=$1 log=$results/$1.log start=$SECONDS verdict=passed command id began
   echo "== started $name at $(date +%T)"
   while read -r command; do
     echo "[$name] \$ $command"
     # A server that a failed test has left behind would keep a pipe open, so the output is a file.
     : >"$log"
+    began=$SECONDS
     bash -c "$command" </dev/null &>>"$log" &
     id=$!
     tail -n +1 -f -s 0.2 --pid=$id "$log" | sed -u "s/^/[$name] /"
+    # The test runners end with their slowest files, but a leg may also have several commands.
+    [ "$command" = "${commands[$name]}" ] || echo "[$name] This command took $(minutes $((SECONDS - began)))."
     wait $id && continue
     verdict=FAILED
     echo "== FAILED in $name: $command"

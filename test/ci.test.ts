@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -14,9 +14,9 @@ const textOf = (file: string): string => readFileSync(join(ROOT, file), "utf8");
 const NEEDS_LINUX = skipUnless(process.platform === "linux", "the scripts in .ci need Linux");
 const { jobs } = parse(textOf(".github/workflows/test.yml"));
 
-function legsOf(script: string): string[] {
+function legsOf(script: string, list: "legs" | "default" = "legs"): string[] {
   const help = execFileSync(join(ROOT, ".ci", script), ["--help"], { encoding: "utf8" });
-  return /^legs: (.*)$/m.exec(help)?.[1]?.split(" ") ?? [];
+  return new RegExp(`^${list}: (.*)$`, "m").exec(help)?.[1]?.split(" ") ?? [];
 }
 
 /** `slow` ends only after the output has named the failure of `broken`, which runs next to it. */
@@ -59,9 +59,24 @@ test("a name that is no leg runs nothing, and lists the legs", NEEDS_LINUX, () =
   expect(status).toBe(2);
 });
 
-test("the table in CONTRIBUTING.md has each leg of `.ci/run`", NEEDS_LINUX, () => {
-  const cells = textOf("CONTRIBUTING.md").match(/(?<=^\|.*\| )`.*`(?= \| \d)/gm) ?? [];
-  expect(cells.flatMap((cell) => cell.match(/[\w-]+/g) ?? []).toSorted()).toEqual(legsOf("run").toSorted());
+function legsByName(): string[] {
+  const defaults = legsOf("run", "default");
+  return legsOf("run").filter((leg) => !defaults.includes(leg));
+}
+
+test("the table in CONTRIBUTING.md has each leg that `.ci/run` does not run by default", NEEDS_LINUX, () => {
+  const cells = textOf("CONTRIBUTING.md").match(/(?<=^\|.*\| )`.*`(?= \|$)/gm) ?? [];
+  expect(cells.flatMap((cell) => cell.match(/[\w-]+/g) ?? []).toSorted()).toEqual(legsByName().toSorted());
+});
+
+test("a pull request gets a job for the default legs of `.ci/run`, and one for each other leg", NEEDS_LINUX, () => {
+  expect(jobs.run.strategy.matrix.leg).toEqual(["", ...legsByName()]);
+});
+
+test("each journey exists, because a runner ignores a filter that matches no file", () => {
+  const journeys = textOf(".ci/run").match(/test\/\S+\.test\.ts/g) ?? [];
+  expect(journeys.length).toBeGreaterThan(15);
+  expect(journeys.filter((file) => !existsSync(join(ROOT, file)))).toEqual([]);
 });
 
 test("the workflow has a job for each leg of `.ci/release`", NEEDS_LINUX, () => {

@@ -14,12 +14,18 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # The default legs share a machine, and each whole suite gets one of its own.
   run:
+    name: ${{ matrix.leg || 'run' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        leg: ["", stories, promises, sim, k8s, node, browser]
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with: { persist-credentials: false }
+        with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 24 }
       - name: Install micromamba, for Kubernetes and RabbitMQ of conda-forge
@@ -27,7 +33,7 @@ jobs:
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba=2.9.0
           sudo install "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin
       # As root, because the tests start a kubelet, and build and run images.
-      - run: sudo env "PATH=$PATH" CI=true .ci/run
+      - run: sudo env "PATH=$PATH" CI=true .ci/run ${{ matrix.leg }}
 
   # Together, the long legs take hours. So each of them gets a machine of its own.
   release:
@@ -41,7 +47,7 @@ jobs:
               network, node, k8s, k8s-versions, install]
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with: { persist-credentials: false }
+        with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 24 }
       - name: Install micromamba, for Kubernetes and RabbitMQ of conda-forge
@@ -56,7 +62,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
-        with: { persist-credentials: false }
+        with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits
       - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with: { node-version: 22.19.0 }
       - run: npm install --global npm@11 && npm ci

@@ -31,8 +31,10 @@ writeFileSync(
 
 const run = (...args: string[]) => spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" });
 
-test("a run ends with one line for each reason of skipping", () => {
-  expect(run("run.mjs").stdout.trimEnd().split("\n").slice(-4)).toEqual([
+test("a run ends with its slowest files, and one line for each reason of skipping", () => {
+  expect(run("run.mjs").stdout.trimEnd().split("\n").slice(-6)).toEqual([
+    "These files took the longest:",
+    expect.stringMatching(/^ +\d+ s {2}till\.test\.mjs$/),
     "skipped 3 tests: there is no printer",
     "skipped 1 test: there is no scale",
     "skipped 1 test: slow tests of rare cases run only with --long",

@@ -1,9 +1,11 @@
 import { spawnSync } from "node:child_process";
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
+import type { Plugin } from "vitest/config";
 import type { TestCase, Vitest } from "vitest/node";
 import { isolateGit } from "./isolate-git.ts";
 import type { Selection } from "./suite-args.ts";
+import { progressReporter } from "./suite-progress.ts";
 
 export interface Counts {
   passed: number;
@@ -22,7 +24,7 @@ export async function runVitest(config: string, selection: Selection, projects: 
   // Runners that need only `closeWith` should not load vitest.
   const { startVitest } = await import("vitest/node");
   const { filters, name, watch = false, skipsLong = false } = selection;
-  const vitest = await startVitest([...filters], {
+  const options = {
     config,
     project: projects,
     watch,
@@ -31,11 +33,23 @@ export async function runVitest(config: string, selection: Selection, projects: 
     forceRerunTriggers: [join(ROOT, "{agent,cli,hub,shared}/**")],
     ...(skipsLong && { testNamePattern: /^(?!.*@long)/s }),
     ...(name !== undefined && { testNamePattern: name, hideSkippedTests: true }),
-  });
+  };
+  const vitest = await startVitest([...filters], options, { plugins: [progress()] });
   if (watch) await rebuildUntilClosed(vitest);
   const counts = countsOf(vitest, name);
   await vitest.close();
   return counts;
+}
+
+/** The option `reporters` would replace those of the suite, so a plugin adds this one. */
+function progress(): Plugin {
+  const reporter = progressReporter((line) => process.stdout.write(`${line}\n`));
+  return {
+    name: "progress",
+    configureVitest({ vitest: { config } }) {
+      if (!config.reporters.includes(reporter)) config.reporters.push(reporter);
+    },
+  };
 }
 
 function rebuildUntilClosed(vitest: Vitest): Promise<void> {
