@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
 
-/** A site reads only these top-level entries of a mirror. A USB drive may have other files too. */
+/** A site reads only these entries of a mirror. A USB drive may have other files too. */
 export const MIRROR_ENTRIES: readonly string[] = [
   "index.zst",
   "head.zst",
@@ -11,7 +11,8 @@ export const MIRROR_ENTRIES: readonly string[] = [
   "sites",
   "bundles",
   "blobs",
-  "images",
+  "images/blobs",
+  "images/deltas",
   DRIVE_PATHS.assignments,
 ];
 
@@ -35,7 +36,11 @@ export async function unpackMirror(archive: AsyncIterable<Buffer>, folder: strin
     if ((type === "L" || type === "x") && size <= DISK_BLOCK) {
       const text = (await input.read(size)).toString();
       longName = type === "L" ? text.split("\0")[0] : /^\d+ path=(.*)$/m.exec(text)?.[1];
-    } else if (type === "0" && SAFE_PATH.test(path) && MIRROR_ENTRIES.includes(path.split("/")[0] ?? "")) {
+    } else if (
+      type === "0" &&
+      SAFE_PATH.test(path) &&
+      MIRROR_ENTRIES.some((entry) => `${path}/`.startsWith(`${entry}/`))
+    ) {
       used += size + DISK_BLOCK * path.split("/").length;
       if (used > maxBytes) throw tooLarge(folder, maxBytes);
       await input.take(size, (bytes) => append(join(folder, path), bytes));

@@ -5,7 +5,7 @@ import { listVersions, writeVersion } from "../../hub/common/mirror/mirror-versi
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { type MirrorIndex, mirrorPath, readIndex, unpackSignedDocument } from "../../shared/source/mirror-layout.ts";
 import { packDocument } from "../../shared/source/packed-document.ts";
@@ -13,6 +13,7 @@ import type { StagedBundle } from "../build/staged-bundle.ts";
 import { readSignedHistory, type VersionEntry } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
 import type { RootChain } from "../sign/root-chain.ts";
+import { isDrive } from "./older-drive.ts";
 import type { PublishResult } from "./publish-to-git.ts";
 import { isAtOrigin, reserveNumber } from "./reserve-number.ts";
 import { compareWithPublished, readTrustDocuments, versionTaken } from "./trust-documents.ts";
@@ -30,7 +31,7 @@ export async function publishToMirror(
 ): Promise<PublishResult> {
   const { branches, leftOut } = await readTrustDocuments(repository.folder, roots);
   return withMirrorLock(folder, journal, async (mirror) => {
-    if ((await mirror.names("")).includes(DRIVE_PATHS.assignments)) {
+    if (await isDrive(mirror)) {
       throw new AppError("usage", "this drive was written for some sites, and would get the records of all", {
         where: folder,
         fix: "use `skerry drive write`, or an empty folder",
@@ -39,6 +40,17 @@ export async function publishToMirror(
     const published = await mirror.read(mirrorPath.index);
     const before = published === null ? { bundles: {}, sites: {} } : readIndex(published);
     const documents = await changedDocuments(mirror, [...branches.values()].flat());
+    const foreign = await foreignFiles(mirror, documents, staged);
+    if (foreign.length > 0) {
+      throw new AppError(
+        "usage",
+        `this folder has other files that a mirror would replace: ${listFirst(foreign, 10)}`,
+        {
+          where: folder,
+          fix: "move them, or use an empty folder",
+        },
+      );
+    }
     const warnings: string[] = [];
     if (staged !== null) {
       const { signed } = await readSignedHistory(repository, staged.manifest.name, roots.chain);
@@ -56,6 +68,29 @@ export async function publishToMirror(
       );
     return { branches: changedBranches(before, index), leftOut, warnings };
   });
+}
+
+/** Returns the files and folders of people that have a name which the mirror needs. */
+async function foreignFiles(
+  mirror: MirrorFolder,
+  documents: readonly TrustDocument[],
+  staged: StagedBundle | null,
+): Promise<string[]> {
+  const foreign: string[] = [];
+  // An interrupted call can leave a readable copy without its packed file, so the content decides.
+  const copies = new Map(documents.map(({ path }) => [path, /"kind":\s*"\w+\/v\d+"/]));
+  copies.set("index.json", /^\{\s*"bundles":.*"sites":/s);
+  if (staged !== null) {
+    const { name, version } = staged.manifest;
+    copies.set(`bundles/${name}.json`, /"pair":/);
+    const names = await mirror.names(mirrorPath.folder(name, version));
+    if (names.length > 0 && !names.includes("bundle.zst")) foreign.push(mirrorPath.folder(name, version));
+  }
+  for (const [path, ownContent] of copies) {
+    const copy = (await mirror.read(packedPath(path))) === null ? await mirror.read(path) : null;
+    if (copy !== null && !ownContent.test(copy.toString())) foreign.push(path);
+  }
+  return foreign;
 }
 
 /** Returns the documents that the mirror does not have yet, or has with fewer signatures. */

@@ -1,15 +1,17 @@
-import { mkdir } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, relative, sep } from "node:path";
 import type { DriveContent } from "../../hub/common/contract/drives.ts";
 import type { CompleteVersion } from "../../hub/common/mirror/deltas.ts";
 import { packedNames, writeIndex } from "../../hub/common/mirror/mirror-documents.ts";
-import { type MirrorFolder, withMirrorLock } from "../../hub/common/mirror/mirror-folder.ts";
+import { MirrorFolder, withMirrorLock } from "../../hub/common/mirror/mirror-folder.ts";
 import { fetchVersion, writeVersion } from "../../hub/common/mirror/mirror-version.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { compressZstd } from "../../shared/files/zstd.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { DRIVE_PATHS, driveAssignmentPath } from "../../shared/messages/drive.ts";
+import { noJournal } from "../../shared/ports.ts";
 import { mirrorPath, readIndex, unpackSignedDocument } from "../../shared/source/mirror-layout.ts";
 import { mirrorSource } from "../../shared/source/mirror-source.ts";
 import { PACKED_DOCUMENT_MAX_BYTES } from "../../shared/source/packed-document.ts";
@@ -17,9 +19,10 @@ import { RegistryClient } from "../build/images/registry-client.ts";
 import type { CliContext } from "../context.ts";
 import type { HubClient } from "../hub-client.ts";
 import { hubImages } from "../images/hub-images.ts";
-import { folderImages, formatBytes, type ImageMirror, readFileOf } from "../images/image-mirror.ts";
+import { formatBytes, type ImageMirror, readFileOf } from "../images/image-mirror.ts";
 import { type ImagePublisherDeps, publishImages } from "../images/publish-images.ts";
 import { imageMirrorOf } from "../images/version-images.ts";
+import { replaceDriveFiles } from "./drive-folder.ts";
 
 export interface Drive {
   folder: string;
@@ -28,8 +31,6 @@ export interface Drive {
   joinFile: string | null;
 }
 
-/** These entries are replaced. The index goes first, so that no site reads half a drive. */
-const REPLACED = ["index.zst", "index.json", "head.zst", "root", "bundles", "blobs", "images", DRIVE_PATHS.joinFile];
 /** A site that has never reported its nodes gets the images for these platforms. */
 const USUAL_PLATFORMS = ["linux/amd64", "linux/arm64"];
 
@@ -38,33 +39,45 @@ export async function writeDrive(context: CliContext, hub: HubClient, drive: Dri
   const { folder, sites, joinFile } = drive;
   const from = hubImages(hub);
   await withMirrorLock(folder, context.journal, async (mirror) => {
-    await requireOwnDrive(mirror, drive);
+    await refuseOtherSites(mirror, drive);
     // Everything but the images is read first, so that most errors leave the old drive as it is.
     const documents = await readDocuments(from, sites);
     const versions = await readVersions(from, sites);
-    await mkdir(join(folder, DRIVE_PATHS.assignments), { recursive: true });
-    for (const entry of REPLACED) await mirror.remove(entry);
-    await copyImages(context, { from, to: folderImages(folder, mirror) }, versions, sites);
-    for (const version of versions) await writeVersion(mirror, version);
-    for (const [path, bytes] of documents) await mirror.replace(path, bytes);
-    if (joinFile !== null) await mirror.replace(DRIVE_PATHS.joinFile, joinFile);
-    await writeIndex(mirror);
+    const files = await mirrorFiles(documents, versions);
+    if (joinFile !== null) files.set(DRIVE_PATHS.joinFile, Buffer.from(joinFile));
+    await replaceDriveFiles(folder, mirror, files, (to) => copyImages(context, { from, to }, versions, sites));
   });
 }
 
-/** The command deletes files, so it writes only to a folder that it has written, or a new one. */
-async function requireOwnDrive(mirror: MirrorFolder, { folder, sites }: Drive): Promise<void> {
+async function refuseOtherSites(mirror: MirrorFolder, { folder, sites }: Drive): Promise<void> {
   const others = (await packedNames(mirror, "sites")).filter((id) => !sites.some(({ site }) => site === id));
-  const entries = await mirror.names("");
-  const foreign = entries.includes(DRIVE_PATHS.assignments)
-    ? []
-    : entries.filter((entry) => entry === "sites" || REPLACED.includes(entry));
-  if (others.length + foreign.length === 0) return;
-  const message =
-    others.length > 0
-      ? `this folder has the records of other sites: ${listFirst(others, 3)}`
-      : `this folder has other files that a drive would replace: ${listFirst(foreign, 3)}`;
-  throw new AppError("usage", message, { where: folder, fix: "use an empty folder, or erase the drive" });
+  if (others.length === 0) return;
+  throw new AppError("usage", `this folder has the records of other sites: ${listFirst(others, 3)}`, {
+    where: folder,
+    fix: "use an empty folder, or erase the drive",
+  });
+}
+
+/** Builds the mirror in an empty folder, so that no file of a person becomes a part of it. */
+async function mirrorFiles(
+  documents: ReadonlyMap<string, Uint8Array>,
+  versions: readonly CompleteVersion[],
+): Promise<Map<string, Uint8Array>> {
+  const folder = await mkdtemp(join(tmpdir(), "skerry-drive-"));
+  try {
+    const mirror = new MirrorFolder(folder, noJournal);
+    for (const version of versions) await writeVersion(mirror, version);
+    for (const [path, bytes] of documents) await mirror.replace(path, bytes);
+    await writeIndex(mirror);
+    const files = new Map<string, Uint8Array>();
+    for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+      const file = join(entry.parentPath, entry.name);
+      if (entry.isFile()) files.set(relative(folder, file).replaceAll(sep, "/"), await readFile(file));
+    }
+    return files;
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }
 
 /** Returns the roots, the head, and each site's record and assignment, by their paths. */

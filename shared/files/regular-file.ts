@@ -15,7 +15,7 @@ export async function openRegularFile(folder: string, path: string): Promise<Fil
   try {
     const top = await realpath(folder);
     const file = await realpath(join(top, path));
-    if (!file.startsWith(top + sep)) throw notRegular(path, "a link leads out of the folder");
+    if (!isWithin(top, file)) throw notRegular(path, "a link leads out of the folder");
     const handle = await open(file, FLAGS);
     if ((await handle.stat()).isFile()) return handle;
     await handle.close();
@@ -26,6 +26,11 @@ export async function openRegularFile(folder: string, path: string): Promise<Fil
     // ENXIO means a socket or a pipe without a writer. ELOOP means links that form a cycle.
     throw code === "ENXIO" || code === "ELOOP" ? notRegular(path, "this is not a regular file", cause) : cause;
   }
+}
+
+/** Compares two real paths. The top of a file system, such as `E:\`, already ends with a separator. */
+export function isWithin(folder: string, path: string): boolean {
+  return join(path, sep).startsWith(join(folder, sep));
 }
 
 function notRegular(path: string, message: string, cause?: unknown): AppError {

@@ -3,6 +3,7 @@ import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError, messageOf } from "../errors.ts";
 import { openRegularFile } from "../files/regular-file.ts";
+import { DRIVE_PATHS } from "../messages/drive.ts";
 import { readAll } from "./mirror-files.ts";
 import { INDEX_MAX_BYTES, mirrorPath, readIndex } from "./mirror-layout.ts";
 import { mirrorSource } from "./mirror-source.ts";
@@ -44,9 +45,15 @@ async function openMirrorFile(folder: string, path: string): Promise<FileHandle 
   });
   // If the index is missing too, the whole mirror is gone. Its drive may be unplugged.
   if (file !== null || existsSync(join(folder, mirrorPath.index))) return file;
+  if (existsSync(join(folder, DRIVE_PATHS.assignments))) {
+    throw new AppError("unreachable", "this drive is unfinished, because writing it was interrupted", {
+      where: folder,
+      fix: "write it again with `skerry drive write`, and unmount it before you remove it",
+    });
+  }
   throw new AppError("unreachable", "there is no mirror in this folder", {
     where: folder,
-    fix: "connect and mount the drive; `skerry publish --to DIR` fills it",
+    fix: "connect and mount the drive, and check the name of the folder; if it is empty, write it again",
   });
 }
 

@@ -10,6 +10,8 @@ import { withFile } from "../../../shared/files/with-file.ts";
 import { digestOfFile } from "../../../shared/images/file-digest.ts";
 
 const FOLDERS = ["images/blobs/sha256", "images/deltas", "images/uploads"];
+/** People may keep files of their own in these folders, for example on a web server. */
+const OWN_NAME = /^\.?[0-9a-f]{64}(?:-from-[0-9a-f]{64})?(?:\.unfinished)?$/;
 /** Image uploads leave this much disk space free for the hub's database. */
 const RESERVED_BYTES = 1e9;
 
@@ -18,6 +20,7 @@ export async function listImageFiles(mirror: string): Promise<{ path: string; si
   const files = [];
   for (const folder of FOLDERS) {
     for (const name of await listFolder(join(mirror, folder))) {
+      if (!OWN_NAME.test(name)) continue;
       const found = await stat(join(mirror, folder, name)).catch(() => null);
       if (found !== null)
         files.push({ path: `${folder}/${name}`, size: found.size, writtenAt: formatTimestamp(found.mtimeMs) });

@@ -1,11 +1,11 @@
-import { createReadStream, type ReadStream } from "node:fs";
+import { createReadStream, existsSync, type ReadStream } from "node:fs";
 import { mkdir, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import { dirname, join, sep } from "node:path";
+import { dirname, join } from "node:path";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError, messageOf } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
-import { openRegularFile } from "../../../shared/files/regular-file.ts";
+import { isWithin, openRegularFile } from "../../../shared/files/regular-file.ts";
 import { unfinishedPath } from "../../../shared/files/unfinished-path.ts";
 import { compressZstd } from "../../../shared/files/zstd.ts";
 import type { Journal } from "../../../shared/ports.ts";
@@ -99,6 +99,10 @@ export class MirrorFolder {
     await this.write(path, compressZstd(Buffer.from(text)));
   }
 
+  async makeFolder(path: string): Promise<void> {
+    await this.#check(join(this.#top, path), path).catch(rethrowAsStorageError(path));
+  }
+
   /** Removes a file, or a folder with its content. */
   async remove(path: string): Promise<void> {
     this.#journal("mirror.remove", "before");
@@ -149,8 +153,8 @@ export class MirrorFolder {
    * machine.
    */
   async #check(folder: string, path: string): Promise<void> {
-    await mkdir(folder, { recursive: true });
-    if (!`${await realpath(folder)}${sep}`.startsWith(`${await realpath(this.#top)}${sep}`)) {
+    await ensureFolder(folder);
+    if (!isWithin(await realpath(this.#top), await realpath(folder))) {
       throw new AppError("storage", "a link leads out of the mirror", { where: path, fix: "use another folder" });
     }
     this.#checked.add(folder);
@@ -163,7 +167,7 @@ export async function withMirrorLock<T>(
   journal: Journal,
   run: (mirror: MirrorFolder) => Promise<T>,
 ): Promise<T> {
-  await mkdir(folder, { recursive: true }).catch(rethrowAsStorageError(folder));
+  await ensureFolder(folder).catch(rethrowAsStorageError(folder));
   journal("mirror.lock", "before");
   await takeLock(folder);
   journal("mirror.lock", "after");
@@ -174,6 +178,11 @@ export async function withMirrorLock<T>(
     await rm(join(folder, LOCK), { force: true });
     journal("mirror.unlock", "after");
   }
+}
+
+/** Windows refuses `mkdir` for the top of a drive, such as `E:\`, even with `recursive`. */
+async function ensureFolder(folder: string): Promise<void> {
+  if (!existsSync(folder)) await mkdir(folder, { recursive: true });
 }
 
 async function takeLock(folder: string): Promise<void> {
@@ -213,7 +222,8 @@ async function createLock(lock: string): Promise<boolean> {
 /** A publisher on another machine counts as alive, because there is no way to check it. */
 function isPublisherAlive(owner: string, ageMs: number): boolean {
   const [host, pid] = owner.trim().split(" ");
-  if (pid === undefined) return ageMs < EMPTY_LOCK_MAX_AGE_MS;
+  // A file with other text is not a lock of Skerry, and must not be deleted.
+  if (pid === undefined) return /\w/.test(owner) || ageMs < EMPTY_LOCK_MAX_AGE_MS;
   if (host !== hostname()) return true;
   try {
     process.kill(Number(pid), 0);

@@ -70,6 +70,15 @@ const tree = (folder: string, times = false) =>
     })
     .toSorted();
 describe("publish --to", () => {
+  test("replaces no file of a person", async () => {
+    await build("1.4.2");
+    for (const path of ["index.json", "root/1.json", "bundles/pos/1.4.2/notes.txt"])
+      await fleet.write(`../mirror/${path}`, "mine");
+    const before = tree(mirror);
+    expect((await toMirror("1.4.2")).err.join()).toContain("would replace: bundles/pos/1.4.2, root/1.json, index.json");
+    expect(tree(mirror)).toEqual(before);
+  });
+
   test("writes all files, compressed for sites and readable for people", async () => {
     await build("1.4.2");
     expect(await toMirror("1.4.2")).toEqual({ code: 0, out: ["published trust, sites-2, bundles/pos"], err: [] });
