@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { Option } from "commander";
 import { siteAuthorization } from "../shared/crypto/site-login.ts";
 import { AppError, messageOf } from "../shared/errors.ts";
 import { useClusterDns } from "../shared/http/cluster-dns.ts";
@@ -195,6 +196,14 @@ export async function main(): Promise<void> {
     description: "installs signed bundles in one Kubernetes cluster, and keeps them as they are signed",
     version: VERSION,
     readConfig: readSiteConfig,
+    setUp: {
+      options: [
+        new Option("--join <file>", "instead of --config: join with this file, and keep the agent's files next to it"),
+        new Option("--context <name>", "with --join: the kubeconfig's context of a cluster that has no agent"),
+        new Option("--kubeconfig <file>", "with --join: the file with that context (default: that of k3s or kubectl)"),
+      ],
+      write: async (options) => (await import("./cli/set-up-outside.ts")).setUpOutside(options),
+    },
     // The other commands would stay in the memory of a running agent.
     commands: process.argv[2] === "run" ? [] : (await import("./cli/commands.ts")).commandsOf(start),
     start: async (config) => {

@@ -4,6 +4,7 @@ import { parsePrivateKey } from "../shared/crypto/ssh-private-key.ts";
 import { ed25519ToRaw, type PrivateKey } from "../shared/crypto/ssh-public-key.ts";
 import { dnsLabel, duration, durationMs, textPattern, userSha256 } from "../shared/documents/schema-types.ts";
 import { AppError } from "../shared/errors.ts";
+import { resolveConfigPath } from "../shared/files/config-path.ts";
 import { readTextFile } from "../shared/files/read-text-file.ts";
 import { credentialConflict, credentialKeys, webAddress } from "../shared/http/credential-files.ts";
 import { addressProblem } from "../shared/http/source-address.ts";
@@ -43,7 +44,7 @@ const status = z.strictObject({
 });
 
 const GIT_ADDRESS =
-  "must be an address as in https://example.com/fleet, git@example.com:fleet.git or ssh://git@example.com:22/fleet.git";
+  "must be an address as in https://example.com/fleet, git@example.com:fleet.git or ssh://git@example.com:22/fleet.git, or an absolute path";
 const HOST_KEY = "must be a public key as in `ssh-ed25519 AAAA...`, without a host name";
 
 /** Says where the fleet repository is, and how the hub signs in there. */
@@ -51,7 +52,7 @@ const repository = z
   .strictObject({
     git: z.string(GIT_ADDRESS).check(
       z.superRefine((text, context) => {
-        if (parseSshAddress(text) !== null) return;
+        if (text.startsWith("/") || parseSshAddress(text) !== null) return;
         const message = /^https?:/.test(text) ? addressProblem(text) : GIT_ADDRESS;
         if (message !== null) context.addIssue({ code: "custom", message });
       }),
@@ -66,7 +67,10 @@ const repository = z
       const refuse = (message: string, ...at: string[]) => context.addIssue({ code: "custom", message, path: at });
       const given = (...names: (keyof typeof access)[]) => names.filter((name) => access[name] !== undefined);
       const ssh = parseSshAddress(access.git);
-      if (ssh !== null) {
+      if (access.git.startsWith("/")) {
+        for (const key of given("user", "passwordFile", "tokenFile", "caFile", "sshKeyFile", "hostKeys"))
+          refuse("is not for a repository in a folder", key);
+      } else if (ssh !== null) {
         if (ssh.user === undefined) refuse("an SSH address needs a user, as in git@example.com:fleet.git", "git");
         for (const key of given("user", "passwordFile", "tokenFile", "caFile")) refuse("is only for HTTP(S)", key);
         if (access.sshKeyFile === undefined) refuse("an SSH address needs sshKeyFile, the file with the deploy key");
@@ -241,7 +245,7 @@ export function databaseFile({ dataDir }: Pick<HubConfig, "dataDir">): string {
 export function readConfig(file: string): HubConfig {
   const folder = dirname(resolve(file));
   const absolute = (key: string, value: unknown) =>
-    typeof value === "string" && (key === "dataDir" || namesFile(key)) ? resolve(folder, value) : value;
+    typeof value === "string" && (key === "dataDir" || namesFile(key)) ? resolveConfigPath(folder, value) : value;
   return JSON.parse(JSON.stringify(readConfigFile(file, config)), absolute) as HubConfig;
 }
 

@@ -134,7 +134,7 @@ function withDrive(options: Options): Options {
 function imageOf({ image }: Options): string {
   if (image !== undefined) return image;
   throw new AppError("usage", "only a release knows the image of the agent", {
-    fix: `build one, and name it with --image, as in registry.example.com/skerry-agent:${VERSION}`,
+    fix: `build one, and name it with --image, as in registry.example.com/skerry-agent:${VERSION}; to try Skerry without an image, use \`skerry-agent run --join FILE --context NAME\``,
   });
 }
 

@@ -9,13 +9,18 @@ const K3S = "/etc/rancher/k3s/k3s.yaml";
 const RKE2 = "/etc/rancher/rke2/rke2.yaml";
 
 /**
- * Runs `work` with the cluster of this machine, as its administrator. Without a given kubeconfig,
- * it uses the service account in a Pod, and otherwise the kubeconfig of kubectl, k3s or RKE2.
- * Throws `config`.
+ * Runs `work` with the cluster of this machine, as its administrator. Without a given kubeconfig
+ * or context, it uses the service account in a Pod, and otherwise the kubeconfig of kubectl, k3s or
+ * RKE2. Throws `config`.
  */
-export async function withCluster(given: string | undefined, work: (kube: Kube) => Promise<void>): Promise<void> {
-  const kubeconfig = given ?? (process.env["KUBERNETES_SERVICE_HOST"] === undefined ? findKubeconfig() : undefined);
-  const kube = await connect(kubeconfig === undefined ? {} : { kubeconfig });
+export async function withCluster(
+  given: string | undefined,
+  work: (kube: Kube) => Promise<void>,
+  context?: string,
+): Promise<void> {
+  const usesAccount = context === undefined && process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
+  const kubeconfig = given ?? (usesAccount ? undefined : findKubeconfig());
+  const kube = await connect(kubeconfig === undefined ? {} : { kubeconfig, context });
   try {
     await work(kube);
   } catch (error) {

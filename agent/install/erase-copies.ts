@@ -24,9 +24,9 @@ const BINDINGS: readonly ObjectRef[] = [
  * Stops the agent, and empties its folder on each node. Kubernetes never deletes such a folder, and
  * it may contain the keys of the site. Returns a line for each node. Throws `KubeError`.
  */
-export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
+export async function eraseCopies(kube: Kube, clock: Clock): Promise<{ lines: string[]; nodesWithKeys: string[] }> {
   const folder = await readFolder(kube);
-  if (folder === null) return [];
+  if (folder === null) return { lines: [], nodesWithKeys: [] };
   const inNamespace = async (kind: typeof PODS): Promise<KubeObject[]> =>
     (await kube.list(kind, { namespace: AGENT_NAMESPACE })).objects;
   const listWorkloads = async (): Promise<KubeObject[]> => {
@@ -56,12 +56,16 @@ export async function eraseCopies(kube: Kube, clock: Clock): Promise<string[]> {
     await pollUntil(clock, STEP_MS, async () => ["Succeeded", "Failed"].includes(String(await phase())));
     return (await phase()) === "Succeeded";
   };
-  const lines = (await listNodes(kube)).map(async ({ name, isReady }, number) =>
-    isReady && (await erase(name, number)) && !nodesInUse.has(name)
+  const nodes = await listNodes(kube);
+  const isErased = await Promise.all(
+    nodes.map(async ({ name, isReady }, number) => isReady && (await erase(name, number)) && !nodesInUse.has(name)),
+  );
+  const lines = nodes.map(({ name }, number) =>
+    isErased[number]
       ? `emptied ${folder} on node ${name}`
       : `node ${name} may still have the keys of the site: delete ${folder} there`,
   );
-  return await Promise.all(lines);
+  return { lines, nodesWithKeys: nodes.filter((_, number) => !isErased[number]).map(({ name }) => name) };
 }
 
 function writesToFolder(pod: KubeObject): boolean {

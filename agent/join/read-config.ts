@@ -1,12 +1,14 @@
-import { dirname, resolve } from "node:path";
+import { dirname } from "node:path";
+import { agentConfig, partialAgentConfig } from "../../shared/config/agent-config.ts";
 import { type JoinFile, joinFile } from "../../shared/documents/join-file.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
+import { resolveConfigPath } from "../../shared/files/config-path.ts";
 import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { readConfigFile } from "../../shared/yaml/config-file.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
-import { type AgentConfig, config, configWithJoinFile, readConfig, resolvePaths } from "../config.ts";
+import { type AgentConfig, readConfig, resolvePaths } from "../config.ts";
 import { type AcceptedSite, readAcceptedSite } from "./accepted-site.ts";
 import { OTHER_SITE_FIX, otherSiteMessage } from "./other-site.ts";
 
@@ -74,9 +76,9 @@ function withJoinFile(file: string): { full: AgentConfig; joinFile: JoinFile } |
   if (typeof path !== "string") return null;
   // The file is validated on its own first, because errors in the merged configuration have no line
   // numbers.
-  readConfigFile(file, configWithJoinFile);
-  const joined = readJoinFile(resolve(dirname(file), path));
+  readConfigFile(file, partialAgentConfig);
+  const joined = readJoinFile(resolveConfigPath(dirname(file), path));
   const { agent, fleet, root, network, site = NO_SITE_YET } = joined;
-  const full = validate(config, { ...agent, ...(own as object), fleet, root, site }, `${file} with ${path}`);
+  const full = validate(agentConfig, { ...agent, ...(own as object), fleet, root, site }, `${file} with ${path}`);
   return { full: { ...resolvePaths(full, file), ...(network && { network }) }, joinFile: joined };
 }

@@ -8,12 +8,12 @@ import type { RequestLimits } from "./rest-request.ts";
 import { type ServerAccess, Transport } from "./rest-transport.ts";
 
 /**
- * Missing settings come from the Pod's service account. `kubeconfig` is the path of a file whose
- * current context is used.
+ * Missing settings come from the Pod's service account. `kubeconfig` is the path of a file, and
+ * `context` defaults to its current context.
  */
 export type KubeSettings =
   | { server?: string | undefined; tokenFile?: string | undefined; caFile?: string | undefined }
-  | { kubeconfig: string };
+  | { kubeconfig: string; context?: string | undefined };
 
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 const MIB = 1024 * 1024;
@@ -31,7 +31,8 @@ export async function connect(
   settings: KubeSettings,
   limits: RequestLimits = { timeoutMs: TIMEOUT_MS, maxBodyBytes: 64 * MIB },
 ): Promise<Kube & Rights & Servers & { close(): void }> {
-  const access = "kubeconfig" in settings ? await fromKubeconfig(settings.kubeconfig) : fromFiles(settings);
+  const access =
+    "kubeconfig" in settings ? await fromKubeconfig(settings.kubeconfig, settings.context) : fromFiles(settings);
   await access.credentials();
   const transport = new Transport(access, limits);
   return Object.assign(new RestKube(transport), { close: () => transport.close() });
@@ -102,7 +103,7 @@ function cachedContext(file: () => string): () => SecureContext {
 }
 
 /** The library takes some 40 MB of memory, so only sites with a kubeconfig import it. */
-async function fromKubeconfig(path: string): Promise<ServerAccess> {
+async function fromKubeconfig(path: string, context: string | undefined): Promise<ServerAccess> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();
   const unusable = (message: string, cause?: unknown) =>
@@ -111,6 +112,13 @@ async function fromKubeconfig(path: string): Promise<ServerAccess> {
     config.loadFromFile(path);
   } catch (cause) {
     throw unusable("cannot read the kubeconfig", cause);
+  }
+  if (context !== undefined) {
+    const names = config.getContexts().map(({ name }) => name);
+    const fix = `its contexts are: ${names.join(", ") || "none"}`;
+    if (!names.includes(context))
+      throw new AppError("config", `the kubeconfig has no context ${context}`, { where: path, fix });
+    config.setCurrentContext(context);
   }
   const cluster = config.getCurrentCluster();
   if (cluster === null) throw unusable("the current context names no cluster");

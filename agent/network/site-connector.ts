@@ -1,4 +1,6 @@
 /** Every connection from the agent to a server outside its cluster is opened here. */
+
+import { DEFAULT_KEEPALIVE } from "../../shared/config/agent-config.ts";
 import { type NetworkSettings, NONE } from "../../shared/documents/network-settings.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { followFiles } from "../../shared/files/follow-files.ts";
@@ -6,7 +8,7 @@ import { type ConnectOptions, type Connector, connectThrough, type OpenConnectio
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import { firstToConnect } from "../../shared/http/first-to-connect.ts";
 import { type ProxyEnv, ProxyRefusal, parseProxy, proxyFor } from "../../shared/http/proxy.ts";
-import { type AgentConfig, DEFAULT_KEEPALIVE } from "../config.ts";
+import type { AgentConfig } from "../config.ts";
 import { overridden, variablesOf } from "./network-variables.ts";
 
 type ConnectorConfig = Partial<Pick<AgentConfig, "hub" | "keepalive">>;

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
 import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../hub/common/contract/joins.ts";
+import { partialAgentConfig } from "../../shared/config/agent-config.ts";
 import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
 import { NONE } from "../../shared/documents/network-settings.ts";
 import { webAddressOf } from "../../shared/documents/root.ts";
@@ -130,10 +131,7 @@ async function planBatch(
           : `complete root/${root.number + 1}.json: ${formatError(pending)}`,
     });
   }
-  const agent =
-    options.agent === undefined
-      ? {}
-      : readYaml(await readText(context.path(options.agent)), options.agent, z.record(z.string(), z.json()));
+  const agent = options.agent === undefined ? {} : await readAgentSettings(context, options.agent);
   const { from = name } = options;
   const csv = options.from === undefined ? `site,bundles\n${name},*\n` : await readText(context.path(from));
   refuseMisspelledBundles(readSiteList(csv, from, await readFleetLabels(repository)), root, from);
@@ -150,6 +148,13 @@ async function planBatch(
     agent: { ...DEFAULT_AGENT, ...agent },
     ...(Object.keys(network).length > 0 && { network }),
   };
+}
+
+/** Returns the settings as they are written, so that each agent still applies its own defaults. */
+async function readAgentSettings({ path }: CliContext, file: string): Promise<PlannedBatch["agent"]> {
+  const text = await readText(path(file));
+  readYaml(text, file, partialAgentConfig);
+  return readYaml(text, file, z.record(z.string(), z.json()));
 }
 
 function registration({ name, sites, files }: JoinBatch, who: string | undefined): NewJoinBatch {

@@ -1,3 +1,5 @@
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { AgentRights } from "../../shared/documents/root.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -83,6 +85,8 @@ async function gitAccess(
   const overHttps = httpsAddressOf(named ?? origin);
   if (options.gitTokenFile === undefined) {
     if (options.git === undefined && former?.hostKeys !== undefined) return former;
+    const local = localPath(named ?? origin, folder);
+    if (local !== null) return { git: local };
     // `origin` lacks the user of an `ssh://` address.
     const whole =
       named ?? (origin.startsWith("ssh:") ? await gitText(folder, ["remote", "get-url", "origin"]) : origin);
@@ -105,6 +109,14 @@ async function gitAccess(
   return new AppError("usage", message, {
     fix: "add --git with its SSH address, or its HTTPS address without a user or password; for a token, add --git-token-file",
   });
+}
+
+/** Returns the absolute path of a repository on this machine, or null for any other address. */
+function localPath(address: string, workTree: string): string | null {
+  if (!/^(?:file:\/\/|\.{0,2})\//.test(address)) return null;
+  const path = address.startsWith("file:") ? fileURLToPath(address) : resolve(workTree, address);
+  // A hub does not run on Windows, so it could not read a path with a drive letter.
+  return path.startsWith("/") ? path : null;
 }
 
 /** Parses `HOST`, `HOST:PORT`, or a URL as a browser shows it. Returns null for anything else. */
@@ -150,6 +162,8 @@ export function hubYaml({ fleet, hub, git, hostKeys }: FleetSetup, digest: strin
     hostKeys === undefined
       ? [hasGitToken ? "tokenFile: git-token" : "# tokenFile: git-token # for a private repository"]
       : [`sshKeyFile: ${DEPLOY_KEY}`, "hostKeys:", ...hostKeys.map((key) => `  - ${key}`)];
+  // A trial on a laptop must not open a port to the network around it.
+  const host = hub.host === "127.0.0.1" && git.startsWith("/") ? `host: ${hub.host}, ` : "";
   return `fleet: ${JSON.stringify(fleet)}
 dataDir: data
 root: { digest: "${digest}" }
@@ -160,7 +174,7 @@ poll: 10s
 assignKey: assign
 tls:
   names: ["${hub.host}"]
-  https: { port: ${hub.port} }
+  https: { ${host}port: ${hub.port} }
   certFile: tls.pem
   keyFile: tls.pem
 http: { tokenFile: token } # has the role admin; remove this line when people have their own tokens

@@ -17,7 +17,7 @@ export function validate<T>(schema: z.ZodMiniType<T>, value: unknown, where: str
 /**
  * Combines the issues into one error, which shows the first issue and lists all of them in
  * `errors`. `where` locates a path in the file. `suggest` returns the correct spelling of a
- * misspelt key.
+ * misspelt key, or the key itself if it is known at another level.
  */
 export function schemaError(
   issues: readonly ValidationIssue[],
@@ -57,6 +57,8 @@ function isUnknownKey({ message }: ValidationIssue): boolean {
 }
 
 function fixFor(issue: ValidationIssue, suggestion: string | undefined): string {
+  if (suggestion !== undefined && suggestion === parseJsonPointer(issue.path).at(-1))
+    return "check its indentation: this key is known, but not at this place";
   if (suggestion !== undefined) return `did you mean ${suggestion}?`;
   if (issue.message.startsWith(MISSING)) return "add this key";
   return isUnknownKey(issue) ? "correct or remove this key; unknown keys are never ignored" : "correct it";

@@ -1,8 +1,8 @@
 /**
  * Defines the configuration keys for a source's credentials, and reads the files that they name.
  */
-import { resolve } from "node:path";
 import * as z from "zod/mini";
+import { resolveConfigPath } from "../files/config-path.ts";
 import { readTextFile } from "../files/read-text-file.ts";
 import { addressProblem, type HttpAuth } from "./source-address.ts";
 
@@ -45,7 +45,7 @@ export function resolveCredentialFiles<T extends CredentialFiles>(folder: string
   const resolved = { ...access };
   for (const key of ["passwordFile", "tokenFile", "caFile"] as const) {
     const file = access[key];
-    if (file !== undefined) resolved[key] = resolve(folder, file);
+    if (file !== undefined) resolved[key] = resolveConfigPath(folder, file);
   }
   return resolved;
 }

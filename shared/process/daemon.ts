@@ -1,4 +1,4 @@
-import { Command, type Option, type OptionValues } from "commander";
+import { Command, Option, type OptionValues } from "commander";
 import { exitWithError } from "./exit-with-error.ts";
 import { maskPassword } from "./mask-password.ts";
 import { allowSlowLines } from "./slow-lines.ts";
@@ -11,6 +11,8 @@ export interface Daemon<Config> {
   readConfig(file: string): Config;
   /** An option of `run` that overrides the configuration file. */
   override?: { option: Option; apply(config: Config, options: OptionValues): Config };
+  /** With these options of `run` in place of `--config`, `write` creates the file and returns its path. */
+  setUp?: { options: readonly Option[]; write(options: OptionValues): Promise<string> };
   /** `ended` rejects if the program fails while it runs. */
   start(config: Config): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
   /** Each function adds a subcommand to the program. */
@@ -27,6 +29,7 @@ export async function runDaemon<Config>({
   version,
   readConfig,
   override,
+  setUp,
   start,
   commands = [],
 }: Daemon<Config>): Promise<void> {
@@ -36,10 +39,10 @@ export async function runDaemon<Config>({
   const run = program
     .command("run")
     .description("run until stopped")
-    .requiredOption("--config <file>", "the configuration file (YAML)")
+    .addOption(new Option("--config <file>", "the configuration file (YAML)").makeOptionMandatory(setUp === undefined))
     .option("--print-config", "print the configuration with its defaults, and exit")
-    .action(async (options: { config: string; printConfig?: boolean }) => {
-      const written = readConfig(options.config);
+    .action(async (options: { config?: string; printConfig?: boolean }) => {
+      const written = readConfig(options.config ?? (await setUp?.write(options)) ?? "");
       const config = override?.apply(written, options) ?? written;
       if (options.printConfig === true) {
         const masked = (_key: string, value: unknown) => (typeof value === "string" ? maskPassword(value) : value);
@@ -53,6 +56,7 @@ export async function runDaemon<Config>({
       running.ended?.catch(fail);
     });
   if (override !== undefined) run.addOption(override.option);
+  for (const option of setUp?.options ?? []) run.addOption(option.conflicts(["config", "printConfig"]));
   const subcommands = commands.map((addTo) => addTo(program));
   for (const command of [program, run, ...subcommands, ...subcommands.flatMap(({ commands: nested }) => nested)])
     command.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));

@@ -1,5 +1,5 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { readConfig } from "../../agent/config.ts";
@@ -33,6 +33,20 @@ function refusal(text: string): string {
 }
 
 describe("the configuration of the agent", () => {
+  it("reads ~ as the home folder, unless an older agent has made a folder with that name", () => {
+    const text = `${MINIMAL.replace("dataDir: data", "dataDir: ~/data")}kube: { kubeconfig: ~/.kube/config, context: kind }`;
+    expect(read(text)).toMatchObject({
+      dataDir: join(homedir(), "data"),
+      kube: { kubeconfig: join(homedir(), ".kube/config"), context: "kind" },
+    });
+    mkdirSync(join(folder, "~"));
+    expect(read(text).dataDir).toBe(join(folder, "~/data"));
+  });
+
+  it("does not suggest the same key for one that is wrongly indented", () => {
+    expect(refusal(`${MINIMAL}approve: true`)).toMatch(/unknown key "approve".*check its indentation/);
+  });
+
   it("has five required keys, and defaults for the others", () => {
     expect(read(MINIMAL)).toEqual({
       fleet: "shops",

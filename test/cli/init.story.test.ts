@@ -239,7 +239,15 @@ test.each([
 });
 
 test("it names all wrong options at once, and a branch that the hub does not read", async () => {
-  const { code, text } = await skerry(["init", "--hub", "http://hub", "--fleet", "My Shops"]);
+  const { code, text } = await skerry([
+    "init",
+    "--hub",
+    "http://hub",
+    "--fleet",
+    "My Shops",
+    "--git",
+    "ftp://example.com/shops",
+  ]);
   expect([code, text]).toEqual([2, expect.stringMatching(/--hub http:\/\/hub is not.*--fleet NAME.*--git/s)]);
   git(clone, "commit", "--allow-empty", "-m", "first");
   expect((await skerry(INIT)).text).toContain("git branch --move main");
@@ -264,3 +272,11 @@ test("an address with a password is refused, because the command prints it", asy
   const tree = { folder: clone, origin: "git@git.example.com:shops.git" };
   await expect(fleetSetup(options, tree)).rejects.toThrow("cannot read the fleet repository");
 });
+
+test.each(["/srv/shops.git", "file:///srv/shops.git", "../shops.git"])(
+  "the hub reads the origin %s as a folder",
+  async (origin) => {
+    const setup = await fleetSetup({ hub: "127.0.0.1" }, { folder: "/srv/clone", origin });
+    expect(setup).toMatchObject({ fleet: "shops", git: "/srv/shops.git" });
+  },
+);

@@ -1,8 +1,8 @@
 title: agent.yaml
 intro: |
   The configuration of an agent: `skerry-agent run --config agent.yaml`. Paths are relative to the
-  folder of the file. `skerry-agent run --config agent.yaml --print-config` prints the configuration
-  with all defaults. How to run an agent: [agent.md](../sites/agent.md).
+  folder of the file, or begin with `~/`. `--print-config` prints the configuration with all
+  defaults. How to run an agent: [agent.md](../sites/agent.md).
 examples:
   - title: A site with a hub, with the agent outside of the cluster
     text: |
@@ -36,7 +36,7 @@ examples:
       dataDir: /var/lib/skerry
       root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
       sources: [{ git: "https://git.example.com/fleet.git" }]
-      kube: { kubeconfig: /etc/rancher/k3s/k3s.yaml }
+      kube: { kubeconfig: /etc/rancher/k3s/k3s.yaml, context: default }
       adopt: always
       page: none
   - title: A machine that asks to become a site, without a join file
@@ -83,7 +83,8 @@ keys:
   sources[].passwordFile: The file with the password of `user`.
   sources[].tokenFile: The file with a bearer token. Not with `user`.
   sources[].caFile: The CA certificates (PEM) that the server's certificate is checked against, instead of the usual ones.
-  kube.kubeconfig: The path of a kubeconfig file. Not with the other keys.
+  kube.kubeconfig: The path of a kubeconfig file. Not with `server`, `tokenFile` or `caFile`.
+  kube.context: The context of `kubeconfig` that names the cluster.
   kube.server: The address of the API server.
   kube.tokenFile: The file with a token for the API server.
   kube.caFile: The CA certificates (PEM) of the API server.
@@ -99,6 +100,7 @@ defaults:
   hub.caFile: only those of the root
   adopt: the hub decides
   hold.file: "`hold` in `dataDir`"
+  kube.context: the current context
   kube.server: "`KUBERNETES_SERVICE_HOST`"
   kube.tokenFile: the pod's service account
   kube.caFile: the pod's service account

@@ -1,7 +1,7 @@
 title: hub.yaml
 intro: |
   The configuration of a hub: `skerry-hub run --config hub.yaml`. Paths are relative to the folder of
-  the file. `skerry-hub run --config hub.yaml --print-config` prints the configuration with all
+  the file, or begin with `~/`. `--print-config` prints the configuration with all
   defaults. How to run a hub: [hub.md](../hub/hub.md).
 examples:
   - title: A hub that reports to GitLab
@@ -174,7 +174,7 @@ keys:
   assignmentsExpire: How long a site may start the version that it was assigned without hearing from the hub again.
   retention: The hub deletes runs, events, versions and images that are older than this, unless [sites still need them](hub-rules.md#what-the-hub-keeps). By default, it keeps all runs, versions and images.
   log: The lowest level of messages in the log.
-  repository.git: The HTTP(S) or [SSH](../hub/hub.md#read-the-repository-over-ssh) address of the fleet repository.
+  repository.git: The HTTP(S) or [SSH](../hub/hub.md#read-the-repository-over-ssh) address of the fleet repository, or its folder if the hub's machine has `git`.
   repository.sshKeyFile: The file with the private deploy key, in OpenSSH format and without a passphrase. Required for SSH.
   repository.hostKeys: The public host keys of the Git server. The hub refuses every other key. Required for SSH.
   repository.user: The user for HTTP basic authentication. Goes with `passwordFile`.

@@ -1,9 +1,9 @@
-import { config as agentConfig } from "../../agent/config.ts";
 import { bundleSource, readBundleSource } from "../../cli/build/bundle-source.ts";
 import { gitFolder } from "../../cli/build/content/git-source.ts";
 import { rootDraft } from "../../cli/sign/write-root.ts";
 import { siteDraft } from "../../cli/sign/write-site-records.ts";
 import { config as hubConfig } from "../../hub/config.ts";
+import { agentConfig } from "../../shared/config/agent-config.ts";
 import { bundleManifest, maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { rolloutFile, withRolloutDefaults } from "../../shared/documents/rollout.ts";
 import { rootDocument } from "../../shared/documents/root.ts";

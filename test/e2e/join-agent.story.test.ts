@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -26,6 +26,19 @@ beforeAll(async () => {
   [cluster] = (await labClusters(1, undo)) as [Cluster];
 }, LONG_MS);
 afterAll(() => undo.all(), LONG_MS);
+
+test.each([
+  ["owner:\n  aprove: true\n", /unknown key "aprove".*wrong.yaml:2.*did you mean approve/s],
+  ["owner:\napprove: true\n", /wrong.yaml:2.*indentation/s],
+  ['owner:\n  windows: [{ cron: "0 2 * * 0", for: 4h }]\n', /wrong.yaml:\d \/owner/],
+])("no join file gets settings that the agent would refuse: %j", async (settings, message) => {
+  writeFileSync(join(stage.dir, "wrong.yaml"), settings);
+  expect(await stage.skerry("join", "create", "wrong", "--agent", "../wrong.yaml")).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(message),
+  });
+  expect(existsSync(join(stage.fleet.dir, "joins/wrong"))).toBe(false);
+});
 
 test("a machine joins with its join file, also when it is killed, and gets its first version", {
   timeout: LONG_MS,

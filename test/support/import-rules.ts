@@ -32,7 +32,7 @@ export const WHY = {
  */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   shared:
-    "files documents process output database yaml kubernetes messages http crypto verify source images render".split(
+    "files documents process output database yaml kubernetes messages http config crypto verify source images render".split(
       " ",
     ),
   agent: (

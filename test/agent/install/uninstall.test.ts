@@ -61,10 +61,10 @@ test("a node on which the agent does not stop is not reported as emptied", async
   await waitUntil(async () => (await kube.get(refOf(COPIES))) === null);
   clock.jump(3_600_000);
 
-  expect(await erasing).toEqual([
-    "node a may still have the keys of the site: delete /data there",
-    "emptied /data on node b",
-  ]);
+  expect(await erasing).toEqual({
+    lines: ["node a may still have the keys of the site: delete /data there", "emptied /data on node b"],
+    nodesWithKeys: ["a"],
+  });
 });
 
 test("after a run that failed before it erased anything, the next run names the folders with keys", async () => {
@@ -73,7 +73,7 @@ test("after a run that failed before it erased anything, the next run names the 
   await expect(eraseCopies(kube, systemClock)).rejects.toThrow(/forbidden/);
   lab.forbid.pop();
 
-  expect(await eraseCopies(kube, systemClock)).toEqual([
+  expect((await eraseCopies(kube, systemClock)).lines).toEqual([
     "node a may still have the keys of the site: delete /data there",
     "node b may still have the keys of the site: delete /data there",
   ]);

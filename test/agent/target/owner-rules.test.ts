@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { config } from "../../../agent/config.ts";
 import type { Approval } from "../../../agent/hold/approvals.ts";
 import type { BundleState, Revision } from "../../../agent/store/store.ts";
 import {
@@ -10,6 +9,7 @@ import {
   ownerWindow,
   whyNoOperation,
 } from "../../../agent/target/owner-rules.ts";
+import { agentConfig as config } from "../../../shared/config/agent-config.ts";
 
 const SUNDAY = { cron: "0 2 * * sun", for: "4h", zone: "Europe/Berlin" };
 const windowAt = (at: string, synced = true) => ownerWindow({ windows: [SUNDAY] }, { now: Date.parse(at), synced });
