@@ -1,0 +1,19 @@
+/**
+ * A pipeline changes a rollout file in a commit of its own, which nobody looks at. Trailers of that
+ * commit name the merges that caused it, so that the hub can report the result there, too.
+ */
+
+/** Each of these commits costs the hub one request for every status. */
+const MAX_CAUSES = 5;
+
+/** `merges` are full commit ids, newest first. */
+export function causeTrailers(rollout: string, merges: readonly string[]): string[] {
+  return merges.slice(0, MAX_CAUSES).map((merge) => `Skerry-Cause: ${rollout} ${merge}`);
+}
+
+/** A squash merge may indent the message, or move it away from the end. */
+export function causesOf(message: string, path: string): string[] {
+  return [...message.matchAll(/^[ \t]*Skerry-Cause: (\S+) ([0-9a-f]{40,64})$/gm)]
+    .flatMap(([, rollout, merge = ""]) => (path === `rollouts/${rollout}.yaml` ? merge : []))
+    .slice(0, MAX_CAUSES);
+}
