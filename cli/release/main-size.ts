@@ -16,7 +16,9 @@ export async function mainSizeWarnings(folder: string): Promise<string[]> {
   const isTooLarge = hasLargeFile || (total > MAIN_MAX_BYTES && (await compressedSize(folder, total)) > MAIN_MAX_BYTES);
   if (!isTooLarge) return [];
   const largest = files.slice(0, 3).map(({ path, size }) => `${path} (${Math.ceil(size / MiB)} MiB)`);
-  return [`the hub cannot read main, so no rollout starts: ${MAIN_LIMITS}. The largest are ${largest.join(", ")}`];
+  return [
+    `rollouts start only if the Git server lets the hub fetch a part of main: ${MAIN_LIMITS}. The largest are ${largest.join(", ")}`,
+  ];
 }
 
 /** Git before 2.31 cannot tell this size. */

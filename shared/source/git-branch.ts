@@ -2,14 +2,14 @@
  * Caches the Git objects of one branch. A fetch either completes or leaves nothing behind. Objects
  * are read by id, and there is no work tree.
  */
-import { promises } from "node:fs";
+import { existsSync, promises } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { deflateSync } from "node:zlib";
 import * as git from "isomorphic-git";
-import { AppError } from "../errors.ts";
+import { AppError, type ErrorCode } from "../errors.ts";
 import type { Download, GitCommit } from "./git-calls.ts";
-import { type GitObject, wrapped } from "./git-object.ts";
+import { damaged, type GitObject, wrapped } from "./git-object.ts";
 import type { PackLimits } from "./git-pack.ts";
 import { PackFolder } from "./git-pack-folder.ts";
 import { indexPack } from "./git-pack-index.ts";
@@ -28,9 +28,11 @@ const MAX_ANCESTORS = 5_000;
 const TEXT_MAX_CHARS = 200;
 /** How many commits are searched for the last change of a file. */
 const MAX_HISTORY = 200;
-/** If the whole history of `main` is too large, shallow fetches with these depths are tried. */
+/** These depths are tried if `main` is too large, and the server allows no partial fetch. */
 const SHORT_HISTORIES = [50, 3, 1];
-/** The limit for the entries in all folders of a commit together. */
+/** This file marks a cache that fetches folders and files only when they are read. */
+const PARTIAL = "partial";
+/** The limit for the entries in all folders that are read of a commit. */
 const MAX_ENTRIES = 100_000;
 const MAX_DEPTH = 64;
 
@@ -53,8 +55,7 @@ export class GitBranch {
   readonly #folder: string;
   #objects: PackFolder;
   readonly #asFiles = looseObjects((id) => this.#objects.find(id));
-  #isHistoryTooLarge = false;
-  #lastRead: { commit: string; files: Files } | undefined;
+  #lastRead: { key: string; files: Files } | undefined;
 
   constructor(options: BranchOptions) {
     this.#options = options;
@@ -63,13 +64,21 @@ export class GitBranch {
   }
 
   /**
-   * Reads files at a commit. If this fails because the cache is damaged, everything is fetched
-   * again.
+   * Reads the files at or below these paths of a commit. If this fails because the cache is damaged,
+   * everything is fetched again.
    */
-  async readAt<T>(commit: string, read: (files: Files) => T | Promise<T>): Promise<T> {
+  async readAt<T>(commit: string, paths: readonly string[], read: (files: Files) => T | Promise<T>): Promise<T> {
+    // Most of `main` is never needed. Other branches are read file by file, and are listed once.
+    const only = this.#options.branch === "main" ? paths : [""];
+    const key = JSON.stringify([commit, only]);
     const attempt = async () => {
       if (!this.#objects.has(commit)) await this.#fetchCommit(commit);
-      if (this.#lastRead?.commit !== commit) this.#lastRead = { commit, files: await this.#readFiles(commit) };
+      if (this.#lastRead?.key !== key) {
+        await this.#fetchFolders([commit], only);
+        const files = await this.#readFiles(commit, only);
+        await this.#fetchMissing([...files.values()]);
+        this.#lastRead = { key, files };
+      }
       return await read(this.#lastRead.files);
     };
     const wasEmpty = (await this.#packNames()).length === 0;
@@ -91,9 +100,9 @@ export class GitBranch {
    * Returns a commit and its ancestors with their subjects, newest first. The list ends early if
    * the history is shallow.
    */
-  async history(commit: string): Promise<(GitCommit & { subject: string })[]> {
+  async history(commit: string, limit: number = MAX_COMMITS): Promise<(GitCommit & { subject: string })[]> {
     const commits: (GitCommit & { subject: string })[] = [];
-    for (let id: string | undefined = commit; id !== undefined && commits.length < MAX_COMMITS; ) {
+    for (let id: string | undefined = commit; id !== undefined && commits.length < limit; ) {
       const { message, author, parent }: git.CommitObject = await this.#readCommit(id);
       const subject = (message.split("\n", 1)[0] ?? "").slice(0, TEXT_MAX_CHARS);
       commits.push({ commit: id, subject, ...authorOf(author) });
@@ -124,6 +133,10 @@ export class GitBranch {
    */
   async lastChanges(commit: string, paths: readonly string[]): Promise<[string, GitCommit][]> {
     const changes: [string, GitCommit][] = [];
+    if (this.#isPartial()) {
+      const commits = (await this.history(commit, MAX_HISTORY + 1)).map((each) => each.commit);
+      await this.#fetchFolders(commits, paths);
+    }
     let remaining = paths;
     let files = await this.#readFiles(commit, paths);
     let id: string | undefined = commit;
@@ -154,31 +167,74 @@ export class GitBranch {
     return (await git.readCommit({ fs: this.#asFiles, gitdir: ".", oid })).commit;
   }
 
+  async #readTree(oid: string): Promise<git.TreeEntry[]> {
+    return (await git.readTree({ fs: this.#asFiles, gitdir: ".", oid })).tree;
+  }
+
+  #isPartial(): boolean {
+    return existsSync(this.#path(PARTIAL));
+  }
+
   async #fetchCommit(commit: string): Promise<void> {
+    const { branch } = this.#options;
+    const wasPartial = this.#isPartial();
     const packs = await this.#packNames();
     if (packs.length >= MAX_PACKS || (await this.#packBytes(packs)) >= this.#options.maxBytes) await this.clear();
     const stored = await readFile(this.#path("have"), "utf8").catch(() => "");
     const have = /^[0-9a-f]{40}$/.test(stored) ? stored : null;
-    // Only `main` needs the shallow fallback. In other branches each commit is a version, and
-    // `skerry` keeps their history short.
-    if (this.#options.branch !== "main") return this.#fetchPack({ want: commit, have });
-    const attempts: Wanted[] = SHORT_HISTORIES.map((depth) => ({ want: commit, have: null, depth }));
-    if (have !== null || !this.#isHistoryTooLarge) attempts.unshift({ want: commit, have });
+    const attempts = fetchAttempts(branch, { want: [commit], have }, wasPartial);
     for (const wanted of attempts) {
       try {
-        return await this.#fetchPack(wanted);
+        await this.#fetchPack(wanted);
+        if (wanted.isPartial) await writeFile(this.#path(PARTIAL), "");
+        break;
       } catch (cause) {
-        if (!(cause instanceof AppError) || cause.code !== "too-large") throw cause;
-        this.#isHistoryTooLarge = true;
+        if (wanted.isPartial && hasCode(cause, "unsupported")) continue;
+        if (!hasCode(cause, "too-large")) throw cause;
         if (wanted !== attempts.at(-1)) continue;
-        throw new AppError("too-large", cause.message, { cause, fix: MAIN_LIMITS });
+        throw branch === "main" ? new AppError("too-large", cause.message, { cause, fix: MAIN_LIMITS }) : cause;
       }
+    }
+    if (!this.#objects.has(commit)) {
+      throw new AppError("malformed", `the server names ${commit} as the head of ${branch}, but does not send it`);
+    }
+    await writeFile(this.#path("have"), commit);
+  }
+
+  /** Fetches the folders that a partial cache lacks for these paths, with one request per level. */
+  async #fetchFolders(commits: readonly string[], paths: readonly string[]): Promise<void> {
+    if (!this.#isPartial()) return;
+    let level: { oid: string; prefix: string }[] = [];
+    for (const commit of commits) level.push({ oid: (await this.#readCommit(commit)).tree, prefix: "" });
+    for (let depth = 0, folders = 0; level.length > 0; depth += 1) {
+      await this.#fetchMissing(level.map(({ oid }) => oid));
+      const next: typeof level = [];
+      for (const [parent, places] of Map.groupBy(level, ({ oid }) => oid)) {
+        const inside = (await this.#readTree(parent)).filter(({ type }) => type === "tree");
+        for (const prefix of new Set(places.map((place) => place.prefix))) {
+          const needed = inside.filter(({ path }) => isNeeded(prefix + path, paths));
+          folders += needed.length;
+          requireListable(folders, depth);
+          for (const { oid, path } of needed) next.push({ oid, prefix: `${prefix}${path}/` });
+        }
+      }
+      level = next;
+    }
+  }
+
+  async #fetchMissing(ids: readonly string[]): Promise<void> {
+    const want = this.#isPartial() ? [...new Set(ids)].filter((id) => !this.#objects.has(id)) : [];
+    if (want.length === 0) return;
+    try {
+      await this.#fetchPack({ want, have: null, isPartial: true });
+    } catch (error) {
+      // The server's settings have changed, so this cache can never be completed.
+      throw hasCode(error, "unsupported") ? damaged(error.message) : error;
     }
   }
 
   async #fetchPack(wanted: Wanted): Promise<void> {
-    const { branch, download, limits, recent } = this.#options;
-    const { want: commit } = wanted;
+    const { download, limits, recent } = this.#options;
     await mkdir(this.#folder, { recursive: true });
     const incoming = this.#path("incoming.pack");
     try {
@@ -189,17 +245,13 @@ export class GitBranch {
       await writeFile(this.#path("incoming.idx"), index);
       // A pack without an index is ignored, so a crash before the last step only costs another
       // fetch.
-      const name = `pack-${commit}`;
+      const name = `pack-${wanted.want[0]}`;
       await rename(incoming, join(this.#folder, `${name}.pack`));
       await rename(this.#path("incoming.idx"), join(this.#folder, `${name}.idx`));
       this.#objects.add(name);
     } finally {
       await rm(incoming, { force: true });
     }
-    if (!this.#objects.has(commit)) {
-      throw new AppError("malformed", `the server names ${commit} as the head of ${branch}, but does not send it`);
-    }
-    await writeFile(this.#path("have"), commit);
   }
 
   async #packNames(): Promise<string[]> {
@@ -212,24 +264,20 @@ export class GitBranch {
     return stats.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /**
-   * Lists the files at a commit. With `only`, it lists just those files, and reads only the folders
-   * that contain them.
-   */
-  async #readFiles(commit: string, only?: readonly string[]): Promise<Files> {
+  /** Lists the files at or below the paths in `only`, and reads no other folders. */
+  async #readFiles(commit: string, only: readonly string[]): Promise<Files> {
     const files = new Map<string, string>();
     // A small pack can name the same tree many thousand times, and each read inflates it again.
     const trees = new Map<string, git.TreeEntry[]>();
     let entries = 0;
     const readFolder = async (oid: string, folder: readonly string[]): Promise<void> => {
-      const tree = trees.get(oid) ?? (await git.readTree({ fs: this.#asFiles, gitdir: ".", oid })).tree;
+      const tree = trees.get(oid) ?? (await this.#readTree(oid));
       trees.set(oid, tree);
       entries += tree.length;
-      if (entries > MAX_ENTRIES) throw new AppError("too-large", `more than ${MAX_ENTRIES} files and folders`);
-      if (folder.length > MAX_DEPTH) throw new AppError("too-large", `folders nest deeper than ${MAX_DEPTH} levels`);
+      requireListable(entries, folder.length);
       for (const entry of tree) {
         const path = [...folder, entry.path].join("/");
-        if (only !== undefined && !only.some((wanted) => `${wanted}/`.startsWith(`${path}/`))) continue;
+        if (!isNeeded(path, only)) continue;
         if (entry.type === "tree") await readFolder(entry.oid, [...folder, entry.path]);
         else if (entry.type === "blob") files.set(path, entry.oid);
       }
@@ -241,6 +289,33 @@ export class GitBranch {
   #path(name: string): string {
     return join(this.#options.dir, name);
   }
+}
+
+/** Lists the requests for a commit. The next request is tried if an answer is too large. */
+function fetchAttempts(branch: string, whole: Wanted, wasPartial: boolean): Wanted[] {
+  // Each commit of a bundle is a version, and `skerry` keeps that history short.
+  if (branch.startsWith("bundles/")) return [whole];
+  const onlyNew = whole.have === null ? [] : [whole];
+  const shallow = (depth: number): Wanted => ({ ...whole, have: null, depth });
+  // Nothing reads the history of `trust` or of the site records, and it grows without end.
+  if (branch !== "main") return [...onlyNew, shallow(1)];
+  // The history of `main` says who changed a rollout file, and so who may not approve its run.
+  const partial = [...onlyNew, shallow(MAX_COMMITS)].map((wanted): Wanted => ({ ...wanted, isPartial: true }));
+  return [...(wasPartial ? [...partial, whole] : [whole, ...partial]), ...SHORT_HISTORIES.map(shallow)];
+}
+
+/** Whether the path leads to one of the wanted paths, or lies below one. "" is the top folder. */
+function isNeeded(path: string, wanted: readonly string[]): boolean {
+  return wanted.some((each) => each === "" || `${each}/`.startsWith(`${path}/`) || path.startsWith(`${each}/`));
+}
+
+function requireListable(entries: number, depth: number): void {
+  if (entries > MAX_ENTRIES) throw new AppError("too-large", `more than ${MAX_ENTRIES} files and folders`);
+  if (depth > MAX_DEPTH) throw new AppError("too-large", `folders nest deeper than ${MAX_DEPTH} levels`);
+}
+
+function hasCode(error: unknown, code: ErrorCode): error is AppError {
+  return error instanceof AppError && error.code === code;
 }
 
 /**

@@ -11,6 +11,7 @@ import { AppError } from "../errors.ts";
 import { SerialQueue } from "../process/serial-queue.ts";
 import {
   branchFolder,
+  type Download,
   errorOf,
   type FromChild,
   failureOf,
@@ -52,6 +53,10 @@ export class GitProcess {
   #idle: NodeJS.Timeout | undefined;
   readonly #calls = new SerialQueue();
   #closed = false;
+  /** The depth of the last fetch of `main`, or null if that fetch brought only a part. */
+  #mainDepth: number | null = null;
+  /** With this much history of `main`, a child has run out of memory. */
+  #fatalDepth: number | null = null;
   /** Aborts the request for the branch heads, if one is running. */
   #abortPoll = (_error: AppError): void => {};
 
@@ -162,11 +167,24 @@ export class GitProcess {
       if (!(error instanceof ChildMemoryExceeded)) throw error;
       // The cached objects may be what needs so much memory, so the next call starts without them.
       await rm(this.#options.remote.dir, { recursive: true, force: true });
-      throw memoryExceeded();
+      if (call.branch !== "main" || this.#mainDepth === null || this.#mainDepth === 1) throw memoryExceeded();
+      [this.#fatalDepth, this.#mainDepth] = [this.#mainDepth, null];
     } finally {
       if (child.killed || hasEnded(child)) this.#running = undefined;
       else this.#idle = setTimeout(() => void this.#stop(), this.#options.idleMs).unref();
     }
+    return this.#run(call);
+  }
+
+  /** A child that was killed cannot ask for less history, so its successor is made to do that. */
+  async #download({ branch }: GitCall, request: Download, signal: AbortSignal): Promise<void> {
+    const { have, isPartial, depth = Number.POSITIVE_INFINITY } = request.wanted;
+    if (branch === "main") {
+      const isComplete = have === null && !isPartial;
+      if (isComplete && this.#fatalDepth !== null && depth >= this.#fatalDepth) throw memoryExceeded();
+      this.#mainDepth = isComplete ? depth : null;
+    }
+    await this.#server().download(request, signal);
   }
 
   async #exchange(child: ChildProcess, call: GitCall): Promise<GitReply> {
@@ -181,8 +199,7 @@ export class GitProcess {
     const send = (message: ToChild) => child.send(message, () => {});
     const onMessage = (message: FromChild) => {
       if (!("download" in message)) return resolve(message);
-      void server
-        .download(message.download, ended.signal)
+      void this.#download(call, message.download, ended.signal)
         .then(() => null, failureOf)
         .then((downloadFailure) => send({ downloadFailure }));
     };

@@ -30,21 +30,35 @@ export function lsRefsRequest(prefixes: readonly string[]): Uint8Array {
 const FETCH = ["thin-pack", "ofs-delta", "no-progress"];
 
 /**
- * Asks for the commit `want` with all its objects, except those that the commit `have` includes.
+ * Asks for the objects in `want` and for all that they refer to, except those that the commit `have`
+ * includes.
  */
 export interface Wanted {
-  want: string;
+  want: readonly string[];
   have: string | null;
   /** Limits the history to this many commits. */
   depth?: number | undefined;
+  /** Leaves out the folders and files that `want` does not name, as a partial clone does. */
+  isPartial?: true;
 }
 
-export function fetchRequest({ want, have, depth }: Wanted): Uint8Array {
+/** Throws `unsupported` unless a server with these capabilities can answer a partial fetch. */
+export function requirePartialFetch(offered: ReadonlySet<string>): void {
+  // Only protocol version 2 has this line. It also lets a client ask for any object by its id.
+  if (![...offered].some((line) => /^fetch=.*\bfilter\b/.test(line))) throw noPartialFetch();
+}
+
+function noPartialFetch(): AppError {
+  return new AppError("unsupported", "the Git server does not allow partial clones");
+}
+
+export function fetchRequest({ want, have, depth, isPartial }: Wanted): Uint8Array {
   const lines = [
     packetLine("command=fetch"),
     DELIMITER,
     ...FETCH.map(packetLine),
-    packetLine(`want ${want}`),
+    ...want.map((id) => packetLine(`want ${id}`)),
+    ...(isPartial ? [packetLine("filter tree:0")] : []),
     ...depthLines(depth),
     ...haveLines(have),
   ];
@@ -64,7 +78,7 @@ export function fetchRequestV1(offered: ReadonlySet<string>, { want, have, depth
   if (deepen.length > 0) capabilities.push("shallow");
   return Buffer.from(
     [
-      packetLine(`want ${want} ${capabilities.join(" ")}`),
+      ...want.map((id, index) => packetLine(["want", id, ...(index === 0 ? capabilities : [])].join(" "))),
       ...deepen,
       FLUSH,
       ...haveLines(have),
@@ -176,6 +190,7 @@ function packetText(packet: Uint8Array): string {
 }
 
 function serverError(message: string): AppError {
+  if (message.includes("filter 'tree' not supported")) return noPartialFetch();
   if (message.includes("not our ref")) {
     return new AppError("not-found", "the Git server no longer has that commit", { fix: "list the branches again" });
   }

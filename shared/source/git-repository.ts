@@ -38,7 +38,7 @@ export class GitRepository {
 
   documents({ branch, commit, folder, names }: Params<"documents">): Result<"documents"> {
     const repository = this.#branch(branch);
-    return repository.readAt(commit, (files) => {
+    return repository.readAt(commit, [folder], (files) => {
       const prefix = folder === "" ? "" : `${folder}/`;
       const documents: [string, SignedDocument][] = [];
       let size = 0;
@@ -54,20 +54,20 @@ export class GitRepository {
   }
 
   log({ branch, commit }: Params<"log">): Result<"log"> {
-    return this.#branch(branch).readAt(commit, () => this.#branch(branch).history(commit));
+    return this.#branch(branch).readAt(commit, [], () => this.#branch(branch).history(commit));
   }
 
   contains({ branch, commit, ancestor }: Params<"contains">): Result<"contains"> {
-    return this.#branch(branch).readAt(commit, () => this.#branch(branch).contains(commit, ancestor));
+    return this.#branch(branch).readAt(commit, [], () => this.#branch(branch).contains(commit, ancestor));
   }
 
   changed({ branch, commit, paths }: Params<"changed">): Result<"changed"> {
-    return this.#branch(branch).readAt(commit, () => this.#branch(branch).lastChanges(commit, paths));
+    return this.#branch(branch).readAt(commit, [], () => this.#branch(branch).lastChanges(commit, paths));
   }
 
   read({ branch, commit, path, maxBytes }: Params<"read">): Result<"read"> {
     const repository = this.#branch(branch);
-    return repository.readAt(commit, (files) => {
+    return repository.readAt(commit, [path], (files) => {
       const id = files.get(path);
       return id === undefined ? null : repository.blob(id).subarray(0, maxBytes);
     });
@@ -75,7 +75,7 @@ export class GitRepository {
 
   files({ branch, commit, folder, skip, maxBytes }: Params<"files">): Result<"files"> {
     const repository = this.#branch(branch);
-    return repository.readAt(commit, (all) => {
+    return repository.readAt(commit, [folder], (all) => {
       const found = [...all].filter(([path]) => path.startsWith(`${folder}/`)).toSorted(([a], [b]) => (a < b ? -1 : 1));
       const files: { path: string; bytes: Uint8Array }[] = [];
       let size = 0;
@@ -92,6 +92,12 @@ export class GitRepository {
   #branch(branch: string): GitBranch {
     const { dir, maxResponseBytes } = this.#cache;
     let repository = this.#branches.get(branch);
+    // An open branch holds its packs in memory, and a large fleet does not fit there at once. Only
+    // bundles stay open, because they are read in turns, with one call for each file.
+    for (const other of this.#branches.keys()) {
+      if (other !== branch && !(other.startsWith("bundles/") && branch.startsWith("bundles/")))
+        this.#branches.delete(other);
+    }
     repository ??= new GitBranch({
       branch,
       dir: join(dir, branchFolder(branch)),

@@ -22,6 +22,7 @@ import {
   readPack,
   readPackets,
   readRefs,
+  requirePartialFetch,
   SERVICE,
   type Wanted,
 } from "./git-protocol.ts";
@@ -89,6 +90,7 @@ export class GitServer {
 
   async *#pack(wanted: Wanted): AsyncGenerator<Uint8Array> {
     if (this.#protocol === undefined) await this.heads(BRANCHES);
+    if (wanted.isPartial) requirePartialFetch((await this.#advertisedRefs()).capabilities);
     const protocol = this.#protocol;
     const request = typeof protocol === "object" ? fetchRequestV1(protocol.capabilities, wanted) : fetchRequest(wanted);
     const response = await this.#post(request, this.#remote.maxResponseBytes);

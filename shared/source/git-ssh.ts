@@ -18,6 +18,7 @@ import {
   readPack,
   readPackets,
   readRefs,
+  requirePartialFetch,
   SERVICE,
 } from "./git-protocol.ts";
 import type { GitRemote, GitTransport } from "./git-server.ts";
@@ -76,6 +77,7 @@ export function sshTransport(login: SshLogin, remote: GitRemote): GitTransport {
     download: ({ wanted, file }: Download, signal) =>
       run(async ({ input, packets }) => {
         const { heads, capabilities } = await readRefs(untilFlush(packets));
+        if (wanted.isPartial) requirePartialFetch(capabilities);
         // The server may wait for further requests until its input ends.
         input.end(heads === null ? fetchRequest(wanted) : fetchRequestV1(capabilities, wanted));
         await pipeline(readPack(packets), createWriteStream(file), { signal });

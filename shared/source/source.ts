@@ -73,10 +73,14 @@ export interface BlobChunk {
 /** A site reads only this many bundles, because anybody who can write to a source can add more. */
 export const MAX_BUNDLES = 256;
 
-/** The hub reads this much of a compressed commit of `main`, and half as much of one file. */
+/**
+ * If the Git server allows no partial clones, the hub reads this much of a compressed commit of
+ * `main`, and half as much of one file.
+ */
 export const MAIN_MAX_BYTES: number = 64 * 1024 * 1024;
 export const MAIN_LIMITS =
-  "the files on main may have 64 MiB in all, and 32 MiB each; delete large files with a new commit, or move them to Git LFS";
+  "without partial clones, main may have 100,000 files with 64 MiB in all, and 32 MiB each; " +
+  "set uploadpack.allowFilter on the Git server, delete large files with a new commit, or move them to Git LFS";
 
 /**
  * Returns the branch that holds a site's record. There are 16 such branches, chosen by the first

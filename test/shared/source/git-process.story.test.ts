@@ -16,7 +16,8 @@ function gitProcess(script: string): { git: GitProcess; dir: string; answered: s
   const child = join(room, "child.mjs");
   writeFileSync(child, script.replace("ANSWERED", answered));
   const remote = { url: "http://git.invalid", dir, idleTimeoutMs: 1_000, maxResponseBytes: 1_000 };
-  const git = new GitProcess({ remote, child, memoryMb: 128, idleMs: 1_000, deadlineMs: 60_000 });
+  const transport = () => ({ heads: async () => new Map(), download: async () => {}, disconnect: () => {} });
+  const git = new GitProcess({ remote, transport, child, memoryMb: 128, idleMs: 1_000, deadlineMs: 60_000 });
   onTestFinished(async () => {
     await git.close();
     rmSync(room, { recursive: true });
@@ -44,4 +45,15 @@ test("can be closed while a result arrives", async () => {
   await git.close();
   await expect(result).resolves.toEqual([]);
   await expect(git.call("log", HEAD)).rejects.toMatchObject({ code: "unreachable" });
+});
+
+test("after the history of main has taken too much memory, the same call fetches less of it", async () => {
+  const { git } = gitProcess(`const depths = [undefined, 50, 3, 1];
+    let depth;
+    process.on("message", ({ downloadFailure }) => {
+      if (downloadFailure !== null) process.send({ download: { wanted: { have: null, depth: depth = depths.shift() } } });
+      else if (depth <= 3) process.send({ result: depth });
+      else globalThis.held = Buffer.alloc(100e6, 1);
+    });`);
+  expect(await git.call("log", { ...HEAD, branch: "main" })).toBe(3);
 });

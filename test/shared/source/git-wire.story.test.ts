@@ -68,14 +68,14 @@ test("a pack is complete or an error", async () => {
 });
 
 test("requests are short", () => {
-  expect(Buffer.from(fetchRequest({ want: one, have: two })).toString()).toContain(
+  expect(Buffer.from(fetchRequest({ want: [one], have: two })).toString()).toContain(
     `0032want ${one}\n0032have ${two}\n0009done\n0000`,
   );
-  const old = fetchRequestV1(new Set(["side-band-64k", "ofs-delta"]), { want: one, have: two });
+  const old = fetchRequestV1(new Set(["side-band-64k", "ofs-delta"]), { want: [one], have: two });
   expect(Buffer.from(old).toString()).toBe(
     `${line(`want ${one} side-band-64k ofs-delta\n`)}00000032have ${two}\n0009done\n`,
   );
-  for (const request of [fetchRequest({ want: one, have: two }), old]) expect(request.length).toBeLessThan(250);
+  for (const request of [fetchRequest({ want: [one], have: two }), old]) expect(request.length).toBeLessThan(250);
 });
 
 /** As each host lists them without a login. */
@@ -87,7 +87,7 @@ test.each([
   ],
   ["an old server", "multi_ack side-band", "side-band multi_ack"],
 ])("%s only gets the capabilities that it offers", (_host, offered, requested) => {
-  const request = Buffer.from(fetchRequestV1(new Set(offered.split(" ")), { want: one, have: null })).toString();
+  const request = Buffer.from(fetchRequestV1(new Set(offered.split(" ")), { want: [one], have: null })).toString();
   expect(request.slice(4).split("\n")[0]).toBe(`want ${one} ${requested}`);
 });
 
