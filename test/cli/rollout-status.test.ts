@@ -15,8 +15,8 @@ import { AppError } from "../../shared/errors.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { rollingHub, type ScriptedHub } from "../hub/http/hub.ts";
 import { siteJoins } from "../hub/http/joins.ts";
-import { memberOf } from "../hub/rollout/samples.ts";
-import { NOW, seen } from "../hub/views/sample.ts";
+import { memberOf, targetOf } from "../hub/rollout/samples.ts";
+import { NOW, runOf, seen, siteOf } from "../hub/views/sample.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
 import { quiet } from "../support/quiet-log.ts";
 import { waitUntil } from "../support/wait.ts";
@@ -176,6 +176,22 @@ test("watch prints each new status until the run ends or the time is over", asyn
     2,
     "pos-2 pos 1.2.0 completed: 1 of 1 sites is updated and healthy.",
   ]);
+});
+
+test("a failed watch ends with the site's own cause, which arrives after the pause", async () => {
+  const watching = await startWatch();
+  const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
+  const because = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
+  const run = runOf({ "s-1": [0, "failed"] }, { phase: { kind: "paused", because, since: NOW } });
+  const member = siteOf("s-1");
+  hub.show({ members: [member], runs: [seen(run, { kind: "paused", why: because })] });
+  const before = hub.reads;
+  await waitUntil(() => hub.reads > before);
+  const refusals = [{ bundle: "pos", digest: targetOf(2).digest.slice(0, 32), words: 'secret "terminal" not found' }];
+  hub.show({ members: [{ ...member, site: { ...member.site, refusals } }] });
+  const { code, out } = await watching.end;
+  expect(code).toBe(1);
+  expect(out.join("\n")).toMatch(/\ns-1: secret "terminal" not found \(code unhealthy\)\n.*skerry rollout/);
 });
 
 const [OLD, OURS, NEXT] = ["0", "a", "b"].map((digit) => digit.repeat(40)) as [string, string, string];

@@ -47,14 +47,22 @@ function whatHappened(run: RunView): string {
 
 /** Says how far the run has come, what happened, and what to do next. */
 function summaryLines(run: RunView, now: number): string[] {
-  const { phase, words, next } = run;
+  const { phase, words } = run;
   const headline = runHeadline(run);
   const head = headline ? [`${titleOf(run)} ${phase}: ${headline.text}`, words] : [whatHappened(run)];
-  const isPausedBy = ({ pausedRuns }: CrashesView): boolean =>
-    run.blockers?.[0]?.kind === "crashes" && pausedRuns.includes(run.id);
   return [
     ...head.map((line) => withLocalTimes(line, now)),
     ...[forecastSentence(run, now) ?? []].flat(),
+    ...causeLines(run, now),
+    ...[otherTrouble(run) ?? []].flat(),
+  ];
+}
+
+/** Says in the sites' own words why they have failed, and what to do next. */
+export function causeLines(run: RunView, now: number): string[] {
+  const isPausedBy = ({ pausedRuns }: CrashesView): boolean =>
+    run.blockers?.[0]?.kind === "crashes" && pausedRuns.includes(run.id);
+  return [
     ...reasonLines(run),
     // The advice of the crashes that have paused the run is the run's own next step.
     ...(run.crashes ?? []).flatMap((each) => [
@@ -62,8 +70,7 @@ function summaryLines(run: RunView, now: number): string[] {
       ...(isPausedBy(each) ? [] : [each.next]),
     ]),
     ...(run.inCommon ?? []).map((trait) => `in common: ${trait.words}`),
-    ...(next === undefined ? [] : [next]),
-    ...[otherTrouble(run) ?? []].flat(),
+    ...(run.next === undefined ? [] : [run.next]),
   ];
 }
 

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
 import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts";
+import { lacksReason, REASON_WAIT_MS } from "../../../hub/common/findings/late-reason.ts";
 import { failedFirst, runVersion } from "../../../hub/common/texts/labels.ts";
 import { withLocalTimes } from "../../../hub/common/texts/time-text.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
@@ -11,7 +12,7 @@ import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { withHubOptions } from "../options.ts";
-import { runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
+import { causeLines, runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
 import {
   findRunOfCommit,
   findRunOfVersion,
@@ -119,6 +120,7 @@ export async function watchRollout(
   const readRun = isLatest ? () => findNextRun(client, name) : runReader(client, name, options);
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
   const began = performance.now();
+  let reasonsUntil = began;
   for (let printed = ""; ; ) {
     const run = await readRun();
     // A watch can last for days, and "tomorrow" must stay true.
@@ -129,7 +131,12 @@ export async function watchRollout(
     const code = typeof run === "string" ? IN_PROGRESS : exitCodeOf(run);
     context.setExitCode(code);
     const remaining = end - performance.now();
-    if (code !== IN_PROGRESS || remaining <= 0) return code;
+    if (code === IN_PROGRESS) reasonsUntil = performance.now() + REASON_WAIT_MS;
+    const awaitsReason = typeof run !== "string" && lacksReason(run) && performance.now() < reasonsUntil;
+    if ((code !== IN_PROGRESS && !awaitsReason) || remaining <= 0) {
+      if (code !== 0 && typeof run !== "string" && !wantsData(options.output)) context.print(causeLines(run, now));
+      return code;
+    }
     await pause(Math.min(POLL_MS, remaining));
   }
 }
