@@ -175,6 +175,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The hub cannot deliver alerts to all receivers"
+      - alert: SkerryCommitStatusesUndelivered
+        expr: skerry_hub_dependency_state{of="statuses", state="warning"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The hub cannot send commit statuses to the Git server"
       - alert: SkerryHubFull
         expr: rate(skerry_hub_event_loop_busy_seconds_total[5m]) > 0.9
         for: 15m

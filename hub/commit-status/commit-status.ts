@@ -15,14 +15,37 @@ import { whyNoRunOfFile } from "../views/standing-view.ts";
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 
 /**
- * Each rollout has one status, on the commit that last changed its file. Returns the statuses that
- * differ from those already sent.
- *
+ * Each rollout has one status, on the commit that last changed its file and on the merges that
+ * caused that commit. Returns what has not been sent yet, in the order in which it must be sent.
+ */
+export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
+  return changedStatuses(snapshot, sent).flatMap((status) => {
+    const before = sent.get(status.rollout);
+    const isLeftPending = before?.state === "pending" && before.commit !== status.commit;
+    return [...(isLeftPending ? finalStatus(before, snapshot) : []), withMerges(status, snapshot)];
+  });
+}
+
+/** A Git host would refuse a commit that it does not have, so only those of `main` count. */
+function withMerges(status: CommitStatus, { rolloutFiles, mainCommits }: Snapshot): CommitStatus {
+  const causes = rolloutFiles?.get(status.rollout)?.author?.causes ?? [];
+  const merges = causes.filter((cause) => mainCommits.some(({ id }) => id === cause));
+  return merges.length === 0 ? status : { ...status, merges };
+}
+
+/** Without this status, a merge that the next one has overtaken would look busy forever. */
+function finalStatus(before: CommitStatus, { runs }: Snapshot): CommitStatus[] {
+  const seen = runs.findLast(({ run }) => run.rollout === before.rollout && run.commit === before.commit);
+  if (seen === undefined || stateOf(seen) === "pending") return [];
+  return [{ ...before, state: stateOf(seen), words: joinSentences([describeRun(seen)]) }];
+}
+
+/**
  * A Git host accepts only a limited number of statuses for a commit, and the health of a large
  * fleet changes all the time. A status is therefore sent only when the run changes, and once more
  * when the last unhealthy site of a stopped run has recovered.
  */
-export function unsentStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
+function changedStatuses(snapshot: Snapshot, sent: ReadonlyMap<string, CommitStatus>): CommitStatus[] {
   const lastRuns = new Map(snapshot.runs.map((seen) => [seen.run.rollout, seen]));
   let fleet: FleetFacts | undefined;
   return snapshot.rollouts.flatMap(({ name: rollout, commit, sha256, version, refused }): CommitStatus[] => {

@@ -35,19 +35,22 @@ export function gitHost(options: GitHostOptions): { send(status: CommitStatus): 
   const fix = "check `repository.status` of the hub's configuration, and the permissions of its token";
   const client = new JsonClient({ url: api, authorization, proxy, clock, fix, ...(ca !== undefined && { ca }) });
   const post = ({ path, body }: Pick<Request, "path" | "body">) => client.post(api + path, JSON.stringify(body));
+  const sendOne = async (status: CommitStatus): Promise<void> => {
+    const request = requestOf(options, status);
+    try {
+      await post(request);
+    } catch (error) {
+      // GitLab refuses to change the text of a running status, but it does replace a canceled
+      // status.
+      const isRunning = error instanceof ServerRefusal && error.message.includes("Cannot transition status");
+      if (options.kind !== "gitlab" || !isRunning) throw error;
+      await post({ ...request, body: { ...request.body, state: "canceled" } });
+      await post(request);
+    }
+  };
   return {
     send: async (status) => {
-      const request = requestOf(options, status);
-      try {
-        await post(request);
-      } catch (error) {
-        // GitLab refuses to change the text of a running status, but it does replace a canceled
-        // status.
-        const isRunning = error instanceof ServerRefusal && error.message.includes("Cannot transition status");
-        if (options.kind !== "gitlab" || !isRunning) throw error;
-        await post({ ...request, body: { ...request.body, state: "canceled" } });
-        await post(request);
-      }
+      for (const commit of [status.commit, ...(status.merges ?? [])]) await sendOne({ ...status, commit });
     },
     close: () => client.close(),
   };
@@ -62,7 +65,7 @@ function requestOf(options: GitHostOptions, { rollout, commit, state, words }: C
       return {
         path: `/repos/${project}/statuses/${commit}`,
         authorization: `Bearer ${token}`,
-        body: { state, context, description: truncate(words, 140), ...target },
+        body: { state, context, description: truncate(words.replaceAll(FOUR_BYTES, "?"), 140), ...target },
       };
     case "gitea":
       return {
@@ -81,8 +84,12 @@ function requestOf(options: GitHostOptions, { rollout, commit, state, words }: C
   }
 }
 
+/** GitHub refuses a description with a character that takes four bytes, such as most emoji. */
+const FOUR_BYTES = /[\u{10000}-\u{10FFFF}]/gu;
+
 const GITLAB_STATES = { pending: "running", success: "success", failure: "failed", error: "failed" } as const;
 
+/** The cut may fall within an emoji, and half of one is not valid Unicode. */
 function truncate(text: string, maxLength: number): string {
-  return text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
+  return (text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text).toWellFormed();
 }

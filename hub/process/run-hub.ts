@@ -38,7 +38,7 @@ import { openRepository } from "./open-repository.ts";
 import { openHubStore } from "./open-store.ts";
 import { servedMirror } from "./served-mirror.ts";
 import { startAlerts } from "./start-alerts.ts";
-import { startStatusSender } from "./start-status-sender.ts";
+import { type StatusSender, startStatusSender } from "./start-status-sender.ts";
 import { trackTokens } from "./track-tokens.ts";
 
 export interface RunningHub {
@@ -115,6 +115,7 @@ export async function runHub(
     const retentionMs = retentionOf(config);
     const served = servedMirror({ repository, mirror, retentionMs, state, engine: () => engine, report, clock, log });
     const pins = config.tls && new PinWatch({ ...config.tls, hasBroker: config.broker !== undefined });
+    let statuses: StatusSender | undefined;
     let alerts: Alerts | undefined;
     const dependencyFacts = (): DependencyFacts => ({
       database: { failure: leaderLease.writeFailure(), isLeaseValid: leaderLease.isValid() },
@@ -134,6 +135,7 @@ export async function runHub(
       },
       standbys: group?.standbys() ?? [],
       receivers: alerts?.deliveries() ?? [],
+      statuses: statuses?.deliveries,
     });
     const checkPins = () => {
       if (certificate !== undefined && repository.root !== null)
@@ -261,7 +263,10 @@ export async function runHub(
     const stopAuditLog = logAuditHead(store, { clock, log });
     cleanups.push(async () => stopAuditLog());
     const { status } = config.repository;
-    if (status !== undefined) cleanups.push(startStatusSender(status, { engine, state, environment }));
+    if (status !== undefined) {
+      statuses = startStatusSender(status, { engine, state, environment });
+      cleanups.push(statuses.stop);
+    }
     if (config.alerts !== undefined) {
       alerts = await startAlerts(config.alerts, { sources, stored: stored.alerts, writer, environment });
       cleanups.push(async () => alerts?.stop());

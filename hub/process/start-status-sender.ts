@@ -5,14 +5,19 @@ import { gitHost } from "../commit-status/git-host.ts";
 import type { HubConfig } from "../config.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { EngineState } from "../engine/engine-state.ts";
-import { RetryingSender } from "../sending/retrying-sender.ts";
+import { type Deliveries, RetryingSender } from "../sending/retrying-sender.ts";
 import type { HubEnvironment } from "./environment.ts";
 
-/** Starts to send commit statuses to the Git server. Returns a function that stops the sender. */
+export interface StatusSender {
+  deliveries: Deliveries;
+  stop(): Promise<void>;
+}
+
+/** Starts to send commit statuses to the Git server. */
 export function startStatusSender(
   config: NonNullable<HubConfig["repository"]["status"]>,
   { engine, state, environment }: { engine: Engine; state: EngineState; environment: HubEnvironment },
-): () => Promise<void> {
+): StatusSender {
   const open = () => {
     const { auth, ca } = readCredentials({ tokenFile: config.tokenFile, caFile: config.caFile });
     const token = auth !== undefined && "bearer" in auth ? auth.bearer : "";
@@ -36,9 +41,10 @@ export function startStatusSender(
   });
   const unsubscribe = engine.subscribe(() => sender.sendSoon());
   sender.sendSoon();
-  return async () => {
+  const stop = async (): Promise<void> => {
     unsubscribe();
     host().close();
     await sender.stop();
   };
+  return { deliveries: sender.deliveries, stop };
 }

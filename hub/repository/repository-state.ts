@@ -27,6 +27,8 @@ export interface FileCommit {
   email: string;
   /** The commit time that the commit itself states, in ms since 1970. */
   at?: number;
+  /** The merges that a commit of `skerry apply` names as its cause. */
+  causes?: string[];
 }
 
 /** The verified content of the fleet repository. It is always the full state, not a difference. */

@@ -257,6 +257,8 @@ export interface SiteAssignment {
 export interface CommitStatus {
   rollout: string;
   commit: string;
+  /** The merges that caused that commit show the same status. */
+  merges?: string[];
   state: "pending" | "success" | "failure" | "error";
   /** A one-line description, without details that change all the time. */
   words: string;

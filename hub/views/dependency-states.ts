@@ -22,6 +22,7 @@ export interface DependencyFacts {
   certificate?: CertificateFacts | undefined;
   standbys?: readonly StandbyFacts[];
   receivers?: readonly (Deliveries & { name: string })[];
+  statuses?: Deliveries | undefined;
 }
 
 interface RepositoryFacts {
@@ -56,6 +57,7 @@ export function dependencyStates(facts: DependencyFacts, now: number): Dependenc
     trust ? rootState(trust) : unused("root"),
     trust ? keyState(trust.assignKey, trust.root) : unused("key"),
     receivers.length > 0 ? receiversState(receivers) : unused("receivers"),
+    facts.statuses ? statusesState(facts.statuses) : unused("statuses"),
   ];
 }
 
@@ -100,6 +102,14 @@ export function mirrorState({ failure, lacks, free }: MirrorFacts): Dependency {
     return { name, state: "warning", message };
   }
   return { name, state: "ok", message: "sites can download the versions of all rollouts" };
+}
+
+/** No site depends on commit statuses, so a refusal is only a warning. */
+function statusesState({ failure, sentAt }: Deliveries): Dependency {
+  const name = "statuses";
+  if (failure !== null) return { name, state: "warning", message: failure, isForWholeFleet: true };
+  if (sentAt === null) return untried(name, "no commit status has been sent since the hub started");
+  return { name, state: "ok", message: `the Git server last accepted a commit status at ${formatTimestamp(sentAt)}` };
 }
 
 function receiversState(receivers: NonNullable<DependencyFacts["receivers"]>): Dependency {

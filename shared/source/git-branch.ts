@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { deflateSync } from "node:zlib";
 import * as git from "isomorphic-git";
 import { AppError, type ErrorCode } from "../errors.ts";
+import { causesOf } from "./cause-trailer.ts";
 import type { Download, GitCommit } from "./git-calls.ts";
 import { damaged, type GitObject, wrapped } from "./git-object.ts";
 import type { PackLimits } from "./git-pack.ts";
@@ -141,13 +142,15 @@ export class GitBranch {
     let files = await this.#readFiles(commit, paths);
     let id: string | undefined = commit;
     for (let count = 0; id !== undefined && remaining.length > 0 && count < MAX_HISTORY; count += 1) {
-      const { author, committer, parent }: git.CommitObject = await this.#readCommit(id);
+      const { author, committer, parent, message }: git.CommitObject = await this.#readCommit(id);
       const [previous] = parent;
       if (previous !== undefined && !this.#objects.has(previous)) break;
       const before: Files = previous === undefined ? new Map() : await this.#readFiles(previous, remaining);
       for (const path of remaining) {
         if (before.get(path) !== files.get(path)) {
-          changes.push([path, { commit: id, ...authorOf(author), at: committer.timestamp * 1000 }]);
+          const causes = causesOf(message, path);
+          const at = committer.timestamp * 1000;
+          changes.push([path, { commit: id, ...authorOf(author), at, ...(causes.length > 0 && { causes }) }]);
         }
       }
       remaining = remaining.filter((path) => before.get(path) === files.get(path));

@@ -34,6 +34,8 @@ export interface GitCommit {
   email: string;
   /** The commit time that the commit itself states, in ms since 1970. Only `changed` sets it. */
   at?: number;
+  /** The merges that the commit names as the cause of this change. Only `changed` sets them. */
+  causes?: string[];
 }
 
 export interface GitCalls {

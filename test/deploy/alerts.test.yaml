@@ -260,6 +260,7 @@ tests:
       - { series: 'skerry_hub_dependency_state{of="root", state="warning"}', values: 1x10 }
       - { series: 'skerry_hub_problem{of="key"}', values: 1x10 }
       - { series: 'skerry_hub_dependency_state{of="receivers", state="failed"}', values: 1x10 }
+      - { series: 'skerry_hub_dependency_state{of="statuses", state="warning"}', values: 1x10 }
     alert_rule_test:
       - { eval_time: 3m, alertname: SkerryMirrorFails, exp_alerts: [] }
       - { eval_time: 9m, alertname: SkerryMirrorFails, exp_alerts: [] }
@@ -309,3 +310,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, of: receivers }
             exp_annotations: { summary: "The hub cannot deliver alerts to all receivers" }
+      - eval_time: 6m
+        alertname: SkerryCommitStatusesUndelivered
+        exp_alerts:
+          - exp_labels: { severity: warning, of: statuses, state: warning }
+            exp_annotations: { summary: "The hub cannot send commit statuses to the Git server" }

@@ -24,6 +24,7 @@ import { HttpClient, readBody } from "../../shared/http/http-client.ts";
 import { parseTopic } from "../../shared/messages/protocol.ts";
 import { type Clock, noJournal } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
+import { causeTrailers } from "../../shared/source/cause-trailer.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
@@ -209,7 +210,9 @@ test("a signed webhook starts a rollout at once, and commit statuses are sent, a
     await hub.stop();
     hub = await start();
     const count = api.statuses.length;
-    commitFiles(repository, "main", { "rollouts/pos.yaml": broken.replace("soack", "soak") }, "mend it");
+    const unknown = "f".repeat(40);
+    const message = ["mend it", "", ...causeTrailers("pos", [unknown, head])].join("\n");
+    commitFiles(repository, "main", { "rollouts/pos.yaml": broken.replace("soack", "soak") }, message);
     await fetch(`${hub.url}/hooks/git`, {
       method: "POST",
       headers: { "x-gitlab-token": "a-long-random-word" },
@@ -220,6 +223,9 @@ test("a signed webhook starts a rollout at once, and commit statuses are sent, a
     expect(api.statuses[count]).toMatch(
       /^[0-9a-f]{40} pending .* pos-\d is rolling pos 1\.0\.0 out to wave "all" \(1 of 1\)\.$/,
     );
+    // The merge that caused the commit gets the same status, unless it is not on main.
+    await waitUntil(() => api.statuses.length > count + 1);
+    expect(api.statuses[count + 1]).toBe(`${head}${api.statuses[count]?.slice(head.length)}`);
   } finally {
     api.stop();
   }

@@ -11,6 +11,7 @@ export const DEPENDENCIES = [
   "root",
   "key",
   "receivers",
+  "statuses",
 ] as const;
 
 export const DEPENDENCY_STATES = [

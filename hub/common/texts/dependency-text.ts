@@ -56,6 +56,11 @@ export const DEPENDENCY_TEXT: Readonly<Record<DependencyName, DependencyText>> =
     recovered: "The hub delivers alerts to all receivers again",
     next: "Check the receivers with `skerry-hub alerts test`. The hub keeps the alerts, and tries again.",
   },
+  statuses: {
+    title: "The hub cannot send commit statuses to the Git server",
+    recovered: "The Git server accepts commit statuses again",
+    next: "Check `repository.status` in hub.yaml, and its token. Rollouts continue, but commits may show an old result.",
+  },
 };
 
 /** A newer hub may have a dependency that this program does not know. */

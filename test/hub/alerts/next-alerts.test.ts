@@ -29,6 +29,7 @@ const NOTHING: Problems = {
   standby: new Map(),
   root: new Map(),
   key: new Map(),
+  statuses: new Map(),
   receivers: new Map(),
   node: new Map(),
   disk: new Map(),

@@ -76,3 +76,15 @@ test("the wording of a status that was sent does not decide whether another one 
   const phase = { kind: "aborted", who: "ada", reason: "no", at: 1 } as const;
   expect(unsent(phase, { sent: unsent(phase).map((each) => ({ ...each, words: "other words" })) })).toEqual([]);
 });
+
+test("a merge does not stay pending after the next one has overtaken it", () => {
+  const [commit, merges] = ["a".repeat(40), ["b".repeat(40)]];
+  const overtaken = runOf({}, { id: "pos-1", commit, phase: { kind: "superseded", by: "pos-2", at: 1 } });
+  const runs = [seen(overtaken), seen(runOf({}, { phase: { kind: "planned" } }))];
+  const snapshot = snapshotOf({ runs, rollouts: [fileOf("pos", { commit: COMMIT })] });
+  const sent: CommitStatus = { rollout: "pos", commit, merges, state: "pending", words: "" };
+  expect(unsentStatuses(snapshot, new Map([["pos", sent]]))).toMatchObject([
+    { commit, merges, state: "failure", words: "pos-1 was superseded by pos-2." },
+    { commit: COMMIT, state: "pending" },
+  ]);
+});

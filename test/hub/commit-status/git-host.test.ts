@@ -62,6 +62,16 @@ test("sends a status to GitHub", async () => {
   expect(body["description"]).toHaveLength(140);
 });
 
+test("GitHub gets no emoji, which it would refuse", async () => {
+  const { body } = await send("github", { words: "reverted by Zoë: tills 🔥" });
+  expect(body["description"]).toBe("reverted by Zoë: tills ?");
+});
+
+test("a description that is cut within an emoji stays valid Unicode", async () => {
+  const { body } = await send("gitlab", { words: `x${"🔥".repeat(200)}` });
+  expect(body["description"]?.isWellFormed()).toBe(true);
+});
+
 test("sends a status to GitLab, with its names for states", async () => {
   const { path, headers, body } = await send("gitlab", { state: "pending" });
   expect(path).toBe(`POST /api/v4/projects/shops%2Ffleet/statuses/${COMMIT}`);

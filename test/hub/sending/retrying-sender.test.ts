@@ -77,6 +77,20 @@ test("a refused status is retried with backoff in its current form, and does not
   expect(sent).toHaveLength(count);
 });
 
+test("a new status is sent at once while another one waits for its next attempt", async () => {
+  const { sender, want, sent, bad, pass } = world();
+  bad.add("pos");
+  want("pos", "a");
+  sender.sendSoon();
+  await pass(40);
+  want("base", "x");
+  sender.sendSoon();
+  await pass(5);
+  expect(sender.deliveries.failure).toBe("no");
+  await pass(35);
+  expect(sent.slice(3)).toEqual(["36 pos a", "41 base x", "76 pos a"]);
+});
+
 test("sends nothing after stop", async () => {
   const { sender, want, sent, pass } = world();
   want("pos", "a");
@@ -94,6 +108,7 @@ test("a server that asks to wait gets nothing in the meantime", async () => {
   sender.sendSoon();
   await pass(60);
   waitFor(0);
+  sender.sendSoon();
   await pass(100);
   expect(sent).toEqual(["1 pos a", "121 pos a", "121 base x"]);
 });
