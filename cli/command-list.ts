@@ -106,7 +106,10 @@ const SITE: Sections = {
     ["replace", "move a site to a new machine", siteRecords],
     ["retire", "close a site", siteRecords],
   ],
-  [LOW_LEVEL]: [["sign", "sign site records that you wrote yourself", siteRecords]],
+  [LOW_LEVEL]: [
+    ["sign", "sign site records that you wrote yourself", siteRecords],
+    ["schema", "print the JSON Schema of site files, for editors", siteRecords],
+  ],
 };
 
 const bundles: Loader = async () => (await import("./commands/bundle/bundle.ts")).bundleCommand;
@@ -114,6 +117,7 @@ const BUNDLE: Sections = {
   "Work on a bundle:": [
     ["init", "create the folder of a new bundle", bundles],
     ["check", "find mistakes before a release", bundles],
+    ["schema", "print the JSON Schema for editors", bundles],
     ["add", "allow a new bundle in the root and at the sites", bundles],
     ["remove", "delete a bundle at all sites", bundles],
   ],

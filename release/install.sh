@@ -13,6 +13,7 @@ done
 if [ -n "$missing" ]; then
   echo "Nothing was installed, because these programs are missing:$missing" >&2
   echo "See docs/start/first-shop.md for what to install first." >&2
+  echo "With kind, k3d or Docker Desktop, follow docs/start/local-cluster.md instead." >&2
   exit 1
 fi
 sudo=

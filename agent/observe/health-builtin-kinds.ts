@@ -2,11 +2,14 @@ import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { type JsonObject, type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition, failed, isTrue, progressing, withReason } from "./conditions.ts";
 
+const NO_ADDRESS =
+  "has no load balancer address; on k3s, another Service such as Traefik usually has its port, so choose another port; without a load balancer, use the type NodePort";
+
 /** This rule is stricter than kstatus, which does not wait for the address of a load balancer. */
 export function service(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
   if (spec["type"] !== "LoadBalancer") return HEALTHY;
   const ingress = objectAt(status, "loadBalancer")["ingress"];
-  return Array.isArray(ingress) && ingress.length > 0 ? HEALTHY : progressing("has no load balancer address");
+  return Array.isArray(ingress) && ingress.length > 0 ? HEALTHY : progressing(NO_ADDRESS);
 }
 
 /**

@@ -166,6 +166,8 @@ export interface FolderContent {
   folder: string;
   /** This is set if the folder is a copy from another Git repository. */
   git?: GitSource;
+  /** Objects without a namespace get this one. */
+  namespace?: string;
 }
 
 interface OverlayFile {
@@ -321,9 +323,9 @@ function contentSource(yaml: BundleYaml, where: BundleSource["where"]): ContentS
   const others = folder === undefined ? undefined : folderContent(by, folder, where);
   if (hasChart) return { by: "helm", charts: chartsOf(helmKeys, yaml.name, groupValues, where), others };
   if (others === undefined) throw refuse("must be one of manifests, kustomize and helm, with its folder", "/content");
-  const [misplaced] = Object.keys(helmKeys);
+  const misplaced = Object.keys(helmKeys).find((key) => key !== "namespace");
   if (misplaced !== undefined) throw refuse("is allowed with helm only", `/content/${misplaced}`);
-  return others;
+  return content.namespace === undefined ? others : { ...others, namespace: content.namespace };
 }
 
 function folderContent(

@@ -58,6 +58,19 @@ export function positionInHistory(
   });
 }
 
+/**
+ * Works like `positionInHistory` before a release has chosen the version. Until then, the source
+ * has the name of a published version, which `from` or `floor` of the next one may name too.
+ */
+export function positionOfDraft(source: BundleSource, delegation: Delegation, history: SignedHistory): HistoryPosition {
+  try {
+    return positionInHistory(source, delegation, history);
+  } catch (error) {
+    if (![...allVersions(history), ...history.reserved].some(({ version }) => version === source.version)) throw error;
+    return positionInHistory({ ...source, version: "the next one" }, delegation, history);
+  }
+}
+
 /** Throws `undelegated` if the root has no delegation for the name of the bundle. */
 export function requireDelegation(root: RootDocument, name: string, where: string): Delegation {
   const delegation = delegationFor(root, name);

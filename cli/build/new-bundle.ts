@@ -6,6 +6,7 @@ import { nullIfMissing } from "../../shared/files/list-folder.ts";
 import { isUnfinished } from "../../shared/files/unfinished-path.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { relativePath } from "../relative-path.ts";
+import { schemaComment } from "../sign/editor-schemas.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import { nameInYaml } from "./yaml-text.ts";
 
@@ -30,7 +31,11 @@ export async function createBundle(
   }
   const bundleFile = `${folder}/bundle.yaml`;
   await writeJournaled(join(repository, manifestFile), manifest, journal);
-  await writeJournaled(join(repository, bundleFile), bundleYaml(name, repairLines), journal);
+  await writeJournaled(
+    join(repository, bundleFile),
+    schemaComment(repository, folder, "bundle") + bundleYaml(name, repairLines),
+    journal,
+  );
   return [manifestFile, bundleFile];
 }
 

@@ -17,6 +17,7 @@ import { listWarnings, refuseMisspelledBundles } from "../join/check-list.ts";
 import { createJoinFiles, type JoinBatch, type PlannedBatch } from "../join/join-files.ts";
 import { hubForJoins, upgradeProblem } from "../join/root-for-joins.ts";
 import { readSiteList } from "../join/site-list.ts";
+import { requireAcceptedValues } from "../release/refused-values.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";
@@ -134,7 +135,12 @@ async function planBatch(
   const agent = options.agent === undefined ? {} : await readAgentSettings(context, options.agent);
   const { from = name } = options;
   const csv = options.from === undefined ? `site,bundles\n${name},*\n` : await readText(context.path(from));
-  refuseMisspelledBundles(readSiteList(csv, from, await readFleetLabels(repository)), root, from);
+  const sites = readSiteList(csv, from, await readFleetLabels(repository));
+  refuseMisspelledBundles(sites, root, from);
+  await requireAcceptedValues(
+    repository,
+    sites.map((row) => ({ draft: { ...row, id: row.site } })),
+  );
   const network = await readNetworkOptions(options, context);
   return {
     csv,

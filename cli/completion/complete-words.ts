@@ -22,6 +22,7 @@ const NAME_KINDS: Readonly<Record<string, NameKind>> = {
   id: "site",
   name: "bundle",
   "name@version": "version",
+  "name@version|folder": "version",
   batch: "batch",
   run: "run",
 };

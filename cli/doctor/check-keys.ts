@@ -8,6 +8,7 @@ import { AppError, messageOf } from "../../shared/errors.ts";
 import { bad, type Finding, note, ok } from "../../shared/finding.ts";
 import type { CliContext } from "../context.ts";
 import { fleetFolder } from "../private-folder.ts";
+import { signsFirstBundle } from "../release/extend-root.ts";
 import { publicKeyOf } from "../release/own-keys.ts";
 import { runProcess } from "../run-process.ts";
 import { localKeys } from "../sign/local-keys.ts";
@@ -37,6 +38,7 @@ async function checkKey(file: string, root: RootDocument): Promise<Finding> {
   }
   const name = Object.keys(root.keys).find((each) => parsePublicKey(root.keys[each] ?? "").spki === key.spki);
   const signs = name === undefined ? [] : documentsOf(name, root);
+  if (signsFirstBundle(root, name)) signs.push("new bundles, from their first release");
   if (signs.length === 0) {
     const fix = "run `git pull`, or ask a person with the root key to add it";
     return bad(CHECK, `root ${root.number} lets ${file} sign nothing`, fix);

@@ -8,14 +8,17 @@ import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { certificatesIn } from "../../shared/http/pinned-certificate.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { bundleSource } from "../build/bundle-source.ts";
 import { LINE_ENDING_RULE } from "../build/checks/work-tree.ts";
 import type { CliContext } from "../context.ts";
 import { sharedTokenFile } from "../login/credentials.ts";
 import { SETTINGS_FILE, SETTINGS_OF_NEW_FLEET } from "../policies/policy-settings.ts";
+import { editorSchema, schemaPath } from "../sign/editor-schemas.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { signFiles } from "../sign/sign-file.ts";
 import { readBytesOrNull, readText, readTextOrEmpty, writeJournaled, writeWhole } from "../sign/signed-files.ts";
 import { writeRoot } from "../sign/write-root.ts";
+import { siteDraft } from "../sign/write-site-records.ts";
 import { DEPLOY_KEY, type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts";
 
 /**
@@ -24,12 +27,17 @@ import { DEPLOY_KEY, type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts
  */
 const KEYS = ["root", "site", "release"];
 const SECRET_BYTES = 32;
+const SCHEMAS = [
+  ["bundle", bundleSource],
+  ["site", siteDraft],
+] as const;
 
 /** `writeFleet` puts these files into the fleet repository. */
 export const FLEET_FILES: readonly string[] = [
   ".gitattributes",
   "root.yaml",
   SETTINGS_FILE,
+  ...SCHEMAS.map(([kind]) => schemaPath(kind)),
   ...[...KEYS, "hub"].map((name) => `keys/${name}.pub`),
   "keys/hub.crt",
   "root/1.json",
@@ -59,6 +67,11 @@ export async function writeFleet(
   const policySettings = join(repository, SETTINGS_FILE);
   if ((await readBytesOrNull(policySettings)) === null)
     await writeJournaled(policySettings, SETTINGS_OF_NEW_FLEET, journal);
+  for (const [kind, schema] of SCHEMAS) {
+    const file = join(repository, schemaPath(kind));
+    if ((await readBytesOrNull(file)) === null)
+      await writeJournaled(file, `${JSON.stringify(editorSchema(kind, schema), null, 2)}\n`, journal);
+  }
   const writePublic = (name: string, key: string) =>
     writeJournaled(join(repository, `keys/${name}.pub`), `${key} ${name}\n`, journal);
   for (const name of KEYS) await writePublic(name, await keepKey(join(secrets, "keys", name), name, journal));

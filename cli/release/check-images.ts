@@ -1,11 +1,12 @@
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
-import type { AppError } from "../../shared/errors.ts";
+import { AppError } from "../../shared/errors.ts";
 import { type JsonObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { imagesIn, pinnedDigest } from "../../shared/render/images.ts";
 import { podTemplatesOf } from "../../shared/render/pod-template.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors } from "../build/error-list.ts";
@@ -14,6 +15,7 @@ import { RegistryClient } from "../build/images/registry-client.ts";
 import { readCommittedText } from "../git/repository.ts";
 import { type Image, ImagePlatforms } from "../images/image-platforms.ts";
 import type { MirrorOptions } from "../images/version-images.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { askHub } from "./ask-hub.ts";
 import type { ReleasePlan } from "./plan-release.ts";
@@ -28,12 +30,15 @@ interface Use {
   image: Image;
   architecture: string;
   sites: string[];
+  /** Is true if one of these sites runs the image already, which proves that it fits. */
+  isRunning: boolean;
 }
 
 /**
  * Throws if an image cannot travel through the bundle's mirror, and warns if an image lacks the
- * architecture of a selected site. Both must be known before anything is pushed. The images of a
- * published version have travelled already, but the version may now go to other sites.
+ * architecture of a selected site, or if its registry refuses it. All this must be known before
+ * anything is pushed. The images of a published version have travelled already, but the version may
+ * now go to other sites.
  */
 export async function checkImages(signing: SigningContext, plan: ReleasePlan, { to }: MirrorOptions): Promise<void> {
   const { context } = signing;
@@ -45,10 +50,6 @@ export async function checkImages(signing: SigningContext, plan: ReleasePlan, { 
   const registries = new RegistryClient(context.env);
   const platforms = new ImagePlatforms(registries);
   try {
-    if (!plan.isPublished && imageMirror !== undefined && (imageMirror.hub !== false || to !== undefined)) {
-      const errors = await Promise.all(images.map((image) => mirrorErrors(image, imageMirror.platforms, platforms)));
-      if (errors.flat().length > 0) throw combineErrors(errors.flat());
-    }
     // People also write digests by hand because this machine cannot reach the registry. So the
     // registry of such an image is asked only about the less common architectures.
     const locked = Object.values((await readLock(draft)).images);
@@ -56,8 +57,27 @@ export async function checkImages(signing: SigningContext, plan: ReleasePlan, { 
       ({ image, architecture }) =>
         imageMirror !== undefined || locked.includes(image.digest) || architecture !== "amd64",
     );
-    const warnings = await Promise.all(uses.map((use) => architectureWarnings(use, platforms)));
-    context.printNotes("warning", warnings.flat());
+    if (!plan.isPublished && imageMirror !== undefined && (imageMirror.hub !== false || to !== undefined)) {
+      const fresh = images.filter(
+        (image) =>
+          !uses.some(
+            (use) =>
+              use.image === image && use.isRunning && imageMirror.platforms.includes(`linux/${use.architecture}`),
+          ),
+      );
+      const errors = await Promise.all(fresh.map((image) => mirrorErrors(image, imageMirror.platforms, platforms)));
+      if (errors.flat().length > 0) throw combineErrors(errors.flat());
+    }
+    const check = async (image: Image, own: readonly Use[]): Promise<string[]> => {
+      const unproven = own.filter(({ isRunning }) => !isRunning);
+      // Sites need no registry for an image in the mirror, and a digest by hand may need a login.
+      const isPulled = imageMirror === undefined && locked.includes(image.digest);
+      const refusals = isPulled ? await refusalWarnings(image, registries, draft.path) : [];
+      if (refusals.length > 0) return refusals;
+      return (await Promise.all(unproven.map((use) => architectureWarnings(use, platforms)))).flat();
+    };
+    const byImage = [...Map.groupBy(uses, ({ image }) => image)];
+    context.printNotes("warning", (await Promise.all(byImage.map(([image, own]) => check(image, own)))).flat());
   } finally {
     registries.close();
   }
@@ -69,6 +89,20 @@ async function mirrorErrors(image: Image, wanted: readonly string[], platforms: 
   return errors.every((error) => error !== null) ? errors.slice(0, 1) : [];
 }
 
+/** This is no error, because sites that have the image can still take an urgent fix. */
+async function refusalWarnings({ ref, digest }: Image, registries: RegistryClient, path: string): Promise<string[]> {
+  try {
+    await registries.requireDigest(ref, digest);
+    return [];
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    if (error.code !== "not-found") return [`${ref} could not be checked: ${error.message}`];
+    return [
+      `${error.message}. If the sites get the same answer, the update fails wherever a node lacks the image. Make it available again, or run \`skerry bundle lock ${shellLine(path)}\` to take the tag's present digest`,
+    ];
+  }
+}
+
 async function architectureWarnings({ image, architecture, sites }: Use, platforms: ImagePlatforms): Promise<string[]> {
   const error = await platforms.mismatch(image, `linux/${architecture}`);
   if (error?.code !== "image") return [];
@@ -78,7 +112,7 @@ async function architectureWarnings({ image, architecture, sites }: Use, platfor
 }
 
 async function usesOf({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<Use[]> {
-  const { name, built, wentBack } = plan;
+  const { name, built, before, wentBack } = plan;
   const rollouts = plan.rollouts.filter((rollout) => !wentBack.includes(rollout));
   const records = (await readSiteRecords(checkout.repository.folder)).filter(
     (record) =>
@@ -88,27 +122,44 @@ async function usesOf({ context, checkout }: SigningContext, plan: ReleasePlan):
       rollouts.some(({ sites }) => matchesLabels(sites, record.labels)),
   );
   if (records.length === 0) return [];
-  const nodesOf = await architecturesOfSites(context);
+  // Only the hub knows the nodes, and what runs on them.
+  const known = (await askHub(context, async (hub) => (await hub.sites()).sites)) || [];
+  const nodesOf = new Map(
+    known.map(({ id, facts }) => [id, (facts?.nodes ?? []).flatMap((node) => node.architecture || [])]),
+  );
+  const current = new Set(
+    known.flatMap(({ id, bundles }) =>
+      bundles.some(({ digest, state }) => state === "committed" && digest && before?.digest.startsWith(digest))
+        ? id
+        : [],
+    ),
+  );
   // Sites with the same overlays get the same images.
   const overlaysOf = ({ labels }: SiteRecord): string =>
     (built.manifest.overlays ?? []).map(({ sites }) => matchesLabels(sites, labels)).join();
   return [...Map.groupBy(records, overlaysOf).values()].flatMap((alike) => {
-    const { objects } = contentWith(built, (sites) => matchesLabels(sites, alike[0]?.labels ?? {}));
-    const templates = [...objects.values()].flatMap(podTemplatesOf);
     return [...new Set(alike.flatMap(({ id }) => nodesOf.get(id) ?? []))].flatMap((architecture) => {
-      const sites = alike.filter(({ id }) => nodesOf.get(id)?.includes(architecture)).map(({ id }) => id);
-      const used = templates.filter(({ spec }) => mayRunOn(spec, architecture)).flatMap(imagesIn);
+      const group = alike.filter(({ id }) => nodesOf.get(id)?.includes(architecture));
+      const used = digestsAt(built, group[0], architecture);
+      const running = digestsAt(
+        before,
+        group.find(({ id }) => current.has(id)),
+        architecture,
+      );
+      const sites = group.map(({ id }) => id);
       return built.manifest.images
-        .filter(({ digest }) => used.some(({ image }) => pinnedDigest(image) === digest))
-        .map((image) => ({ image, architecture, sites }));
+        .filter(({ digest }) => used.includes(digest))
+        .map((image) => ({ image, architecture, sites, isRunning: running.includes(image.digest) }));
     });
   });
 }
 
-/** Only the hub knows the nodes. The result is empty if it cannot be asked. */
-async function architecturesOfSites(context: SigningContext["context"]): Promise<Map<string, string[]>> {
-  const sites = (await askHub(context, async (hub) => (await hub.sites()).sites)) || [];
-  return new Map(sites.map(({ id, facts }) => [id, (facts?.nodes ?? []).flatMap((node) => node.architecture || [])]));
+/** Returns the images that a version runs at a site, on its nodes of one architecture. */
+function digestsAt(version: BundleVersion | null, site: SiteRecord | undefined, architecture: string): string[] {
+  if (version === null || site === undefined) return [];
+  const { objects } = contentWith(version, (sites) => matchesLabels(sites, site.labels));
+  const templates = [...objects.values()].flatMap(podTemplatesOf).filter(({ spec }) => mayRunOn(spec, architecture));
+  return templates.flatMap(imagesIn).flatMap(({ image }) => pinnedDigest(image) ?? []);
 }
 
 /** The author of an affinity for architectures has thought of them already. */

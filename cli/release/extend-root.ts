@@ -16,6 +16,7 @@ import {
 import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { groupKindOf, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { INSTALLER_KINDS } from "../../shared/render/installer-kinds.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
 import { readBundle } from "../build/build-bundle.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
@@ -113,13 +114,21 @@ export function agentDelegation(root: RootDocument): Delegation {
   return { pattern: AGENT_BUNDLE, keys, threshold: 2, epoch: 1, ...rights };
 }
 
+/** Returns true if the first release of a new bundle would let this key sign it. */
+export function signsFirstBundle(root: RootDocument, key: string | undefined): boolean {
+  return key === RELEASE_KEY && root.bundles.every(requiresTwoSignatures);
+}
+
 function signersFor(root: RootDocument, like: string | undefined): Pick<Delegation, "keys" | "threshold"> {
   if (like !== undefined) {
     const model = delegationFor(root, like);
     if (model !== undefined) return model;
     throw new AppError("undelegated", `--like ${like}: the root has no delegation for this bundle`);
   }
-  const ordinary = root.bundles.filter((delegation) => !requiresTwoSignatures(delegation));
+  const unprivileged = root.bundles.filter((delegation) => !requiresTwoSignatures(delegation));
+  // A kind such as HelmChart forces a second signer on its bundle, which says nothing about others.
+  const unforced = unprivileged.filter(({ kinds }) => !kinds.some((kind) => INSTALLER_KINDS.has(kind)));
+  const ordinary = unforced.length > 0 ? unforced : unprivileged;
   const [first] = ordinary;
   if (first === undefined && RELEASE_KEY in root.keys) return { keys: [RELEASE_KEY], threshold: 1 };
   const signers = ({ keys, threshold }: Delegation) => `${threshold} ${keys.toSorted().join()}`;

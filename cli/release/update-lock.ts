@@ -8,6 +8,7 @@ import { withDetails } from "../error-details.ts";
 import type { Repository } from "../git/repository.ts";
 import { writeWhole } from "../sign/signed-files.ts";
 import { type Draft, openDraft, saveDraft } from "./draft.ts";
+import { withBundleYaml } from "./first-bundle-yaml.ts";
 import { lockCharts, type Refresh } from "./update-charts.ts";
 import { lockRepositories } from "./update-repositories.ts";
 
@@ -22,7 +23,9 @@ export async function updateLock(
   env: Readonly<Record<string, string | undefined>>,
   journal: Journal,
 ): Promise<string[]> {
-  const { draft: folder, charts, commits } = await lockSources(await openDraft(repository, path), "all", env);
+  // The first release writes bundle.yaml, because some of its lines depend on the hub.
+  const opened = { ...(await withBundleYaml(await openDraft(repository, path), async () => "")), edits: new Map() };
+  const { draft: folder, charts, commits } = await lockSources(opened, "all", env);
   const { files, faults } = await readBundle(folder);
   if (faults.length > 0) throw combineErrors(faults);
   const before = await readLock(folder);

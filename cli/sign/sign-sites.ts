@@ -10,6 +10,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { verifySiteRecord } from "../../shared/verify/site-record.ts";
 import type { CliContext } from "../context.ts";
+import { schemaComment } from "./editor-schemas.ts";
 import { roleKeys, signFiles } from "./sign-file.ts";
 import { readSignedDocument, readTextOrEmpty, writeInGroups, writeJournaled } from "./signed-files.ts";
 import { draftRecord, readSiteRecord, type SecretsOfDraft, type SiteDraft, writeRecord } from "./write-site-records.ts";
@@ -52,7 +53,7 @@ export async function signSites(
   await writeInGroups([...drafts.entries()], async ([index, draft]) => {
     const file = join(folder, "sites", `${draft.id}.yaml`);
     const before = await readTextOrEmpty(file);
-    const after = updateDraft(before, draft);
+    const after = (before === "" ? schemaComment(folder, "sites", "site") : "") + updateDraft(before, draft);
     if (after !== before) await writeJournaled(file, after, context.journal);
     const record = records[index];
     if (record !== undefined) await writeRecord(record, names, context.journal);

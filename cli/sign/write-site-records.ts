@@ -57,6 +57,8 @@ export interface DraftedRecord {
   content: string | null;
   /** This is the record that the file will contain. */
   next: SiteRecord;
+  /** This is the record that the file contains now. */
+  present: SiteRecord | undefined;
 }
 
 /**
@@ -129,10 +131,11 @@ export async function draftRecord(
     createdAt,
   };
   const isUnchanged = equalJson(record, present, ["number", "createdAt", "root"]);
-  if (isUnchanged && present !== null && present.number >= minNumber) return { file, content: null, next: present };
+  if (isUnchanged && present !== null && present.number >= minNumber)
+    return { file, content: null, next: present, present };
   const content = canonicalJson(validate(siteRecord, record, from));
   const size = Buffer.byteLength(content);
-  if (size <= SITE_MAX_BYTES) return { file, content, next: record };
+  if (size <= SITE_MAX_BYTES) return { file, content, next: record, present: present ?? undefined };
   throw new AppError("too-large", `the record would have ${size} bytes, and a site accepts at most ${SITE_MAX_BYTES}`, {
     where: from,
     fix: "remove some of the site's values, secret values or groups",

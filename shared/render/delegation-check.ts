@@ -53,7 +53,7 @@ export function* delegationRefusals(object: KubeObject, delegation: Delegation, 
 }
 
 /** Returns false for custom kinds, because only the cluster knows whether they are namespaced. */
-function isNamespaced(object: KubeObject): boolean {
+export function isNamespaced(object: KubeObject): boolean {
   return Object.hasOwn(BUILT_IN, object.apiVersion) && !CLUSTER_SCOPED_KINDS.has(groupKindOf(object));
 }
 

@@ -3,7 +3,7 @@ import { AppError } from "../errors.ts";
 import { formatRef, groupKindOf, type KubeObject, refOf } from "../kubernetes/kube-object.ts";
 
 /** Kinds whose controllers install other objects, in any namespace and with their own rights. */
-const INSTALLER_KINDS: ReadonlySet<string> = new Set([
+export const INSTALLER_KINDS: ReadonlySet<string> = new Set([
   // k3s and RKE2
   "HelmChart.helm.cattle.io",
   "HelmChartConfig.helm.cattle.io",

@@ -12,7 +12,8 @@ export function localTransport({ url, maxResponseBytes }: GitRemote): GitTranspo
   const ask = (request: Uint8Array, maxBuffer: number): Promise<Buffer> =>
     new Promise((resolve, reject) => {
       const options = { env: { ...process.env, GIT_PROTOCOL: "version=2" }, encoding: "buffer", maxBuffer } as const;
-      const child = execFile("git", ["upload-pack", "--stateless-rpc", url], options, (cause, stdout, stderr) => {
+      const args = ["-c", "uploadpack.allowFilter=true", "upload-pack", "--stateless-rpc", url];
+      const child = execFile("git", args, options, (cause, stdout, stderr) => {
         if (cause === null) return resolve(stdout);
         if (cause.code === "ERR_CHILD_PROCESS_STDIO_MAXBUFFER")
           return reject(new AppError("too-large", `git sends more than ${maxBuffer} bytes`));

@@ -10,6 +10,7 @@ import { checkAssignKey, checkCertificate, checkCredentials } from "../../hub/ad
 import { plainPorts, readConfig } from "../../hub/config.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { createRepository } from "../lab/git/repository.ts";
+import { freePort } from "../support/free-port.ts";
 
 const NOW = Date.parse("2026-11-21T08:00:00Z");
 const INIT = ["init", "--hub", "hub.example.com", "--git", "https://git.example.com/shops.git"];
@@ -280,3 +281,10 @@ test.each(["/srv/shops.git", "file:///srv/shops.git", "../shops.git"])(
     expect(setup).toMatchObject({ fleet: "shops", git: "/srv/shops.git" });
   },
 );
+
+test("doctor accepts the keys of a fleet that has no bundle yet", async () => {
+  await skerry([...INIT, "--hub", `127.0.0.1:${await freePort()}`]);
+  const { text } = await skerry(["doctor"]);
+  expect(text).toMatch(/^ok +signing +the key release signs new bundles/m);
+  expect(text).not.toMatch(/^wrong +signing/m);
+});

@@ -41,6 +41,11 @@ rules: |
   line, so that no setting is ignored because of a typing mistake. It stops only the commands that
   need that file. Anchors, aliases and tags are not accepted. Text that looks like a number or a
   boolean, such as `"1.30"` or `"true"`, needs quotes.
+
+  Editors with the YAML language server complete and check bundle and site files. `skerry init` puts
+  their JSON Schemas into `schemas/`, and the first line of each new file points there. In an older
+  fleet, and after an upgrade, write them with [`bundle schema`](commands.md#bundle-schema) and
+  [`site schema`](commands.md#site-schema).
 types:
   duration:
     meaning: Days, hours, minutes and seconds, in this order. `"0"` is no time.

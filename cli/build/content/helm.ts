@@ -304,7 +304,7 @@ function suggestFix(error: unknown, hasVariables: boolean): unknown {
 }
 
 async function readRequired(bundle: BundleFolder, file: string, where: string, fix: string): Promise<string> {
-  const path = `${bundle.path}/${file}`;
+  const path = posix.join(bundle.path, file);
   const text = await readCommittedText(bundle, path);
   if (text !== null) return text;
   throw new AppError("config", `there is no ${path} in the commit`, { where, fix });

@@ -3,6 +3,7 @@ import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, filesAt, missingPath, readTexts } from "../../git/repository.ts";
 import { type BundleSource, type ContentSource, type FolderContent } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
+import { setDefaultNamespace } from "./default-namespace.ts";
 import { renderHelm } from "./helm.ts";
 import { renderKustomize } from "./kustomize.ts";
 import { copyOf, verifyCopies } from "./locked-git.ts";
@@ -58,8 +59,16 @@ async function readObjects(
     case "nothing":
       return { files: [], faults: [], inputs: {}, warnings: [] };
     case "manifests":
-    case "kustomize":
-      return await readFolder(bundle, content, source);
+    case "kustomize": {
+      const read = await readFolder(bundle, content, source);
+      if (content.namespace === undefined) return read;
+      const placed = setDefaultNamespace(read.files, content.namespace, delegatedKinds, source.clusterScoped);
+      // SOPS authenticates the metadata too, so an encrypted file must stay as it is.
+      return {
+        ...read,
+        files: read.files.map((file, index) => ("sops" in file.object ? file : (placed[index] ?? file))),
+      };
+    }
     case "helm":
       return await readCharts(bundle, content, source, delegatedKinds);
   }

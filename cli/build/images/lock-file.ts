@@ -111,7 +111,15 @@ export const PLACEHOLDER_DIGEST = `sha256:${"0".repeat(64)}`;
  * This error has its own class, so that a release that could not write the lock can report its own
  * reason instead.
  */
-export class MissingDigest extends AppError {}
+export class MissingDigest extends AppError {
+  readonly image: string;
+
+  constructor({ image, where }: UnpinnedImage, lockFile: string) {
+    const fix = "run `skerry bundle lock`, or write repository:tag@sha256:...";
+    super("image", `image ${image} has no digest, and ${lockFile} does not have it`, { where, fix });
+    this.image = image;
+  }
+}
 
 /** Adds the digests of the lock. Reports images without a digest, and unused lines. */
 export function pinImages(
@@ -120,11 +128,7 @@ export function pinImages(
 ): { files: ObjectFile[]; faults: AppError[]; warnings: string[] } {
   const unpinned = unpinnedImages(files);
   const missing = unpinnedImages(files, requiredImages).filter(({ image }) => lock.images[image] === undefined);
-  const fix = "run `skerry bundle lock`, or write repository:tag@sha256:...";
-  const faults = missing.map(
-    ({ image, where }) =>
-      new MissingDigest("image", `image ${image} has no digest, and ${lock.file} does not have it`, { where, fix }),
-  );
+  const faults = missing.map((image) => new MissingDigest(image, lock.file));
   const used = new Set(unpinned.map(({ image }) => image));
   const warnings = Object.keys(lock.images)
     .filter((image) => !used.has(image))

@@ -23,6 +23,7 @@ const IDLE_TIMEOUT_MS = 30_000;
 const MAX_REDIRECTS = 5;
 const REDIRECTS = [301, 302, 303, 307, 308];
 const MANIFEST_MAX_BYTES = 4 * 1024 * 1024;
+const REASON_MAX_CHARS = 500;
 const TAGS_PER_PAGE = 1000;
 const MAX_TAG_PAGES = 1000;
 
@@ -66,6 +67,8 @@ export class RegistryClient {
   readonly #hosts = new Map<string, HttpClient>();
   readonly #limits = new Map<string, RateLimit>();
   readonly #logins = new Map<string, Promise<RegistryLogin | null>>();
+  /** A token is used again for its repository, which saves two requests each time. */
+  readonly #authorizations = new Map<string, Authorization>();
 
   constructor(env: Readonly<Record<string, string | undefined>>) {
     this.#env = env;
@@ -84,7 +87,7 @@ export class RegistryClient {
       });
     }
     const url = `${schemeOf(name.host)}://${name.host}/v2/${name.repository}/manifests/${name.tag}`;
-    const response = await this.#get("HEAD", url, name);
+    const response = await this.#head(url, name);
     requireFound(response, image, url);
     const digestHeader = response.headers["docker-content-digest"];
     if (digestHeader === undefined) {
@@ -95,6 +98,15 @@ export class RegistryClient {
     if (typeof digestHeader === "string" && /^sha256:[0-9a-f]{64}$/.test(digestHeader)) return digestHeader;
     const shown = String(digestHeader).slice(0, 100);
     throw new AppError("malformed", `the registry has no SHA-256 digest of ${image}, but ${shown}`, { where: url });
+  }
+
+  /** Throws `not-found` unless the registry still gives out this digest. */
+  async requireDigest(image: string, digest: string): Promise<void> {
+    const name = parseImageReference(image);
+    if (name === null) throw new AppError("malformed", `${image} is not the name of an image`);
+    const url = `${schemeOf(name.host)}://${name.host}/v2/${name.repository}/manifests/${digest}`;
+    const response = await this.#head(url, name);
+    requireFound(response, `${image}@${digest}`, url);
   }
 
   /** Returns all tags of an image, from all pages of the list. */
@@ -127,16 +139,7 @@ export class RegistryClient {
     const url = `${schemeOf(name.host)}://${name.host}/v2/${name.repository}/${kind}/${digest}`;
     const response = await this.#get("GET", url, name, Math.max(size, MANIFEST_MAX_BYTES));
     if (response.body !== undefined) return response.body;
-    const code = response.status >= 500 ? "unreachable" : "not-found";
-    const remedy =
-      code === "unreachable"
-        ? "try later"
-        : `push the image again, or run \`docker login ${shellLine(response.host)}\``;
-    const fix = `${remedy}; the same command then goes on`;
-    throw new AppError(code, `the registry answers HTTP ${response.status} for a part of ${image}`, {
-      where: url,
-      fix,
-    });
+    throw partError(response, image, url);
   }
 
   /** Asks once and without a login. Returns no headers if the server does not answer. */
@@ -148,6 +151,12 @@ export class RegistryClient {
     }
   }
 
+  /** Registries do not count HEAD as a pull, but only the answer to GET has a refusal's reason. */
+  async #head(url: string, name: ImageReference): Promise<RegistryResponse> {
+    const response = await this.#get("HEAD", url, name);
+    return [200, 401, 404].includes(response.status) ? response : await this.#get("GET", url, name);
+  }
+
   /** Follows redirects. Credentials are sent only to the host that asked for them. */
   async #get(
     method: "HEAD" | "GET",
@@ -156,7 +165,9 @@ export class RegistryClient {
     streamed?: number,
   ): Promise<RegistryResponse> {
     let url = new URL(first);
-    let authorization: Authorization | null = null;
+    const scope = (): string => `${url.origin} ${name.repository}`;
+    const earlier = this.#authorizations.get(scope()) ?? null;
+    let authorization = earlier;
     for (let redirects = 0; redirects <= MAX_REDIRECTS; ) {
       const headers = { accept: ACCEPT, ...(authorization !== null && { authorization: authorization.value }) };
       const response = await this.#request(url, { method, headers }, streamed);
@@ -170,12 +181,16 @@ export class RegistryClient {
         redirects += 1;
         continue;
       }
+      // An earlier token may have expired.
       const next: Authorization | null =
-        status === 401 && authorization === null ? await this.#authorization(responseHeaders, url, name) : null;
+        status === 401 && (authorization === null || authorization === earlier)
+          ? await this.#authorization(responseHeaders, url, name)
+          : null;
       if (next === null) {
         return { ...response, host: url.host, loggedIn: authorization?.byLogin === true };
       }
       authorization = next;
+      this.#authorizations.set(scope(), next);
     }
     throw new AppError("unreachable", `the registry redirects more than ${MAX_REDIRECTS} times`, { where: first });
   }
@@ -221,13 +236,17 @@ export class RegistryClient {
       response = await this.#request(url, { headers: login === null ? {} : { authorization: basicAuth(login) } });
     }
     if (login !== null && [400, 401, 403].includes(response.status)) {
-      throw new AppError("config", `the registry ${host} rejects the login that Docker has stored`, {
-        where: url.origin,
-        fix: `run \`docker login ${shellLine(host)}\` again`,
-      });
+      throw new AppError(
+        "config",
+        `the registry ${host} rejects the login that Docker has stored${reasonIn(response.bytes)}`,
+        {
+          where: url.origin,
+          fix: `run \`docker login ${shellLine(host)}\` again`,
+        },
+      );
     }
     if (response.status >= 500) {
-      const message = `the token service of ${host} answers HTTP ${response.status}`;
+      const message = `the token service of ${host} answers HTTP ${response.status}${reasonIn(response.bytes)}`;
       throw new AppError("unreachable", message, { where: url.origin, fix: "try later" });
     }
     const token = response.status === 200 ? parseToken(response.bytes) : undefined;
@@ -297,24 +316,58 @@ function requireTls(url: URL): void {
   throw new AppError("unreachable", "the registry redirects to an address without TLS", { where: url.origin });
 }
 
-function requireFound({ status, host, loggedIn }: RegistryResponse, image: string, url: string): void {
+const LOCAL_IMAGE =
+  "an image that you built or loaded on this machine must be pushed to a registry first, as docs/start/local-cluster.md shows";
+const ASK_OWNER = "use another image, or ask the registry's administrator to allow this one";
+
+function requireFound({ status, host, loggedIn, bytes }: RegistryResponse, image: string, url: string): void {
   if (status === 200) return;
-  if (status === 404) {
-    throw new AppError("not-found", `the registry has no ${image} (HTTP 404)`, { where: url, fix: "correct the tag" });
-  }
+  const refusal = (message: string, fix: string): AppError =>
+    new AppError(codeOf(status), message + reasonIn(bytes), { where: url, fix });
+  if (status === 404) throw refusal(`the registry has no ${image} (HTTP 404)`, `correct the tag; ${LOCAL_IMAGE}`);
   if (status === 401 || status === 403) {
     const reason = loggedIn
       ? `the login for ${host} may not read ${image}`
       : `the registry requires a login for ${image}`;
-    throw new AppError("not-found", `${reason} (HTTP ${status})`, {
-      where: url,
-      fix: `correct the tag, run \`docker login ${shellLine(host)}\`, or write the digest in the manifest`,
-    });
+    const fix = `correct the tag, run \`docker login ${shellLine(host)}\`, or write the digest in the manifest`;
+    // Docker Hub gives this answer also for a name that it does not know.
+    throw refusal(`${reason} (HTTP ${status})`, host === "registry-1.docker.io" ? `${fix}; ${LOCAL_IMAGE}` : fix);
   }
-  throw new AppError("unreachable", `the registry answers HTTP ${status} for ${image}`, {
+  throw refusal(
+    `the registry answers HTTP ${status} for ${image}`,
+    codeOf(status) === "unreachable" ? "try later" : ASK_OWNER,
+  );
+}
+
+function partError({ status, host, bytes }: RegistryResponse, image: string, url: string): AppError {
+  const code = codeOf(status);
+  const remedy = [401, 403, 404].includes(status)
+    ? `push the image again, or run \`docker login ${shellLine(host)}\``
+    : ASK_OWNER;
+  return new AppError(code, `the registry answers HTTP ${status} for a part of ${image}${reasonIn(bytes)}`, {
     where: url,
-    fix: "try later",
+    fix: `${code === "unreachable" ? "try later" : remedy}; the same command then goes on`,
   });
+}
+
+/** Waiting does not help after a refusal. */
+function codeOf(status: number): "not-found" | "unreachable" {
+  return status >= 400 && status < 500 && status !== 408 ? "not-found" : "unreachable";
+}
+
+/** Returns the registry's own words after a colon, or an empty text if its answer has none. */
+function reasonIn(bytes: Buffer): string {
+  try {
+    const { errors } = JSON.parse(String(bytes)) as { errors: { code?: string; message?: string }[] };
+    const words = errors
+      .map(({ code, message }) => message || code)
+      .join("; ")
+      .replaceAll(/[\p{C}\s]+/gu, " ")
+      .trim();
+    return words === "" ? "" : `: ${words.slice(0, REASON_MAX_CHARS)}`;
+  } catch {
+    return "";
+  }
 }
 
 function parseTags(bytes: Buffer, where: string): string[] {

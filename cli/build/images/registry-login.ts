@@ -1,7 +1,8 @@
-/** This file reads the logins of image registries, as `docker login` stores them. */
+/** This file reads the logins of image registries, as Docker and Podman store them. */
 
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import * as z from "zod/mini";
 import { AppError } from "../../../shared/errors.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
@@ -28,20 +29,34 @@ const helperAnswer = z.looseObject({ Username: z.string(), Secret: z.string() })
 const HELPER_DEADLINE_MS = 60_000;
 const DOCKER_HUB = "https://index.docker.io/v1/";
 
-/** Returns null if Docker has no login for the registry. */
+/** Returns null if neither Docker nor Podman has a login for the registry. */
 export async function findRegistryLogin(host: string, env: Env): Promise<RegistryLogin | null> {
   // As in Docker, this GitLab variable takes priority over the file.
   const variable = env["DOCKER_AUTH_CONFIG"];
   const given = variable ? loginFromConfig(parseConfig(variable, "$DOCKER_AUTH_CONFIG"), host) : null;
   if (given !== null) return given;
+  for (const file of loginFiles(env)) {
+    const config = await readConfig(file);
+    if (config === null) continue;
+    const helper = entryOf(config.credHelpers, host) ?? config.credsStore;
+    const login = (helper ? await runCredentialHelper(helper, host, file, env) : null) ?? loginFromConfig(config, host);
+    if (login !== null) return login;
+  }
+  return null;
+}
+
+/** Returns Docker's file, and then those of containers-auth.json(5) that this user can see. */
+function loginFiles(env: Env): string[] {
+  const below = (folder: string | undefined, path: string): string | undefined => folder && join(folder, path);
   const home = homeFolder(env);
-  const folder = env["DOCKER_CONFIG"] ?? (home === undefined ? undefined : join(home, ".docker"));
-  const file = folder === undefined ? undefined : join(folder, "config.json");
-  const config = file === undefined ? null : await readConfig(file);
-  if (file === undefined || config === null) return null;
-  const helper = entryOf(config.credHelpers, host) ?? config.credsStore;
-  const login = helper === undefined || helper === "" ? null : await runCredentialHelper(helper, host, file, env);
-  return login ?? loginFromConfig(config, host);
+  const ofPodman = [
+    env["REGISTRY_AUTH_FILE"],
+    below(env["XDG_RUNTIME_DIR"], "containers/auth.json"),
+    below(env["XDG_CONFIG_HOME"] || below(home, ".config"), "containers/auth.json"),
+  ].filter((file) => file && existsSync(file));
+  return [below(env["DOCKER_CONFIG"] ?? below(home, ".docker"), "config.json"), ...ofPodman].flatMap(
+    (file) => file || [],
+  );
 }
 
 async function readConfig(file: string): Promise<DockerConfig | null> {
@@ -81,7 +96,14 @@ function hostOf(registry: string): string {
 async function runCredentialHelper(name: string, host: string, file: string, env: Env): Promise<RegistryLogin | null> {
   const program = `docker-credential-${name}`;
   const input = hostOf(host) === "index.docker.io" ? DOCKER_HUB : host;
-  const { error, stdout, stderr } = await runProcess(program, ["get"], { env, timeout: HELPER_DEADLINE_MS, input });
+  const options = { env, timeout: HELPER_DEADLINE_MS, input };
+  const direct = await runProcess(program, ["get"], options);
+  // On Windows, only the shell starts a `.cmd` file, such as the helper of gcloud. The shell also
+  // looks in its current folder, so that must not be the fleet repository.
+  const mayBeScript = direct.error?.code === "ENOENT" && process.platform === "win32" && /^[\w.-]+$/.test(name);
+  const { error, stdout, stderr } = mayBeScript
+    ? await runProcess(env["ComSpec"] ?? "cmd.exe", ["/d", "/c", program, "get"], { ...options, cwd: dirname(file) })
+    : direct;
   const output = `${stdout} ${stderr}`;
   if (error !== null && /credentials not found/i.test(output)) return null;
   const login = error === null ? helperAnswer.safeParse(jsonOf(stdout.toString())) : null;

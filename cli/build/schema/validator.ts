@@ -6,6 +6,7 @@ import { type CustomKind, customKinds } from "./custom-kinds.ts";
 import { nameRuleFor, TEXT_RULES } from "./formats.ts";
 import { PACKED_SCHEMAS } from "./kube-schemas.ts";
 import { duplicateEntries, type ListKeys, type SchemaError, schemaErrors } from "./schema-errors.ts";
+import { sizeErrors } from "./size-rules.ts";
 import { workloadErrors } from "./workload-rules.ts";
 
 interface KubeSchemas {
@@ -73,6 +74,7 @@ export class Validator {
       ...((builtIn ?? custom)?.namespaced === true && refOf(object).namespace === "" ? [missingNamespace(object)] : []),
       ...this.#run(validate, object, custom !== undefined),
       ...workloadErrors(object),
+      ...sizeErrors(object),
     ];
   }
 

@@ -1,32 +1,28 @@
-import { realpath } from "node:fs/promises";
-import { isAbsolute } from "node:path";
 import { Command } from "commander";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { delegationFor } from "../../../shared/documents/root.ts";
 import { dnsLabel } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
-import type { TrustedRoot } from "../../../shared/verify/root.ts";
-import { buildBundle, checkBundle } from "../../build/build-bundle.ts";
-import { combineErrors } from "../../build/error-list.ts";
+import { buildBundle } from "../../build/build-bundle.ts";
+import { bundleSource } from "../../build/bundle-source.ts";
 import { createBundle } from "../../build/new-bundle.ts";
 import { readStagedBundle, stageBundle } from "../../build/staged-bundle.ts";
 import { parseVersion } from "../../bundle-version.ts";
 import type { CliContext } from "../../context.ts";
-import { readSignedHistory, type SignedHistory } from "../../git/bundle-history.ts";
-import { fetchOrigin, isIncomplete, openRepository, type Repository } from "../../git/repository.ts";
+import { fetchOrigin, isIncomplete, openRepository } from "../../git/repository.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import type { MirrorOptions } from "../../images/version-images.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
 import { enforcePolicies } from "../../policies/enforce-policies.ts";
 import { verifyStaged } from "../../publish/bundle-branch.ts";
-import { relativePath } from "../../relative-path.ts";
-import { rootForCheck } from "../../release/extend-root.ts";
+import { buildWorkTree } from "../../release/build-work-tree.ts";
 import { repairLines } from "../../release/repair-keys.ts";
 import { asSignedBefore } from "../../release/signed-before.ts";
 import { updateLock } from "../../release/update-lock.ts";
 import { mayFetch } from "../../release/update-repositories.ts";
+import { editorSchema } from "../../sign/editor-schemas.ts";
 import { signingKeys } from "../../sign/local-keys.ts";
 import { readNewestRoots } from "../../sign/lost-documents.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
@@ -37,6 +33,8 @@ import { openFleet, type SigningOptions, signAndPrint, withSigningOptions } from
 import { bundleAddCommand } from "./add.ts";
 import { pruneImagesCommand } from "./images.ts";
 import { addInspectCommands } from "./inspect.ts";
+import { historyReader, pathInRepository } from "./open-folder.ts";
+import { addRenderCommand } from "./render.ts";
 
 export function bundleCommand(context: CliContext): Command {
   const command = new Command("bundle");
@@ -75,11 +73,7 @@ export function bundleCommand(context: CliContext): Command {
       const { repository, newest, chain } = await openFleet(context);
       const path = await pathInRepository(repository.folder, context.path(folder));
       const history = historyReader(context, repository, chain);
-      const check = () =>
-        checkBundle(repository, path, (bundle) => rootForCheck(newest.document, bundle, context.now), history);
-      const { built, faults, warnings } = await context.progress.during(`checking ${path}`, check);
-      context.printNotes("warning", warnings);
-      if (built === null) throw combineErrors(faults);
+      const { built } = await buildWorkTree(context, repository, path, newest.document, history);
       await enforcePolicies(context, repository, built, "work tree");
       context.print(`${path}: no errors`);
     });
@@ -124,28 +118,14 @@ export function bundleCommand(context: CliContext): Command {
     );
   command.addCommand(bundleAddCommand(context)).addCommand(bundleRemoveCommand(context));
   command.addCommand(pruneImagesCommand(context));
+  command
+    .command("schema")
+    .description("print the JSON Schema of bundle.yaml, for editors")
+    .action(() => context.printData(editorSchema("bundle", bundleSource)));
+  addRenderCommand(command, context);
   addInspectCommands(command, context);
   command.addCommand(bundleWhereCommand(context));
   return command;
-}
-
-/** Reads the published versions of a bundle, and prints those that have no valid signatures. */
-function historyReader(context: CliContext, repository: Repository, chain: readonly TrustedRoot[]) {
-  return async (name: string): Promise<SignedHistory> => {
-    const { signed, leftOut } = await readSignedHistory(repository, name, chain);
-    context.printNotes("left out", leftOut);
-    return signed;
-  };
-}
-
-async function pathInRepository(repository: string, folder: string): Promise<string> {
-  const fix = "name the folder of a bundle, such as bundles/pos";
-  const realFolder = await realpath(folder).catch((cause: unknown) => {
-    throw new AppError("config", "the folder does not exist", { where: folder, fix, cause });
-  });
-  const path = relativePath(await realpath(repository), realFolder);
-  if (path !== "" && !path.startsWith("..") && !isAbsolute(path)) return path;
-  throw new AppError("usage", "the folder is not inside the fleet repository", { where: folder, fix });
 }
 
 function bundleWhereCommand(context: CliContext): Command {

@@ -11,7 +11,6 @@ import { withoutUnreadable } from "../../error-details.ts";
 import { allVersions, listBundles, readHistory, versionOrder } from "../../git/bundle-history.ts";
 import { openRepository, type Repository } from "../../git/repository.ts";
 import { changesBetween, diffBundles } from "../../inspect/diff-bundles.ts";
-import { renderForSite } from "../../inspect/render-for-site.ts";
 import { findVersion, listVersions, readSigners, type VersionContent } from "../../inspect/versions.ts";
 import { openFleet } from "../signing.ts";
 
@@ -50,20 +49,6 @@ export function addInspectCommands(command: Command, context: CliContext): void 
       if (options.output === "json") context.print(plainJson(canonicalJson(versionData(version, newest)).trimEnd()));
       else if (wantsData(options.output)) context.printData(versionData(version, newest));
       else context.printDetails(versionRows(version, newest, await publishedWith(repository, version)));
-    });
-  command
-    .command("render <name@version>")
-    .description("print the objects that a site applies, one JSON object per line; secrets stay encrypted")
-    .requiredOption("--site <id>", "site whose signed record sets the values")
-    .addOption(outputOption())
-    .action(async (reference: string, { site, ...options }: OutputOption & { site: string }) => {
-      const { repository, newest } = await openFleet(context);
-      const version = await findVersion(repository, ...parseVersion(reference));
-      const objects = await renderForSite(repository.folder, version, site, newest);
-      // Objects of different kinds have different fields, and a CSV header needs all of them.
-      if (options.output === "csv") context.printData(objects);
-      else if (wantsData(options.output)) for (const object of objects) context.printRecord(object);
-      else context.print(objects.map((object) => plainJson(canonicalJson(object).trimEnd())));
     });
   command
     .command("diff <name@version> <name@version>")

@@ -1,8 +1,8 @@
 import { Command } from "commander";
-import * as z from "zod/mini";
 import { rolloutFile } from "../../../shared/documents/rollout.ts";
 import { ROLLOUT_AUTHORIZATION_NAMESPACE } from "../../../shared/documents/rollout-authorization.ts";
 import type { CliContext } from "../../context.ts";
+import { editorSchema } from "../../sign/editor-schemas.ts";
 import { signingKeys } from "../../sign/local-keys.ts";
 import { readNewestRoots } from "../../sign/lost-documents.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
@@ -32,10 +32,7 @@ function rolloutSchemaCommand(context: CliContext): Command {
     .action(() => context.printData(rolloutJsonSchema()));
 }
 
-/**
- * This is also the content of `docs/rollout.schema.json`. It lacks the rules that span several
- * settings.
- */
+/** This is also the content of `docs/rollout.schema.json`. */
 export function rolloutJsonSchema(): object {
-  return { ...z.toJSONSchema(rolloutFile, { target: "draft-7", io: "input" }), title: "Rollout/v1 of Skerry" };
+  return editorSchema("rollout", rolloutFile);
 }

@@ -24,6 +24,7 @@ import {
   readSites,
   requireNoDraftEdits,
 } from "../../release/change-records.ts";
+import { requireAcceptedValues } from "../../release/refused-values.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
 import { type JoiningSecrets, joiningSecrets } from "../../secrets/joining-sites.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../sign/group-keys.ts";
@@ -103,6 +104,7 @@ async function signAndPublish(
   options: DraftOptions,
 ): Promise<void> {
   await requireNoDraftEdits(signing, changes);
+  await requireAcceptedValues(signing.checkout.repository.folder, changes);
   if (signing.dryRun) return signing.context.print("dry run: nothing was changed");
   const root = (await readRootChain(signing.checkout.repository.folder)).newest.document;
   await signing.keys.require({ root, role: root.roles.site }, "a site record", key === undefined ? "usage" : "key");

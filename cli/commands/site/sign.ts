@@ -6,13 +6,15 @@ import { SITE_NAMESPACE } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import type { CliContext } from "../../context.ts";
+import { requireAcceptedValues } from "../../release/refused-values.ts";
 import { keptSecrets, noteOfMissingValues } from "../../secrets/seal-records.ts";
 import { checkDrafted } from "../../sign/check-drafts.ts";
+import { editorSchema } from "../../sign/editor-schemas.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../sign/group-keys.ts";
 import { signingKeys } from "../../sign/local-keys.ts";
 import { readNewestRoots } from "../../sign/lost-documents.ts";
 import { roleKeys } from "../../sign/sign-file.ts";
-import { draftRecords, writeRecord } from "../../sign/write-site-records.ts";
+import { draftRecords, siteDraft, writeRecord } from "../../sign/write-site-records.ts";
 import { type SigningOptions, signAndPrint, withSigningOptions } from "../signing.ts";
 import { addAcceptCommands, addRetireCommand } from "./accept.ts";
 
@@ -45,6 +47,10 @@ export function siteRecordCommands(context: CliContext): Command {
       const files = drafts.flatMap((draft) => expanded(draft, context.folder)).map(context.path);
       const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys, secretsOf });
       const warnings = await checkDrafted(context.repo(), roots.newest, records, minNumber);
+      await requireAcceptedValues(
+        context.repo(),
+        records.map(({ present, next }) => ({ record: present, draft: next })),
+      );
       const keys = roleKeys(root, root.roles.site);
       // The key is checked first, so that no record loses its signatures if the user has none.
       await signingKeys(context, options, root.fleet, keys);
@@ -59,6 +65,10 @@ export function siteRecordCommands(context: CliContext): Command {
       context.printNotes("warning", warnings);
       if (records.some(({ content }) => content !== null)) await noteOfMissingValues(context);
     });
+  command
+    .command("schema")
+    .description("print the JSON Schema of site files, for editors")
+    .action(() => context.printData(editorSchema("site", siteDraft)));
   addAcceptCommands(command, context);
   addRetireCommand(command, context);
   return command;

@@ -59,20 +59,24 @@ test("prints all errors of a bundle, sorted by file and line", async () => {
   const err = all.slice(1).filter((line) => !line.startsWith(" "));
   expect(locations(err.slice(0, -1))).toEqual([
     "manifests/pump.yaml:5 schema /spec/replica",
-    "manifests/pump.yaml:14 image /spec/template/spec/containers/0/image",
     "manifests/pump.yaml:15 schema /spec/template/spec/containers/0/prot",
     "manifests/pump.yaml:17 unsupported",
     "manifests/pump.yaml:24 variable /metadata/name",
   ]);
   expect(err.at(-1)).toMatch(/^malformed: not YAML: .*\(bundles\/pos\/manifests\/torn\.yaml:2\)$/);
-  expect(err[2]).toBe(
+  expect(err[1]).toBe(
     "schema: unknown field `prot` (bundles/pos/manifests/pump.yaml:15 apps/v1 Deployment bank/pump " +
       "/spec/template/spec/containers/0/prot); did you mean `ports`?",
   );
   expect(fleet.git("status", "--porcelain", "--ignored")).toBe(before);
-  // A build prints the same errors.
+  // A build prints the same errors, and also needs the digest that a release would add.
   fleet.commit("broken");
-  expect(await fleet.skerry("bundle", "build", "bundles/pos")).toEqual({ code, out, err: all });
+  const unpinned = expect.stringMatching(/^image: image busybox has no digest.*pump.yaml:14 /);
+  expect(await fleet.skerry("bundle", "build", "bundles/pos")).toEqual({
+    code,
+    out,
+    err: all.toSpliced(all.indexOf(err[1] ?? ""), 0, unpinned),
+  });
 });
 
 test("a missing folder is refused", async () => {

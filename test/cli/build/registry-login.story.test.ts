@@ -142,3 +142,41 @@ test("registries on other machines are reached through HTTPS_PROXY", async () =>
   await expect(proxied).rejects.toMatchObject({ code: "unreachable", message: expect.stringContaining("502") });
   expect(tunnels).toEqual([expect.stringMatching(/^\[::ffff:7f00:1\]:\d+$/)]);
 });
+
+test("Podman's login counts where Docker has none, and its token serves several requests", async () => {
+  const { host, seen } = await privateRegistry();
+  const file = temporaryFile("auth.json");
+  writeFileSync(file, JSON.stringify({ auths: { [host]: { auth: btoa("ada:secret:1") } } }));
+  const client = new RegistryClient({ ...dockerWith({}), REGISTRY_AUTH_FILE: file });
+  onTestFinished(() => client.close());
+  for (const tag of ["1", "2"]) expect(await client.resolveDigest(`${host}/till:${tag}`)).toBe(DIGEST);
+  expect(seen).toEqual([undefined, basic("ada:secret:1"), "Bearer for-ada", "Bearer for-ada"]);
+});
+
+test("a token that has expired is replaced", async () => {
+  let token = "first";
+  const { host } = await serve(({ url, headers }, response) => {
+    if (url?.startsWith("/token")) return response.end(JSON.stringify({ token }));
+    if (headers.authorization === `Bearer ${token}`)
+      return response.writeHead(200, { "docker-content-digest": DIGEST }).end();
+    return response.writeHead(401, { "www-authenticate": `Bearer realm="http://${headers.host}/token"` }).end();
+  });
+  const client = new RegistryClient({});
+  onTestFinished(() => client.close());
+  await client.resolveDigest(`${host}/till:1`);
+  token = "second";
+  expect(await client.resolveDigest(`${host}/till:1`)).toBe(DIGEST);
+});
+
+test("a refusal has the registry's reason, and does not advise to wait", async () => {
+  const errors = [{ code: "PROJECTPOLICYVIOLATION", message: "blocked by the\nvulnerability policy" }];
+  const { host } = await serve((_request, response) => response.writeHead(412).end(JSON.stringify({ errors })));
+  const client = new RegistryClient({});
+  onTestFinished(() => client.close());
+  const refusal = {
+    message: expect.stringMatching(/412.*: blocked by the vulnerability policy$/),
+    fix: expect.stringContaining("administrator"),
+  };
+  await expect(client.resolveDigest(`${host}/till:1`)).rejects.toMatchObject(refusal);
+  await expect(client.openPart(`${host}/till:1`, "blobs", { digest: DIGEST, size: 1 })).rejects.toMatchObject(refusal);
+});

@@ -216,3 +216,21 @@ spec:
     expect(errorsIn(nowhere)).toEqual([expect.stringMatching(/^\/metadata: a Till needs a namespace/)]);
   });
 });
+
+it.each([
+  ["ConfigMap", "data", "utf8"],
+  ["ConfigMap", "binaryData", "base64"],
+  ["Secret", "data", "base64"],
+] as const)("a %s may have 1 MiB of %s, and no byte more", (kind, field, encoding) => {
+  const errorsWith = (size: number) => {
+    const values = { a: Buffer.alloc(size - 5, "a").toString(encoding), b: Buffer.from("Café").toString(encoding) };
+    return new Validator([]).check({
+      apiVersion: "v1",
+      kind,
+      metadata: { name: "a", namespace: "shop" },
+      [field]: values,
+    });
+  };
+  expect(errorsWith(1_048_576)).toEqual([]);
+  expect(errorsWith(1_048_577)).toMatchObject([{ what: expect.stringContaining("has 1048577 bytes of data") }]);
+});

@@ -94,15 +94,22 @@ describe.each(["http", "oci"] as const)("a chart of a repository (%s)", (kind) =
 
 test("a build refuses a chart that is not locked, or whose archive was changed", async () => {
   const { fleet, server, skerry } = await fleetWithChart("http", "1.0.0");
-  const check = async () => (await skerry("bundle", "check", "bundles/pos")).err;
-  expect([await check(), server.requests]).toEqual([
+  const build = async () => {
+    fleet.commit("a change");
+    return (await skerry("bundle", "build", "bundles/pos")).err;
+  };
+  expect([await build(), server.requests]).toEqual([
     [expect.stringContaining("run `skerry bundle lock bundles/pos`")],
     [],
   ]);
+  expect(await skerry("bundle", "check", "bundles/pos")).toMatchObject({
+    code: 0,
+    err: [expect.stringContaining("lacks a chart")],
+  });
   await skerry("bundle", "lock", "bundles/pos");
-  expect(await check()).toEqual([]);
+  expect(await build()).toEqual([]);
   await fleet.write(`${LOCKED}/till-1.0.0.tgz`, "other");
-  expect(await check()).toEqual([expect.stringMatching(/^digest: the archive has the digest /)]);
+  expect(await build()).toEqual([expect.stringMatching(/^digest: the archive has the digest /)]);
 });
 
 test("a private repository is read with the login of `helm repo add` @long", async () => {
@@ -164,7 +171,8 @@ test("an exact version is that version or an error, also where an older lock has
 
   for (const file of ["bundles/pos/bundle.yaml", "bundles/pos/lock.yaml"])
     await fleet.write(file, fleet.pushed("main", file).replace("v3.0.0+up1.8.1", "3.0.0+up1.8.2"));
-  expect((await skerry("bundle", "check", "bundles/pos")).err).toEqual([
+  fleet.commit("another build of the chart");
+  expect((await skerry("bundle", "build", "bundles/pos")).err).toEqual([
     expect.stringContaining("asks for the chart till 3.0.0+up1.8.2, but bundles/pos/lock.yaml has 3.0.0+up1.8.1"),
   ]);
   server.publish("3.0.0+up1.8.2", TEMPLATE);

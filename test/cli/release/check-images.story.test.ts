@@ -88,3 +88,38 @@ test("an artifact that cannot travel through the mirror is refused before anythi
   expect(err.join("\n")).toMatch(/an OCI artifact and not a container image.*model:1.*FROM scratch/s);
   expect([fleet.refs(), fleet.git("rev-parse", "HEAD")]).toEqual(before);
 });
+
+test("an image that the sites run costs no pull, and is named once the registry has deleted it", async () => {
+  const registry = await startFakeRegistry();
+  onTestFinished(() => registry.stop());
+  registry.tags.set("till:1", AMD.digest).set(`till:${AMD.digest}`, AMD.digest);
+  const fleet = await releaseFleet();
+  await addSites(fleet, { pc: "role: store" });
+  const till = tillWith(`${registry.host}/till:1`);
+  await fleet.write("bundles/pos/manifests/till.yaml", till);
+  const [, digest = ""] = /published \S+ sha256:(\w{32})/.exec((await fleet.ok("release", "pos", ...ADA)).join()) ?? [];
+  const hub = rollingHub();
+  const report = { ...reportOf({ digest }, undefined), facts: { nodes: [nodeOf("box", { architecture: "amd64" })] } };
+  hub.show({ members: [withReport(memberOf("pc"), report, 0)], runs: [] });
+  const env = { SKERRY_HUB: await serveHub(hub, fleet.base) };
+  await fleet.write("bundles/pos/manifests/till.yaml", tillWith(`${registry.host}/till:1`, "hostname: till"));
+  const warnings = async (): Promise<string> => {
+    const err: string[] = [];
+    registry.asked.length = 0;
+    const output = { print: () => {}, printError: (line: string) => err.push(line) };
+    expect(
+      await runSkerry(["release", "pos", "--dry-run"], { folder: fleet.folder, now: Date.now(), env, ...output }),
+    ).toBe(0);
+    return err.join("\n");
+  };
+  await waitFor(async () => {
+    expect(await warnings()).not.toContain("till:1");
+    expect(new Set(registry.asked.filter((line) => line.includes("/v2/")))).toEqual(
+      new Set([`HEAD /v2/till/manifests/${AMD.digest}`]),
+    );
+  });
+  registry.tags.clear();
+  await waitFor(async () =>
+    expect(await warnings()).toMatch(/has no \S+till:1@sha256.*skerry bundle lock bundles\/pos/),
+  );
+});

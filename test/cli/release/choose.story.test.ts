@@ -62,6 +62,9 @@ test("a new delegation has the signers of the others, and never the namespace of
   const root = (...bundles: Delegation[]) => ({ keys: { release: "" }, bundles }) as unknown as RootDocument;
   expect(delegationToAdd(root(), "new", ["x"])).toMatchObject({ keys: ["release"], namespaces: ["x"] });
   expect(delegationToAdd(root(pos, agent), "new", ["x"])).toMatchObject({ keys: ["a"], epoch: 1 });
+  const traefik = { ...pay, pattern: "traefik", kinds: ["*", "HelmChart.helm.cattle.io"] };
+  expect(delegationToAdd(root(traefik, pos), "new", ["x"])).toMatchObject({ keys: ["a"], threshold: 1 });
+  expect(delegationToAdd(root(traefik), "new", ["x"])).toMatchObject({ threshold: 2 });
   expect(() => delegationToAdd(root(pos, pay), "new", ["x"])).toThrow("who should sign");
   expect(delegationToAdd(root(pos, pay), "new", ["x"], "pay")).toMatchObject({ threshold: 2 });
   expect(delegationToAdd(root(pos), "pos-2", ["shop"])).toBeNull();

@@ -127,7 +127,8 @@ test("a changed copy is refused by a build, and restored from the locked commit 
   app.commit(tills(2), "v1");
   const file = `${COPIES}/manifests/deploy/till.yaml`;
   await fleet.write(file, TILL_YAML);
-  expect((await fleet.skerry("bundle", "check", "bundles/pos")).err).toEqual(matching(/^digest: the files differ /));
+  fleet.commit("an edited copy");
+  expect((await fleet.skerry("bundle", "build", "bundles/pos")).err).toEqual(matching(/^digest: the files differ /));
   expect((await release()).err).toEqual(matching(/^warning: .* was changed, and is replaced/));
   expect(fleet.pushed("main", file)).toContain("replicas: 1");
   rmSync(join(fleet.folder, COPIES), { recursive: true });

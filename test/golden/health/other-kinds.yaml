@@ -13,7 +13,7 @@
     spec: { type: LoadBalancer }
     status: { loadBalancer: {} }
   is: progressing
-  because: has no load balancer address
+  because: has no load balancer address; on k3s, another Service such as Traefik usually has its port, so choose another port; without a load balancer, use the type NodePort
 - case: a Service that has its address
   object:
     apiVersion: v1

@@ -1,0 +1,138 @@
+/** This file finds the values and labels that a site would refuse, with the site's own code. */
+import { join } from "node:path";
+import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import { type LabelSelector, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import { ownValue } from "../../shared/own-value.ts";
+import { resolveVariables } from "../../shared/render/variable-values.ts";
+import { readBundleSource } from "../build/bundle-source.ts";
+import { combineErrors, ErrorList } from "../build/error-list.ts";
+import { readHistory } from "../git/bundle-history.ts";
+import { openRepository } from "../git/repository.ts";
+import { readText } from "../sign/signed-files.ts";
+import type { SiteDraft } from "../sign/write-site-records.ts";
+
+const NAMED_SITES = 10;
+
+type Site = Pick<SiteDraft, "id" | "labels" | "values" | "bundles" | "retired">;
+
+/** `sites` is the selector of the rollout that names the version. A bundle.yaml has none. */
+type Version = Pick<BundleManifest, "name" | "scope" | "variables"> & { sites?: LabelSelector };
+
+interface Refusal {
+  site: string;
+  bundle: string;
+  variable: string;
+  reason: string;
+}
+
+/**
+ * Throws `variable` for each new value that fits neither the site's version nor the bundle.yaml in
+ * the work tree. The second counts because people set values before they release their declaration.
+ * A wrong value that the record already has does not stop other changes.
+ */
+export async function requireAcceptedValues(
+  folder: string,
+  changes: readonly { record?: Site | undefined; draft: Site }[],
+): Promise<void> {
+  const inputs = (site?: Site): unknown[] => [site?.labels ?? {}, site?.values ?? {}, site?.bundles ?? []];
+  const changed = changes.filter(({ record, draft }) => !equalJson(inputs(record), inputs(draft)));
+  if (changed.length === 0) return;
+  const bundles = [...Map.groupBy(await readVersions(folder), ({ name }) => name).values()];
+  const refusedByAll = (site: Site): Refusal[] =>
+    bundles.flatMap((versions) => {
+      const own = versions.filter((version) => reaches(version, site));
+      const [first = [], ...others] = own.map((version) => refusalsOf(version, site));
+      // Until a rollout reaches the site, the bundle may still gain the variable.
+      const isDecided = (variable: string): boolean =>
+        own.some(({ sites, variables = {} }) => sites !== undefined || Object.hasOwn(variables, variable));
+      return first.filter(
+        ({ variable }) =>
+          isDecided(variable) && others.every((other) => other.some((each) => each.variable === variable)),
+      );
+    });
+  const refusals = changed.flatMap(({ record, draft }) =>
+    without(refusedByAll(draft), record ? refusedByAll(record) : []),
+  );
+  if (refusals.length > 0) throw combineErrors(asErrors(refusals));
+}
+
+/**
+ * Returns an error for each value that the records already have and this version refuses. What the
+ * version before it refused too is left out, so that one wrong record does not stop an urgent fix.
+ */
+export function valueErrors(version: Version, before: Version | undefined, records: readonly Site[]): AppError[] {
+  const refused = (by: Version | undefined, site: Site): Refusal[] =>
+    by && reaches(by, site) ? refusalsOf(by, site) : [];
+  return asErrors(records.flatMap((site) => without(refused(version, site), refused(before, site))));
+}
+
+function reaches({ name, scope, sites = {} }: Version, { labels, bundles, retired }: Site): boolean {
+  const isSelected = matchesLabels(sites, labels) && scope.some((entry) => matchesLabels(entry.sites, labels));
+  return retired !== true && matchesAnyPattern(bundles, name) && isSelected;
+}
+
+/** A site stops at its first wrong value, so each variable is resolved alone. */
+function refusalsOf({ name: bundle, variables = {} }: Version, { id, labels, values = {} }: Site): Refusal[] {
+  const own = ownValue(values, bundle) ?? {};
+  const fromLabels = Object.entries(variables).flatMap(([name, { label }]) =>
+    label && Object.hasOwn(labels, label) ? name : [],
+  );
+  return [...new Set([...Object.keys(own), ...fromLabels])].flatMap((variable) => {
+    const only = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
+      Object.fromEntries(Object.entries(all).filter(([name]) => name === variable));
+    try {
+      resolveVariables(bundle, only(variables), { id, labels, values: { [bundle]: only(own) } }, {});
+      return [];
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      return [{ site: id, bundle, variable, reason: error.message }];
+    }
+  });
+}
+
+function without(refusals: readonly Refusal[], known: readonly Refusal[]): Refusal[] {
+  return refusals.filter((refusal) => !known.some((other) => equalJson(other, refusal)));
+}
+
+function asErrors(refusals: readonly Refusal[]): AppError[] {
+  const groups = Map.groupBy(refusals, ({ bundle, reason }) => `would refuse ${bundle}, because ${reason}`);
+  const fix = "correct the site's value or label, or the variable in bundle.yaml";
+  return [...groups].map(
+    ([words, same]) =>
+      new AppError(
+        "variable",
+        `${listFirst(
+          same.map(({ site }) => site),
+          NAMED_SITES,
+        )} ${words}`,
+        { fix },
+      ),
+  );
+}
+
+/** Files that cannot be read are left out. The commands that need them report their errors. */
+async function readVersions(folder: string): Promise<Version[]> {
+  const ignored = new ErrorList();
+  const versions: Version[] = [];
+  const ofRollout = async (file: string): Promise<void> => {
+    const { bundle, version, sites } = openRolloutFile(Buffer.from(await readText(join(folder, file))), file).spec;
+    const history = await readHistory(await openRepository(folder), bundle);
+    const manifest = history.versions.find((each) => each.manifest.version === version)?.manifest;
+    if (manifest !== undefined && manifest.remove !== true) versions.push({ ...manifest, sites });
+  };
+  const ofSource = async (file: string): Promise<void> => {
+    const { name, policy } = readBundleSource(await readText(join(folder, file)), file);
+    if (policy.remove !== true) versions.push({ name, ...policy });
+  };
+  for (const name of await listFolder(join(folder, "rollouts")))
+    if (name.endsWith(".yaml")) await ignored.attempt(() => ofRollout(`rollouts/${name}`), undefined);
+  for (const name of await listFolder(join(folder, "bundles")))
+    await ignored.attempt(() => ofSource(`bundles/${name}/bundle.yaml`), undefined);
+  return versions;
+}
