@@ -17,6 +17,7 @@ import { safePropagation } from "./claim-guard.ts";
 import { withHashOfMarks, withLiveMarks, withNewMarks } from "./config-marks.ts";
 import { type ConflictingFields, conflictingFields } from "./conflicting-fields.ts";
 import { areAllAccepted, type FieldDifference, findDifferences } from "./differences.ts";
+import { takeDroppedFields } from "./dropped-fields.ts";
 import { omitForeignFields, withChanges } from "./omit-foreign-fields.ts";
 import { largerPvcSize } from "./pvc-size.ts";
 import { ownDefaults, refusedDefaults, staleServiceAccount } from "./stale-defaults.ts";
@@ -43,7 +44,7 @@ export interface ApplyResult {
   retainedMessage?: string;
 }
 
-interface ApplyDeps {
+export interface ApplyDeps {
   kube: Kube;
   live: { recordDeleted(ref: ObjectRef, uid: string): void };
   journal: Journal;
@@ -66,9 +67,7 @@ export function restoresSameContent(step: Step, inventory: readonly InventoryRow
 
 /** Applies one object. Throws the error of the API server if no remedy is left to try. */
 export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<ApplyResult> {
-  const needsLive = step.readFirst === true || step.restart?.is === "config" || mayAdoptForeignFields(step);
-  const live =
-    needsLive || (step.caBundles ?? step.overlooked?.digests) !== undefined ? await deps.kube.get(step.ref) : null;
+  const live = await readLive(step, deps);
   const desired = withUnpinnedImages(await markedObject(step, live, deps.kube), live, step.overlooked);
   const differences = differencesBefore(step, desired, live);
   if (isHealing(step)) {
@@ -82,6 +81,22 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
   const versions = live === null || isHealing(step) ? null : storedVersions(desired, live);
   const written = await new ObjectWriter(step, withInjectedCa(step, desired, live), deps).write(live);
   return { ...(versions !== null && { retainedMessage: versions.message }), ...written, differences };
+}
+
+/**
+ * Reads the object if the step depends on it, and takes ownership of the fields that the version
+ * has dropped. That comes before the apply, so that the Pods are replaced only once.
+ */
+async function readLive(step: ApplyStep, { kube, journal }: ApplyDeps): Promise<KubeObject | null> {
+  const { lastApplied, caBundles, overlooked } = step;
+  const needsLive = step.readFirst === true || step.restart?.is === "config" || mayAdoptForeignFields(step);
+  if (!needsLive && (lastApplied ?? caBundles ?? overlooked?.digests) === undefined) return null;
+  const live = await kube.get(step.ref);
+  if (live === null || lastApplied === undefined) return live;
+  const ownership = takeDroppedFields(live, step.object, lastApplied);
+  return ownership === null
+    ? live
+    : await journaled(journal, "kube.reown", () => kube.setManagedFields(live, ownership));
 }
 
 /**
@@ -251,8 +266,9 @@ class ObjectWriter {
   }
 
   private async recreateOrKeep(refusal: KubeError): Promise<Omit<ApplyResult, "differences">> {
-    const { kube, live, journal, allow } = this.deps;
+    const { kube, live, journal } = this.deps;
     const { ref, ifImmutable } = this.step;
+    const allow = ifImmutable === "recreate" ? this.deps.allow : "nothing";
     const old = await kube.get(ref);
     if (old !== null) {
       if (ifImmutable === "keep")

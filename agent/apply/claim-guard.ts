@@ -1,5 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
+import { installsRelease, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
 import {
   groupKindOf,
   type KubeObject,
@@ -11,30 +12,34 @@ import {
 import { mayDelete, mayDeleteClaimsOf, type PruneAllow, VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { isCustomResource } from "../plan/stages.ts";
+import { claimsOfRelease } from "./release-claims.ts";
 
 type Reader = Pick<Kube, "get" | "list">;
 
 /**
- * Chooses a propagation policy with which Kubernetes deletes no PersistentVolumeClaim that `allow`
- * does not name. Throws if there is no such policy. `successor` is the object that will be created
- * in place of the deleted object.
+ * Chooses a propagation policy with which Kubernetes deletes no PersistentVolumeClaim that is not
+ * `allowed`. Throws if there is no such policy. `successor` is the object that will be created in
+ * place of the deleted object.
  */
 export async function safePropagation(
   ref: ObjectRef,
-  allow: PruneAllow,
+  allowed: PruneAllow | "nothing",
   kube: Reader,
   successor?: KubeObject,
 ): Promise<"Background" | "Orphan"> {
+  const allow = allowed === "nothing" ? [] : allowed;
   const mayHaveClaims = isCustomResource(ref) || ["StatefulSet.apps", "Namespace"].includes(groupKindOf(ref));
-  const live = mayHaveClaims && !mayDeleteClaimsOf(ref, allow) ? await kube.get(ref) : null;
+  const live = installsRelease(ref) || (mayHaveClaims && !mayDeleteClaimsOf(ref, allow)) ? await kube.get(ref) : null;
   const lost = live === null ? null : await claimLostWith(live, allow, kube);
   if (live === null || lost === null) return "Background";
   if (successor !== undefined && adoptsPods(successor, live)) return "Orphan";
+  if (allowed === "nothing") throw new AppError("kube", `is kept: a rollback would delete ${lost}; release a fix`);
   throw new AppError("kube", `is kept: the bundle does not allow the deletion of ${lost} (prune.allow)`);
 }
 
 /** Describes a protected volume claim that would be deleted with `owner`, or returns null. */
 async function claimLostWith(owner: KubeObject, allow: PruneAllow, kube: Reader): Promise<string | null> {
+  if (installsRelease(owner)) return await claimLostWithRelease(owner, allow, kube);
   const isNamespace = groupKindOf(owner) === "Namespace";
   const namespace = isNamespace ? owner.metadata.name : refOf(owner).namespace;
   const goesWithOwner = ({ metadata }: KubeObject): boolean =>
@@ -48,6 +53,15 @@ async function claimLostWith(owner: KubeObject, allow: PruneAllow, kube: Reader)
     const { whenDeleted } = objectAt(objectAt(owner, "spec"), "persistentVolumeClaimRetentionPolicy");
     return isNamespace || whenDeleted === "Delete" ? "all its volume claims, which the agent may not list" : null;
   }
+}
+
+async function claimLostWithRelease(installer: KubeObject, allow: PruneAllow, kube: Reader): Promise<string | null> {
+  const release = releaseOf(installer);
+  if (mayDeleteClaimsOf(refOf(installer), allow, release.namespace)) return null;
+  const claims = await claimsOfRelease(release, kube);
+  if (claims === null) return "the volume claims of its Helm release, which the agent may not list";
+  const lost = claims.find((claim) => !mayDelete(claim, allow));
+  return lost === undefined ? null : `the volume claim ${lost.namespace}/${lost.name} of its Helm release`;
 }
 
 /** A new StatefulSet can adopt running Pods only if it does not have to change them. */

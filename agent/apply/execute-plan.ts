@@ -11,10 +11,12 @@ import { journaled } from "../../shared/process/journaled.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import type { ApplyPlan, Step } from "../plan/apply-plan.ts";
+import type { Origin } from "../plan/object-history.ts";
 import type { AgentStore, InventoryRow, JobUpdate } from "../store/store.ts";
 import { type ApplyResult, applyObject, isHealing } from "./apply-object.ts";
 import { safePropagation } from "./claim-guard.ts";
 import { areAllAccepted, describeDifferences, type FieldDifference, findDifferences } from "./differences.ts";
+import { readOrigin, restoreObject } from "./existing-objects.ts";
 import type { Failure } from "./retry-policy.ts";
 import { takeScaledReplicas } from "./take-ownership.ts";
 import { withUnpinnedImages } from "./unpinned-images.ts";
@@ -37,6 +39,8 @@ export interface ExecutorDeps {
   recordJobs(jobs: readonly JobUpdate[]): void;
   /** This is called in the transaction that removes deleted objects from the inventory. */
   recordPruned(rows: readonly InventoryRow[]): void;
+  /** This is called before the object is applied, and must store what it needs at once. */
+  recordOrigin(ref: ObjectRef, origin: Origin): void;
   /** Returns false if these fields of the object have been healed too often to be healed now. */
   mayHeal(object: string, differences: readonly FieldDifference[]): boolean;
   recordHeal(object: string, differences: readonly FieldDifference[]): void;
@@ -53,6 +57,8 @@ export interface CompletedStep {
   step: Step;
   /** This is set only if the step read or applied an object. */
   outcome?: ApplyResult["outcome"];
+  /** This is set if the object has another UID than after its last apply. */
+  isReplaced?: true;
   /** How the object differed from the desired one, as text. */
   differences?: string;
   /** Describes the differences that are accepted and stay. */
@@ -148,6 +154,8 @@ async function executeStep(
   const { kube, live, journal } = deps;
   switch (step.do) {
     case "apply": {
+      const origin = step.readsOrigin ? await readOrigin(step.object, kube) : null;
+      if (origin !== null) deps.recordOrigin(step.ref, origin);
       const result = await applyObject(step, { ...deps, allow }).catch((error: unknown) =>
         keepIfUnchanged(error, step, previous.get(formatRef(step.ref)), deps),
       );
@@ -181,7 +189,8 @@ async function executeStep(
       // The replicas are released first. If the agent were killed after the deletion, nothing would
       // show that there was an autoscaler.
       if (step.releases !== undefined) await releaseReplicas(step.releases, deps);
-      const options = { uid: step.uid, propagation: await safePropagation(step.ref, allow, kube) };
+      const propagation = step.isNewRelease ? "Background" : await safePropagation(step.ref, allow, kube);
+      const options = { uid: step.uid, propagation };
       const answer = await journaled(journal, "kube.delete", () => kube.remove(step.ref, options));
       if (step.because === "blocking") break;
       if (answer === "deleting") return;
@@ -189,6 +198,12 @@ async function executeStep(
       results.untracked.push(step.ref);
       break;
     }
+    case "restore":
+      if (!(await restoreObject(step, { ...deps, allow }))) return;
+      // Without the bundle's label, the object leaves the watches.
+      live.recordDeleted(step.ref, step.uid);
+      results.untracked.push(step.ref);
+      break;
     case "finish":
       results.jobs.push({ object: step.ref, result: step.result });
       break;
@@ -270,9 +285,11 @@ function recordApply(
   }
   if (outcome !== "kept" && isHealing(step)) deps.recordHeal(name, drift);
   const acceptedDifferences = resized.length > 0 && { acceptedDifferences: describeDifferences(resized) };
+  const uidBefore = previous.get(name)?.uid;
   completed.push({
     step,
     outcome,
+    ...(uidBefore != null && uidBefore !== object?.metadata["uid"] && { isReplaced: true }),
     differences: message,
     ...acceptedDifferences,
     ...(retainedMessage !== undefined && { retainedMessage }),

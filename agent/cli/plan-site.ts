@@ -20,6 +20,7 @@ import { LiveState } from "../observe/live-state.ts";
 import type { ApplyPlan } from "../plan/apply-plan.ts";
 import { type CommittedObjects, committedObjects } from "../plan/committed-objects.ts";
 import { withReruns } from "../plan/job-reruns.ts";
+import { historyOf } from "../plan/object-history.ts";
 import { findMoves, movesAfterStart } from "../plan/owner-of-moving-object.ts";
 import {
   type BundleOwnership,
@@ -142,6 +143,7 @@ async function planBundle(
     inventory,
     committed,
     jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, state, committed),
+    history: historyOf(next, () => running?.rendered ?? null),
     others: ownership,
     moves,
     kube,

@@ -135,7 +135,7 @@ function valueAt(object: KubeObject | undefined, path: FieldPath): Json | undefi
   }, object);
 }
 
-function withManagedFields(object: KubeObject, { managedFields }: Pick<Ownership, "managedFields">): KubeObject {
+export function withManagedFields(object: KubeObject, { managedFields }: Pick<Ownership, "managedFields">): KubeObject {
   return { ...object, metadata: { ...object.metadata, managedFields: [...managedFields] } };
 }
 

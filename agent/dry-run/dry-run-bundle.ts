@@ -1,9 +1,10 @@
 import { percentToFraction } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import { formatRef, isJob, type LiveView } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, identityOf, isJob, type LiveView } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import type { Kube } from "../kube/kube.ts";
 import type { PlanInput } from "../plan/apply-plan.ts";
+import { lastAppliedOf } from "../plan/apply-step.ts";
 import { immutableRemedy } from "../plan/committed-objects.ts";
 import { isJobDue } from "../plan/job-reruns.ts";
 import { isJobOfVersion } from "../plan/jobs.ts";
@@ -32,6 +33,7 @@ export interface DryRunInput {
   /** The running version, or null if none runs. */
   running: RenderedBundle | null;
   committed: PlanInput["committed"];
+  history?: PlanInput["history"];
   live: LiveView;
   inventory: readonly InventoryRow[];
   /** The Job records as they would be at the start of the update. */
@@ -72,11 +74,15 @@ export async function dryRunBundle({ moves = NO_MOVES, ...whole }: DryRunInput):
     const row = rows.get(name);
     const unchanged = { object: name, action: "unchanged", fields: [], warnings: [] } as const;
     if (isJob(ref) ? !runsJob(wanted, plan) : isUpToDate(wanted, row, live)) return unchanged;
-    const remedy = immutableRemedy(wanted, row, input.committed);
+    const remedy = immutableRemedy(wanted, row, input.committed, input.history?.recreatedSince);
     const result = await dryRunObject(
-      { ...wanted, recreate: remedy === "recreate" },
+      { ...wanted, recreate: remedy !== null && remedy !== "keep" },
       running.get(name) ?? null,
-      context,
+      {
+        ...context,
+        lastApplied: lastAppliedOf(wanted, row, plan),
+        allow: remedy === "recreate-keeping-data" ? "nothing" : plan.allow,
+      },
     );
     if (!("action" in result)) return result;
     if (result.action === "create" && ref.kind === "Namespace") newNamespaces.add(ref.name);
@@ -114,7 +120,7 @@ function summarise(results: readonly DryRunOutcome[]): DryRunResult {
 }
 
 /** Returns the input for planning the update, assuming that nothing fails. */
-function planInput(input: Required<DryRunInput>): PlanInput {
+function planInput(input: DryRunInput & { moves: Moves }): PlanInput {
   const { manifest, desired, live, inventory, committed, jobs, others: ownership, moves } = input;
   const { prune: rules } = manifest;
   return {
@@ -125,6 +131,8 @@ function planInput(input: Required<DryRunInput>): PlanInput {
     isUpdating: true,
     isSettled: false,
     committed,
+    history: input.history,
+    earlier: () => input.running,
     phases: [],
     jobs,
     ownership,
@@ -163,8 +171,12 @@ async function prunedObjects(plan: PlanInput, context: DryRunContext): Promise<D
     ...steps.flatMap((step) => (step.do === "delete" || "servedAs" in step ? [step.ref] : [])),
     ...leftOver.flatMap(({ reason, object }) => (reason === "order" ? (rows.get(object)?.object ?? []) : [])),
   ];
+  for (const { ref } of steps.filter((step) => step.do === "restore")) {
+    const warnings = ["it gets back the values that it had before the bundle took it over"];
+    outcomes.push({ object: formatRef(ref), action: "change", fields: [], warnings });
+  }
   for (const ref of deleted) {
-    const problem = await volumeClaimProblem(ref, context);
+    const problem = plan.history?.newReleases.includes(identityOf(ref)) ? null : await volumeClaimProblem(ref, context);
     if (problem === null) outcomes.push({ object: formatRef(ref), action: "delete", fields: [], warnings: [] });
     else if ("again" in problem) outcomes.push(problem);
   }

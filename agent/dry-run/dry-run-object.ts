@@ -18,17 +18,19 @@ import { BUNDLE_LABEL, type RenderedBundle, type RenderedObject } from "../../sh
 import { safePropagation } from "../apply/claim-guard.ts";
 import { CHANGED_ANNOTATION, changedKeys, withLiveMarks } from "../apply/config-marks.ts";
 import { valueAt } from "../apply/differences.ts";
+import { takeDroppedFields } from "../apply/dropped-fields.ts";
 import { omitForeignFields, withChanges } from "../apply/omit-foreign-fields.ts";
 import { refusedDefaults } from "../apply/stale-defaults.ts";
 import { storedVersions } from "../apply/stored-versions.ts";
 import { takeOwnership } from "../apply/take-ownership.ts";
 import { withUnpinnedImages } from "../apply/unpinned-images.ts";
 import { type Applied, type Kube, KubeError, refusesValues } from "../kube/kube.ts";
+import type { LastApplied } from "../plan/apply-plan.ts";
 import type { Moves } from "../plan/owner-of-moving-object.ts";
 import { isOwnedBy, type OwnershipByBundle } from "../plan/ownership.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { type BundleProvides, isCheckedBy } from "./bundle-provides.ts";
-import { changedFields, type DisplayedObject, declaredFields } from "./changed-fields.ts";
+import { changedFields, type DisplayedObject, declaredFields, withManagedFields } from "./changed-fields.ts";
 import { schemaProblem } from "./crd-schemas.ts";
 import type { ObjectChange } from "./diff.ts";
 import { classifyDryRunError } from "./dry-run-error.ts";
@@ -42,7 +44,8 @@ export interface DryRunContext {
   others: OwnershipByBundle;
   moves: Moves;
   kube: Pick<Kube, "get" | "list" | "apply">;
-  allow: PruneAllow;
+  allow: PruneAllow | "nothing";
+  lastApplied?: LastApplied | null;
   provided: BundleProvides;
   /**
    * The namespaces that the bundle creates. They do not exist yet, so the server cannot check
@@ -179,7 +182,9 @@ async function askServer(
   const warnings = isSecretWarning ? ["the API server warns about this Secret"] : answer.warnings;
   if (live === null) return declared("create", wanted, { warnings });
   if (isJob(ref)) return declared("recreate", wanted, { warnings });
-  const takenOver = takeOwnership(live, desired, ignored);
+  const dropped = context.lastApplied ? takeDroppedFields(live, desired, context.lastApplied) : null;
+  const takenOver =
+    takeOwnership(dropped === null ? live : withManagedFields(live, dropped), desired, ignored) ?? dropped;
   const versions = { live, answer: answer.object, desired: displayed(wanted), running, takenOver };
   let fields = changedFields(versions);
   if (takenOver !== null && fields.some(({ path, to }) => to === undefined && path.startsWith("/spec/")))

@@ -53,9 +53,8 @@ export function eventsOfSteps(bundleState: BundleState, completed: readonly Comp
  * A volume claim that was created again has lost its data. It is always reported by name, even
  * during an update.
  */
-function replacesClaim({ step, outcome }: CompletedStep): boolean {
-  if (step.do !== "apply" || !isHealing(step) || step.because !== "absent") return false;
-  return outcome === "applied" && groupKindOf(step.ref) === "PersistentVolumeClaim";
+export function replacesClaim({ step, outcome, isReplaced }: CompletedStep): boolean {
+  return isReplaced === true && outcome !== "recreated" && groupKindOf(step.ref) === "PersistentVolumeClaim";
 }
 
 function summedUp(drafts: EventDraft[]): EventDraft[] {
@@ -75,6 +74,12 @@ function changeEvents({ step, outcome, acceptedDifferences, retainedMessage }: C
   if (isUnblocking(step))
     drafts.push({ kind: "recreated", object, words: "it was outdated and not ready, and blocked its StatefulSet" });
   if (isPruning(step)) drafts.push({ kind: "pruned", object });
+  if (step.do === "restore")
+    drafts.push({
+      kind: "drift",
+      object,
+      words: "existed before the bundle took it over, and has its earlier values again",
+    });
   if (step.do === "forget" && step.gone) drafts.push({ kind: "pruned", object, words: "was already deleted" });
   if (outcome === "recreated") drafts.push({ kind: "recreated", object, words: "an immutable field changed" });
   return drafts;

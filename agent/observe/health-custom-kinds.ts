@@ -1,5 +1,6 @@
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import type { HealthCheckedKind } from "../../shared/kubernetes/health-checked-kinds.ts";
+import { UNMANAGED } from "../../shared/kubernetes/helm-releases.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition, conditionProblem, failed, isTrue, numberAt, progressing, withReason } from "./conditions.ts";
 
@@ -57,7 +58,7 @@ function endingInPhase(done: string, ...broken: string[]): Rule {
  * Job itself.
  */
 const helmChart: Rule = ({ metadata }, _spec, status) => {
-  if ("helmcharts.helm.cattle.io/unmanaged" in objectAt(metadata, "annotations")) return HEALTHY;
+  if (UNMANAGED in objectAt(metadata, "annotations")) return HEALTHY;
   const broken = condition(status, "Failed");
   // The reason `Job create failed` is not final, because the controller tries again.
   if (isTrue(broken) && broken?.["reason"] !== "Job create failed") return failed(withReason("has failed", broken));

@@ -1,10 +1,13 @@
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
+import { isSuspended } from "../../shared/kubernetes/helm-releases.ts";
 import {
   formatRef,
   type KubeObject,
   type LiveView,
+  type ObjectRef,
   type ObservedObject,
   objectAt,
+  refOf,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { Selection } from "../kube/kube.ts";
@@ -20,6 +23,11 @@ export function isHelmChart({ apiVersion, kind }: { apiVersion: string; kind: st
   return apiVersion.startsWith("helm.cattle.io/") && (kind === "HelmChart" || kind === "HelmChartConfig");
 }
 
+/** A HelmChartConfig is installed by the Job of the chart with the same name. */
+export function installJobOf({ namespace, name }: ObjectRef): ObjectRef {
+  return { apiVersion: "batch/v1", kind: "Job", namespace, name: `helm-install-${name}` };
+}
+
 /**
  * Returns the Job that installs the chart, and the time until which that may still be the old Job.
  * The result is empty if there is no Job.
@@ -29,17 +37,16 @@ export function helmJobOf(
   now: number,
   previous?: ObservedObject,
 ): Pick<ObservedObject, "helmJob" | "graceEnds"> {
-  if (!isHelmChart(object)) return {};
-  // A HelmChartConfig is installed by the Job of the chart with the same name.
-  const isConfig = object.kind === "HelmChartConfig";
-  const name = isConfig ? `helm-install-${object.metadata.name}` : objectAt(object, "status")["jobName"];
+  // k3s deletes the Job of an unmanaged chart, but leaves its name in the status.
+  if (!isHelmChart(object) || isSuspended(object)) return {};
+  const job = installJobOf(refOf(object));
+  const name = object.kind === "HelmChartConfig" ? job.name : objectAt(object, "status")["jobName"];
   if (typeof name !== "string") return {};
-  const namespace = String(object.metadata["namespace"] ?? "");
   const generation = Number(object.metadata["generation"] ?? 0);
   const uid = String(object.metadata["uid"] ?? "");
   const isSame = previous?.uid === uid && previous.helmJob?.generation === generation;
   return {
-    helmJob: { ref: { apiVersion: "batch/v1", kind: "Job", namespace, name }, generation },
+    helmJob: { ref: { ...job, name }, generation },
     graceEnds: (isSame ? previous.graceEnds : undefined) ?? now + REPLACE_MS,
   };
 }

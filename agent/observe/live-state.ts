@@ -13,7 +13,7 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { KindRef, Selection } from "../kube/kube.ts";
 import { CronRuns } from "./cron-runs.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
-import { HELM_JOBS, isHelmChart } from "./helm-job.ts";
+import { HELM_JOBS, installJobOf, isHelmChart } from "./helm-job.ts";
 import { KindWatch, type WatchHandlers } from "./kind-watch.ts";
 import { LivePods, type LivePodsDeps } from "./live-pods.ts";
 import { changedIgnoredFields, changedKinds, type ObservationRules, observeObject } from "./observe-object.ts";
@@ -73,7 +73,7 @@ export class LiveState {
       onPodOfJob: (object, pod) => this.cronRuns.notePod(object, pod),
       isLive: (workload) => this.objects.has(workload),
       onChange: (workload) => {
-        if (this.objects.has(workload)) deps.onChange();
+        if (this.objects.has(workload) || this.helmJobs?.objects.has(workload)) deps.onChange();
       },
     });
   }
@@ -83,6 +83,7 @@ export class LiveState {
     if (this.closed) return;
     for (const { ref } of objects) {
       if (hasPods(ref)) this.pods.watch(formatRef(ref), ref.namespace);
+      if (isHelmChart(ref)) this.pods.watch(formatRef(installJobOf(ref)), ref.namespace);
       if (isCronJob(ref)) this.cronRuns.watch(ref.namespace);
     }
     for (const namespace of indirectPodNamespaces(objects)) this.pods.examineAll(namespace);

@@ -1,6 +1,6 @@
 import { checksOf, coversRequest, EXEMPTION_CONDITION, isGuard } from "../../shared/kubernetes/admission.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
-import { keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
+import { isPartOfK3s, keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import {
   formatRef,
   type KubeObject,
@@ -86,6 +86,8 @@ export function observeObject(
     ...(typeof startedBy === "string" && { startedBy }),
     bundle,
     ...(keep !== undefined && { keep }),
+    ...(isPartOfK3s(object) && { isPartOfK3s: true }),
+    ...(hasOtherManagers(object) && { hasOtherManagers: true }),
     ...(replicas !== undefined && { replicas }),
     ...(replicas === "scaled" && !isSetByAutoscaler(object) && { scaledTo: replicasIn(object) }),
     ...(podRevision !== undefined && { podRevision }),
@@ -93,6 +95,10 @@ export function observeObject(
     ...(rule === undefined && helmJobOf(object, now, previous)),
     ...(hasGrace && { graceEnds: (previous?.uid === uid ? previous.graceEnds : undefined) ?? now + STATUS_GRACE_MS }),
   };
+}
+
+function hasOtherManagers(object: KubeObject): boolean {
+  return managedFieldsEntries(object).some((entry) => entry.subresource === "" && !isOurApply(entry));
 }
 
 function guardOf(object: KubeObject): Pick<ObservedObject, "guard"> {

@@ -1,6 +1,12 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
-import type { LiveView, ObservedObject, ObservedPod, PodProblem } from "../../shared/kubernetes/kube-object.ts";
+import {
+  formatRef,
+  type LiveView,
+  type ObservedObject,
+  type ObservedPod,
+  type PodProblem,
+} from "../../shared/kubernetes/kube-object.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import { failed, progressing } from "./conditions.ts";
 import { awaitedNode } from "./down-nodes.ts";
@@ -62,6 +68,11 @@ export function withPodHealth(
   let crashedAt = Number.NEGATIVE_INFINITY;
   const health = verdicts.map(([name, byStatus]): NamedVerdict => {
     const workload = live.objects.get(name);
+    const installation = failingInstallation([name, byStatus], workload, live, startedAt);
+    if (installation !== null) {
+      suspects.push(installation);
+      return [name, installation.verdict];
+    }
     if (workload === undefined || !hasPods(workload.ref)) return [name, byStatus];
     const all = live.pods?.get(name) ?? [];
     const pods = currentPods(workload, all, startedAt);
@@ -101,6 +112,19 @@ export function withPodHealth(
     recoveryTimes,
     awaited,
   };
+}
+
+/** Only the Pod of its Job shows why a HelmChart or HelmChartConfig is not installed. */
+function failingInstallation(
+  [name, own]: NamedVerdict,
+  chart: ObservedObject | undefined,
+  { helmJobs, pods }: LiveView,
+  startedAt: number,
+): Suspect | null {
+  const job = chart?.helmJob && helmJobs?.objects.get(formatRef(chart.helmJob.ref));
+  if (job === undefined || own.health === "healthy" || job.verdict.health === "healthy") return null;
+  const found = worstOf(currentPods(job, pods?.get(formatRef(job.ref)) ?? [], startedAt), job, startedAt);
+  return { name, workload: job, verdict: verdictOf(own, found, false), ...found };
 }
 
 type Finding = Pick<Suspect, "pod" | "problem">;

@@ -1,6 +1,7 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import type { Fingerprint, KubeObject, LiveView, ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import type { ObjectPath } from "../../shared/kubernetes/managed-fields.ts";
 import type { RestartRole } from "../../shared/render/config-readers.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import type { DecryptedObject } from "../../shared/render/encrypted-secret.ts";
@@ -8,7 +9,8 @@ import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { CaBundles } from "../observe/ca-bundles.ts";
 import type { InventoryRow, JobRecord } from "../store/store.ts";
-import type { CommittedObjects } from "./committed-objects.ts";
+import type { CommittedObjects, ImmutableRemedy } from "./committed-objects.ts";
+import type { ObjectHistory } from "./object-history.ts";
 import type { Moves } from "./owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "./ownership.ts";
 import type { UnservedObjects } from "./unserved-objects.ts";
@@ -56,6 +58,14 @@ export interface OpenJob {
 
 export type ApplyReason = "absent" | "changed" | "drift" | "unsettled";
 
+/** What the site applied to an object before an update. */
+export interface LastApplied {
+  /** If the manifest is not at hand, the fields that the agent owns stand for it. */
+  readonly object: KubeObject | null;
+  /** The fields that the old or the new version ignores. */
+  readonly ignored: readonly ObjectPath[];
+}
+
 export type Step =
   | {
       readonly do: "apply";
@@ -71,11 +81,11 @@ export type Step =
        * managers own.
        */
       readonly readFirst?: true;
-      /**
-       * If an immutable field differs, the object is either deleted and created again, or left as
-       * it is.
-       */
-      readonly ifImmutable?: "recreate" | "keep";
+      readonly ifImmutable?: ImmutableRemedy;
+      /** The site first notes what is in the object's place, because a rollback must know that. */
+      readonly readsOrigin?: true;
+      /** What the object has lost since then is removed, even if other managers own it too. */
+      readonly lastApplied?: LastApplied;
       /** Changes of these fields are not drift. */
       readonly overlooked?: IgnoredFields;
       readonly restart?: RestartRole;
@@ -123,6 +133,16 @@ export type Step =
        * replicas again.
        */
       readonly releases?: ObjectRef;
+      /** The claims of this Helm release may go, because no committed version has had them. */
+      readonly isNewRelease?: true;
+    }
+  /** Undoes a takeover, after which the object belongs to no bundle. See `Takeover`. */
+  | {
+      readonly do: "restore";
+      readonly stage: number;
+      readonly ref: ObjectRef;
+      readonly uid: string;
+      readonly values: string;
     }
   /**
    * Deletes only the inventory row, and leaves the cluster as it is. `gone` is true if the object
@@ -189,6 +209,7 @@ export interface PlanInput {
   /** This is true if the desired version is committed, or a rollback to it is complete. */
   isSettled: boolean;
   committed: CommittedObjects;
+  history?: ObjectHistory | undefined;
   /** Returns the version that ran before the update, or null if there is none on disk. */
   earlier?: () => RenderedBundle | null;
   /** This is empty once the version is settled, because drift is healed in all phases at once. */

@@ -1,7 +1,18 @@
+import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
+import { installsRelease } from "../../shared/kubernetes/helm-releases.ts";
 import { formatRef, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn, setsReplicas } from "../../shared/kubernetes/replicas.ts";
+import type { RenderedObject } from "../../shared/render/render.ts";
 import type { InventoryRow } from "../store/store.ts";
-import type { ApplyPlan, ApplyReason, PlanInput, Step, ToleratedDrift, WaitingObject } from "./apply-plan.ts";
+import type {
+  ApplyPlan,
+  ApplyReason,
+  LastApplied,
+  PlanInput,
+  Step,
+  ToleratedDrift,
+  WaitingObject,
+} from "./apply-plan.ts";
 import { immutableRemedy } from "./committed-objects.ts";
 import type { ObjectContext } from "./object-context.ts";
 import { isOwnedBy, owningBundle } from "./ownership.ts";
@@ -26,7 +37,9 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
   const target = { stage: stageOf(ref), ref, object, hash, ...optional };
   if (isDrifted && desired.drift === "report") return { do: "look", ...target };
   const readFirst = isDrifted || hasForeignFields(context, (overlooked?.ignored.length ?? 0) > 0);
-  const ifImmutable = immutableRemedy(wanted, row, input.committed);
+  const ifImmutable = immutableRemedy(wanted, row, input.committed, input.history?.recreatedSince);
+  const isShared = observed === undefined || observed.hasOtherManagers === true;
+  const lastApplied = isShared && because === "changed" ? lastAppliedOf(wanted, row, input) : null;
   const caBundles = input.caBundles?.[name];
   const replacesReplicas = because === "drift" ? undefined : earlierReplicas(context, input);
   return {
@@ -35,9 +48,40 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     because,
     ...(readFirst && { readFirst }),
     ...(ifImmutable !== null && { ifImmutable }),
+    ...(needsOrigin(context, input) && { readsOrigin: true }),
+    ...(lastApplied !== null && { lastApplied }),
     ...(wanted.restart !== undefined && { restart: wanted.restart }),
     ...(caBundles !== undefined && { caBundles }),
     ...(replacesReplicas !== undefined && { replacesReplicas }),
+  };
+}
+
+/**
+ * A first version cannot be rolled back, so it saves the request for most objects. If it fails,
+ * the next version must still be able to undo a new Helm release, or a change in `kube-system`.
+ */
+function needsOrigin({ wanted: { ref }, name, row, observed }: ObjectContext, input: PlanInput): boolean {
+  const { history, committed, isSettled } = input;
+  if (history === undefined || isSettled || committed?.has(name) === true || isAgentDeployment(ref)) return false;
+  const isUnknown = observed === undefined ? row?.uid == null : observed.isPartOfK3s === true;
+  return isUnknown && (!history.isFirstVersion || installsRelease(ref) || ref.namespace === "kube-system");
+}
+
+/**
+ * Returns null if the fields of other managers must stay. That is so outside an update, and in the
+ * rollback of a failed version, which may have repeated fields that were there before it.
+ */
+export function lastAppliedOf(
+  { ref, hash }: RenderedObject,
+  row: InventoryRow | undefined,
+  { isUpdating, committed, earlier, desired }: PlanInput,
+): LastApplied | null {
+  const name = formatRef(ref);
+  if (!isUpdating || row?.fields == null || committed?.get(name) === hash) return null;
+  const version = earlier?.();
+  return {
+    object: version?.objects.find((each) => each.hash === row.desired)?.object ?? null,
+    ignored: [version, desired].flatMap((each) => each?.overlooked.get(name)?.ignored ?? []),
   };
 }
 

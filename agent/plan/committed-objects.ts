@@ -1,4 +1,4 @@
-import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, identityOf } from "../../shared/kubernetes/kube-object.ts";
 import { movesToOf } from "../../shared/kubernetes/moves-to.ts";
 import { isProtected } from "../../shared/render/data-protection.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
@@ -28,15 +28,24 @@ export function committedObjects(
 }
 
 /**
+ * The object is deleted and created again, or left as it is. `recreate-keeping-data` deletes no
+ * volume claim with the object, whatever `prune.allow` says.
+ */
+export type ImmutableRemedy = "recreate" | "recreate-keeping-data" | "keep";
+
+/**
  * Decides what to do if the API server refuses to change an immutable field. Null means that the
  * version fails. Undoing the change of a version that was never committed needs no `recreate` rule,
- * because the committed version could not have foreseen that change.
+ * because the committed version could not have foreseen that change. Neither does going back past
+ * a version that has recreated the object.
  */
 export function immutableRemedy(
   { ref, object, hash, recreate }: RenderedObject,
   row: InventoryRow | undefined,
   committed: CommittedObjects,
-): "recreate" | "keep" | null {
+  recreatedSince: readonly string[] = [],
+): ImmutableRemedy | null {
+  if (recreatedSince.includes(identityOf(ref))) return isProtected(ref) ? "keep" : "recreate-keeping-data";
   if (recreate) return "recreate";
   if (committed === null || row === undefined || row.fields === null || row.desired === hash) return null;
   const committedHash = committed.get(formatRef(ref));

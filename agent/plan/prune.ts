@@ -1,16 +1,18 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
+import { installsRelease } from "../../shared/kubernetes/helm-releases.ts";
 import {
   formatRef,
   groupKindOf,
   identityOf,
   isJob,
   type ObjectRef,
+  type ObservedObject,
   servedInstead,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { scaleTargetOf, setsReplicas } from "../../shared/kubernetes/replicas.ts";
-import { isProtected, mayDelete } from "../../shared/render/data-protection.ts";
-import type { InventoryRow } from "../store/store.ts";
+import { isProtected, isSelected } from "../../shared/render/data-protection.ts";
+import type { InventoryRow, Takeover } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
 import { countLeftToOthers } from "./owner-of-moving-object.ts";
@@ -72,7 +74,8 @@ export function prune(
       ref,
       isAbandoned,
       isInTheWay: inTheWay.has(name),
-      step: isUnknown || successor !== undefined ? leave : pruneStep(name, row, input),
+      step:
+        isUnknown || successor !== undefined ? leave : (waitForChart(ref, rows, input) ?? pruneStep(name, row, input)),
     };
   });
   const breaker = breakerOf(objects, input);
@@ -96,6 +99,18 @@ function successorsOf({ desired }: PlanInput, rows: ReadonlyMap<string, Inventor
   return new Map(
     desired.objects.filter(({ ref }) => names.has(ref.name) && !isJob(ref)).map(({ ref }) => [identityOf(ref), ref]),
   );
+}
+
+/** Without its HelmChartConfig, k3s would upgrade a kept chart, which could drop a volume. */
+function waitForChart(
+  ref: ObjectRef,
+  rows: ReadonlyMap<string, InventoryRow>,
+  { live }: PlanInput,
+): WaitingObject | null {
+  if (groupKindOf(ref) !== "HelmChartConfig.helm.cattle.io") return null;
+  const chart = formatRef({ ...ref, kind: "HelmChart" });
+  if (!rows.has(chart) || live.objects.get(chart)?.isPartOfK3s === true) return null;
+  return { reason: "order", object: formatRef(ref), message: "is deleted after its HelmChart" };
 }
 
 function isDeletion({ step }: PrunedObject): boolean {
@@ -140,6 +155,8 @@ function stepNow(object: PrunedObject, input: PlanInput, reached: Milestone, las
 function dueAt(object: PrunedObject, { live, removesBundle }: PlanInput): Milestone {
   const { name, ref, isAbandoned, isInTheWay, step } = object;
   if (isJob(ref) || isInTheWay || "releases" in step) return "started";
+  // The new values may be what has failed, so nothing may become healthy until they are gone.
+  if ("values" in step) return "started";
   // Under its new API version, the object would look like one that the committed version lacks.
   if ("servedAs" in step && !removesBundle) return "committed";
   if (removesBundle || !isDeletion(object)) return "applied";
@@ -149,7 +166,7 @@ function dueAt(object: PrunedObject, { live, removesBundle }: PlanInput): Milest
 }
 
 function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | WaitingObject {
-  const { live, desired, backoff, now, allow, ownership, ownDeployment } = input;
+  const { live, desired, ownership, ownDeployment, history } = input;
   const ref = row.object;
   const wait = (reason: WaitingObject["reason"], message: string): WaitingObject => ({ reason, object: name, message });
   if (isAgentDeployment(ref) && ref.name === ownDeployment)
@@ -162,6 +179,9 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   if (unseen !== undefined) return wait("watch", unseen);
   const observed = live.objects.get(name);
   const isOwn = observed?.bundle === desired.bundle && (row.uid === null || observed.uid === row.uid);
+  const restore = restoreStep(ref, input);
+  // An interrupted takeover or restore leaves an object without the label, which no watch shows.
+  if (observed === undefined && restore !== null) return restore;
   if (observed === undefined || !isOwn)
     return { do: "forget", stage, ref, gone: observed === undefined && row.uid !== null };
   // A Job never moves. Another bundle can run its own Job of this name only after the deletion.
@@ -170,16 +190,44 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   const pending = isJob(ref) ? null : pendingBundle(ownership);
   if (pending !== null)
     return wait("handover", `stays until the next version of ${pending} is on disk, which may take it over`);
-  if (observed.keep !== undefined) return wait("protected", `is kept: it has the annotation ${observed.keep}`);
-  if (!mayDelete(ref, allow)) return wait("protected", "is kept: the bundle does not allow its deletion (prune.allow)");
+  if (restore !== null) return observed.deleting ? wait("deletion", deletionMessage(observed)) : restore;
+  const reason = whyKept(observed, input);
+  if (reason !== null) return wait("protected", `is kept: ${reason}`);
   if (observed.deleting) return wait("deletion", deletionMessage(observed));
   const resident = objectToKeepIn(ref, input);
   if (resident !== null) return wait("protected", `is kept: it contains ${resident}`);
-  const retry = backoff.get(name);
-  if (retry !== undefined && retry.until > now)
-    return { ...wait("backoff", retry.message), ...(retry.isPermanent === true && { isRefused: true }) };
   const releases = releasedWorkload(observed.scaleTarget, input);
-  return { do: "delete", stage, ref, uid: observed.uid, because: "pruned", ...(releases && { releases }) };
+  const isNewRelease = history?.newReleases.includes(identityOf(ref));
+  const details = { ...(releases && { releases }), ...(isNewRelease && { isNewRelease }) };
+  return afterBackoff({ do: "delete", stage, ref, uid: observed.uid, because: "pruned", ...details }, input);
+}
+
+function takeoverToUndo(ref: ObjectRef, { history }: PlanInput): Takeover | undefined {
+  return history?.toRestore.find(({ object }) => object === identityOf(ref));
+}
+
+function restoreStep(ref: ObjectRef, input: PlanInput): Step | WaitingObject | null {
+  const takeover = takeoverToUndo(ref, input);
+  if (takeover?.values == null) return null;
+  const { uid, values } = takeover;
+  return afterBackoff({ do: "restore", stage: BEFORE_ALL_STAGES, ref, uid, values }, input);
+}
+
+function whyKept({ ref, keep, isPartOfK3s }: ObservedObject, input: PlanInput): string | null {
+  if (keep !== undefined) return `it has the annotation ${keep}`;
+  if (isSelected(ref, input.allow)) return null;
+  if (takeoverToUndo(ref, input) !== undefined)
+    return "it existed before the bundle took it over, and the site has no copy of its earlier values";
+  const notAllowed = "the bundle does not allow its deletion (prune.allow)";
+  if (isPartOfK3s) return `it is part of k3s, and ${notAllowed}`;
+  return isProtected(ref) ? notAllowed : null;
+}
+
+function afterBackoff(step: Step, { backoff, now }: PlanInput): Step | WaitingObject {
+  const object = formatRef(step.ref);
+  const retry = backoff.get(object);
+  if (retry === undefined || retry.until <= now) return step;
+  return { reason: "backoff", object, message: retry.message, ...(retry.isPermanent === true && { isRefused: true }) };
 }
 
 /**
@@ -209,12 +257,14 @@ function objectToKeepIn(namespace: ObjectRef, { live, desired }: PlanInput): str
 
 /**
  * Custom resources may have finalizers, so their controllers and CRDs stay until the resources are
- * gone.
+ * gone. A Helm release that is kept for its data may stay for years, so it holds back only the
+ * namespaces and CRDs, with which it would be deleted.
  */
 function lastAllowedStage(objects: readonly PrunedObject[]): number {
-  const remaining = objects.find(
+  const remaining = objects.filter(
     ({ ref, step }) =>
       isCustomResource(ref) && ("do" in step ? step.do === "delete" : ["deletion", "backoff"].includes(step.reason)),
   );
-  return remaining === undefined ? Number.POSITIVE_INFINITY : PRUNE_STAGE - stageOf(remaining.ref);
+  const stages = remaining.map(({ ref, step }) => (installsRelease(ref) && "isRefused" in step ? 1 : stageOf(ref)));
+  return Math.min(...stages.map((stage) => PRUNE_STAGE - stage));
 }

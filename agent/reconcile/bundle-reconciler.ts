@@ -8,6 +8,7 @@ import type { BundleReportInput } from "../hub-link/report.ts";
 import { waitingReason } from "../hub-link/waiting-on.ts";
 import { isKept } from "../plan/apply-plan.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
+import { currentTakeovers } from "../plan/object-history.ts";
 import { findMoves, type Moves } from "../plan/owner-of-moving-object.ts";
 import { heldObjects } from "../plan/ownership.ts";
 import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
@@ -157,10 +158,12 @@ export class BundleReconciler {
    * Stores what the agent could not find out again after a restart. Returns false if nothing was
    * stored.
    */
-  private saveObservations(state: BundleState, { caBundles, stoppedPods }: Evaluation, now: number): boolean {
+  private saveObservations(state: BundleState, { caBundles, stoppedPods, desired }: Evaluation, now: number): boolean {
     const { store } = this.deps;
     const spent = Math.floor(spentMs(this.progress, now));
+    const takeovers = currentTakeovers(state, desired, store.inventory(this.bundle));
     const news = {
+      ...(!equalJson(takeovers, state.takeovers ?? []) && { takeovers }),
       ...(isMoving(state) && Math.abs(spent - (state.spentMs ?? 0)) >= STORE_SPENT_EVERY_MS && { spentMs: spent }),
       ...(!equalJson(caBundles, state.caBundles ?? {}) && { caBundles }),
       ...(!equalJson(stoppedPods, state.stoppedPods ?? {}) && { stoppedPods }),

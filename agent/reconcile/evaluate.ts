@@ -10,6 +10,7 @@ import { type HealthSummary, healthOfObjects, summariseHealth } from "../observe
 import { type PodHealth, withPodHealth } from "../observe/pod-health.ts";
 import { type ApplyPlan, type PlanInput } from "../plan/apply-plan.ts";
 import { withReruns } from "../plan/job-reruns.ts";
+import { historyOf } from "../plan/object-history.ts";
 import { type Moves, ownedPart } from "../plan/owner-of-moving-object.ts";
 import type { OwnershipByBundle } from "../plan/ownership.ts";
 import { plan } from "../plan/plan.ts";
@@ -111,6 +112,7 @@ export function evaluate(
     // none of them is abandoned.
     committed: state.state === "committed" ? null : context.committed,
     phases: isSettled(state) ? [] : (manifest.phases ?? []),
+    history: historyOf(state, earlier),
     jobs,
     caBundles,
     unserved,

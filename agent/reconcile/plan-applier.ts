@@ -7,7 +7,8 @@ import { type EventDraft, eventOf, eventsOfSteps } from "../hub-link/events.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import type { Fingerprinter } from "../observe/fingerprint.ts";
 import type { LiveState } from "../observe/live-state.ts";
-import { isPruning } from "../plan/apply-plan.ts";
+import { type ApplyPlan, isPruning } from "../plan/apply-plan.ts";
+import { withOrigin } from "../plan/object-history.ts";
 import { withPruned } from "../plan/pruned-objects.ts";
 import type { Counters } from "../status/counters.ts";
 import type { AgentStore, BundleState, InventoryRow } from "../store/store.ts";
@@ -16,6 +17,7 @@ import { DriftTracker } from "./drift-tracker.ts";
 import { type Evaluation, isUpdating } from "./evaluate.ts";
 import type { ExemptionTracker } from "./exemption-tracker.ts";
 import type { PlanResult } from "./progress.ts";
+import { withReplacedObjects } from "./replaced-objects.ts";
 import { type FailedStep, logFailures, RetryTracker } from "./retry-tracker.ts";
 
 export interface PlanApplierDeps {
@@ -76,14 +78,14 @@ export class PlanApplier {
     const { clock, random, log } = this.deps;
     const deadline = clock.monotonic() + MAX_APPLY_MS;
     const isTimeOver = () => clock.monotonic() >= deadline;
-    const failures = await executePlan(plan, this.executorDeps(state), isTimeOver);
+    const failures = await executePlan(plan, this.executorDeps(state, plan), isTimeOver);
     // After the loss of the disk, the inventory does not show the bundle's webhooks yet.
     if (failures.some(({ error }) => error instanceof KubeError && error.refusal)) await this.loadExemptions();
     const reviewed = failures.map((failure) => this.exemptions?.review(failure, state, evaluation) ?? failure);
     const failed = this.retries.recordResults(plan.steps, reviewed, clock.monotonic(), random());
     logFailures(log, this.bundle, failed);
     const fatal = failed
-      .filter((each) => !this.tolerateFailedHeal(state, each) && !isPruning(each.step))
+      .filter((each) => !this.tolerateFailedHeal(state, each) && !isPruning(each.step) && each.step.do !== "restore")
       .find(({ isPermanent }) => isPermanent);
     return {
       permanentFailure: fatal === undefined ? null : { code: failureCode(fatal.failure), message: fatal.message },
@@ -104,16 +106,19 @@ export class PlanApplier {
     this.exemptions?.clear();
   }
 
-  private executorDeps(state: BundleState): ExecutorDeps {
+  private executorDeps(state: BundleState, { allow }: ApplyPlan): ExecutorDeps {
     const { clock, store, counters, log } = this.deps;
     const update = (change: (current: BundleState) => BundleState): void => {
       const current = store.bundleState(this.bundle);
-      if (current !== null) store.saveBundleState(change(current));
+      const next = current && change(current);
+      if (next !== null && next !== current) store.saveBundleState(next);
     };
     return {
       ...this.deps,
       ...this.drift.healingDeps(() => clock.monotonic()),
       recordEvents: (completed) => {
+        if (completed.some(({ isReplaced }) => isReplaced) && store.diskFailure() === null)
+          update((current) => withReplacedObjects(current, completed, allow));
         const events = eventsOfSteps(state, completed).map((event) => eventOf(this.bundle, event, clock.now()));
         if (events.length > 0) store.addEvents(events);
         for (const { kind, bundle, object, words } of events) log.info({ bundle, object, words }, kind);
@@ -122,6 +127,7 @@ export class PlanApplier {
             ({ step, outcome }) => isHealing(step) && outcome === "applied",
           ).length;
       },
+      recordOrigin: (ref, origin) => update((current) => withOrigin(current, ref, origin)),
       recordJobs: (jobs) => update((current) => withJobUpdates(current, jobs)),
       recordPruned: (rows) => {
         if (store.diskFailure() === null) update((current) => withPruned(current, rows, clock.now()));

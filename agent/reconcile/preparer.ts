@@ -16,11 +16,13 @@ import { type Kube, KubeError } from "../kube/kube.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
 import { withReruns } from "../plan/job-reruns.ts";
+import { historyOf } from "../plan/object-history.ts";
 import { movesAfterStart } from "../plan/owner-of-moving-object.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { Trust } from "../sources/trust.ts";
 import type { AgentStore, Preparation } from "../store/store.ts";
+import { startUpdate } from "../target/bundle-state.ts";
 import { decidePreparation, isSameRequest, type PreparationDecision } from "../target/decide-preparation.ts";
 import type { DesiredState } from "../target/desired-state.ts";
 import { isUpgrade, jobRecordsAtStart } from "../target/job-records.ts";
@@ -141,12 +143,16 @@ export class Preparer {
         onDisk !== null && isUpgrade(bundleState, versionMarks, onDisk, resolver.isRemoved(bundleState, trust));
       const jobs = jobRecordsAtStart(bundleState, { digest }, isUp);
       const committed = committedObjects(bundleState, (revision) => resolver.content(revision, trust));
+      const next =
+        onDisk &&
+        startUpdate(bundleState, content.rendered.bundle, { state: { ...desired, ...onDisk }, run: "", up: isUp }, "");
       this.startDryRun(target, basis, {
         manifest: content.manifest,
         desired: content.rendered,
         running: running?.rendered ?? null,
         committed,
         jobs: withReruns({ run: jobs.up, records: jobs.jobs }, content.rendered, bundleState, committed),
+        history: next === null ? undefined : historyOf(next, () => running?.rendered ?? null),
         others: ownership,
         moves: movesAfterStart(content.rendered, resolver.ownershipOf(bundleState, context), ownership, live.view()),
       });
@@ -157,7 +163,7 @@ export class Preparer {
   private startDryRun(
     target: Target,
     basis: string,
-    input: Pick<DryRunInput, "manifest" | "moves" | "desired" | "running" | "committed" | "jobs" | "others">,
+    input: Omit<DryRunInput, "live" | "inventory" | "kube" | "isCancelled">,
   ): void {
     const { store, live, kube, log, onChange } = this.deps;
     const { bundle } = target;

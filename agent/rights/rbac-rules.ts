@@ -54,6 +54,14 @@ const POD_RULES: readonly Rule[] = [
   rule("", ["events", "resourcequotas"], ["list"]),
 ];
 
+/** With these rules, the agent says why the Job of a HelmChart fails. */
+const HELM_JOB_RULES: readonly Rule[] = [
+  rule("", ["pods"], READ_VERBS),
+  rule("", ["pods/log"], ["get"]),
+  rule("", ["events"], ["list"]),
+];
+const HELM_KIND = /\.helm\.(?:cattle|toolkit\.fluxcd)\.io$/;
+
 /** With this rule, the agent finds the custom resource for which an operator has created a Pod. */
 const OWNER_RULE = rule("apps", ["daemonsets", "deployments", "replicasets", "statefulsets"], ["get"]);
 
@@ -96,8 +104,12 @@ export function rbacFor(
     }
     // Only their Jobs show whether a k3s HelmChart is installed, and whether a CronJob fails.
     const runsCronJobs = extent === "all" && kinds.includes("CronJob.batch");
-    if (runsCronJobs || namespacedKinds.some((kind) => kind.endsWith(".helm.cattle.io")))
-      rules.push(rule("batch", ["jobs"], READ_VERBS));
+    const hasHelmCharts = namespacedKinds.some((kind) => kind.endsWith(".helm.cattle.io"));
+    if (runsCronJobs || hasHelmCharts) rules.push(rule("batch", ["jobs"], READ_VERBS));
+    if (extent === "all" && hasHelmCharts) rules.push(...HELM_JOB_RULES);
+    // A Helm release can have claims in any namespace, and the agent must not uninstall them.
+    if (extent === "all" && kinds.some((kind) => HELM_KIND.test(kind)))
+      clusterRules.push(rule("", ["persistentvolumeclaims"], ["list"]));
     clusterRules.push(...kinds.filter((kind) => isClusterWide(kind) && kind !== "Namespace").flatMap(manageRules));
     if (kinds.some((kind) => kind === "*" || kind === "Namespace")) clusterRules.push(...namespaceRules(namespaces));
     for (const namespace of namespaces) {

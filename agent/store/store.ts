@@ -311,6 +311,29 @@ export interface BundleState {
   caBundles?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** A hash of the Pods that last ran, for each workload that somebody has scaled to zero. */
   stoppedPods?: Readonly<Record<string, string>>;
+  takeovers?: readonly Takeover[];
+  /**
+   * The HelmCharts and HelmReleases that the site has created since it last committed a version,
+   * and whose releases had no volume claim before. They are named by `identityOf`.
+   */
+  newReleases?: readonly string[];
+  /** The objects that the site has recreated to change an immutable field, by `identityOf`. */
+  recreated?: readonly string[];
+  /** The revision under which a volume claim was lost. The next update clears this field. */
+  lostClaim?: Pick<Revision, "digest" | "values">;
+}
+
+/** An object that was in the cluster before the bundle applied it. */
+export interface Takeover {
+  /** The name of the object, as `identityOf` writes it. */
+  object: string;
+  uid: string;
+  /** The object before the takeover, packed. It is null for a Secret, or if there was no room. */
+  values: string | null;
+  /** The order of the version that was committed before the takeover. */
+  after: VersionOrder;
+  /** This is true if a version with the object was committed, and no rollback has undone that. */
+  isCommitted: boolean;
 }
 
 export interface DeletedObject {

@@ -61,6 +61,9 @@ export function startUpdate(
     ...(pruned && { pruned }),
     ...(caBundles && { caBundles }),
     ...(stoppedPods && { stoppedPods }),
+    ...(before?.takeovers && { takeovers: before.takeovers }),
+    ...(before?.recreated && { recreated: before.recreated }),
+    ...(before?.newReleases && before.state !== "committed" && { newReleases: before.newReleases }),
   };
   return { bundle, running, state: "applying", since, committed, previous, failed, ...jobs, ...kept };
 }

@@ -23,6 +23,16 @@ export function keepMarkOf({ metadata }: KubeObject): string | undefined {
   return found?.slice(1).join(": ");
 }
 
+/**
+ * Returns true for an object in `kube-system` that k3s applies from its manifests folder, and for
+ * the storage class of k3s. k3s would create a deleted object again only at its next start.
+ */
+export function isPartOfK3s({ kind, metadata }: KubeObject): boolean {
+  const owner = objectAt(metadata, "annotations")["objectset.rio.cattle.io/owner-gvk"];
+  const isStorage = kind === "StorageClass" && metadata.name === "local-path";
+  return owner === "k3s.cattle.io/v1, Kind=Addon" && (metadata["namespace"] === "kube-system" || isStorage);
+}
+
 /** Splits a comma-separated list into trimmed, lower-case values. */
 export function markValues(text: string): string[] {
   return text.split(",").map((value) => value.trim().toLowerCase());

@@ -128,6 +128,9 @@ export interface ObservedObject extends Fingerprint {
   scalesToZero?: true;
   /** The annotation or label that protects the object from pruning, as `name: value`. */
   keep?: string;
+  isPartOfK3s?: true;
+  /** Another field manager has written the object, and not only its status or its scale. */
+  hasOtherManagers?: true;
   /** The value of the label `skerry.dev/bundle`. */
   bundle: string;
   /** Who owns the number of replicas: the agent, or somebody who used `/scale`. */

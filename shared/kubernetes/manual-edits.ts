@@ -1,3 +1,4 @@
+import { RELEASE_NAME, RELEASE_NAMESPACE } from "./helm-releases.ts";
 import type { KubeObject } from "./kube-object.ts";
 import {
   type FieldPath,
@@ -15,7 +16,7 @@ import {
  * These fields never count as manual edits. The server or a controller fills them in under any
  * manager, except for finalizers, which delay a deletion.
  */
-const NOT_MANUAL: readonly FieldPath[] = [
+export const NOT_MANUAL: readonly FieldPath[] = [
   ["f:status"],
   ["f:metadata", "f:finalizers"],
   ["f:metadata", "f:ownerReferences"],
@@ -48,6 +49,12 @@ const TAKEN_AT_NEXT_APPLY: ReadonlySet<string> = new Set(["fleetagent", "kubectl
 /** `kubectl rollout restart` writes here. With `rollout pause`, the same manager blocks updates. */
 const POD_METADATA: FieldPath = ["f:spec", "f:template", "f:metadata"];
 
+/** A volume claim keeps these annotations, because they show whose uninstall would delete it. */
+const RELEASE_MARKS: readonly ObjectPath[] = [
+  ["metadata", "annotations", RELEASE_NAME],
+  ["metadata", "annotations", RELEASE_NAMESPACE],
+];
+
 /** The manually owned fields in one entry of `managedFields`. */
 export interface ManualFields {
   entry: ManagedFieldsEntry;
@@ -63,13 +70,14 @@ export interface ManualFields {
  *   names in this version.
  */
 export function manuallyOwnedFields(object: KubeObject, ignored: readonly ObjectPath[]): ManualFields[] {
+  const kept = object.kind === "PersistentVolumeClaim" ? [...ignored, ...RELEASE_MARKS] : ignored;
   return managedFieldsEntries(object)
     .filter((entry) => isManualManager(entry, object.kind))
     .map((entry) => {
       const isSameVersion = entry.raw["apiVersion"] === object.apiVersion;
       // Removing the ignored fields can make a list item look like a leaf. Such an item is left
       // out, because its path would include the ignored fields again.
-      const paths = leafPaths(withoutPaths(entry.fields, ignored)).filter(
+      const paths = leafPaths(withoutPaths(entry.fields, kept)).filter(
         (path) => isManifestField(path, entry) && isLeaf(fieldsAt(entry.fields, path) ?? {}),
       );
       return { entry, paths: isSameVersion ? paths : paths.filter(([first]) => first === "f:metadata") };
@@ -96,7 +104,7 @@ export function isGitOpsManager(manager: string): boolean {
   return GITOPS_MANAGERS.has(manager);
 }
 
-function isManualManager({ manager, subresource }: ManagedFieldsEntry, kind: string): boolean {
+export function isManualManager({ manager, subresource }: ManagedFieldsEntry, kind: string): boolean {
   if (subresource !== "") return false;
   const controlledKinds = GITOPS_MANAGERS.get(manager);
   if (controlledKinds !== undefined) return !controlledKinds.includes(kind);

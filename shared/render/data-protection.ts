@@ -15,16 +15,21 @@ export function isProtected({ kind }: ObjectRef): boolean {
 }
 
 export function mayDelete(ref: ObjectRef, allow: PruneAllow): boolean {
-  return !isProtected(ref) || allow.some((selector) => matchesObject(selector, ref));
+  return !isProtected(ref) || isSelected(ref, allow);
+}
+
+export function isSelected(ref: ObjectRef, allow: PruneAllow): boolean {
+  return allow.some((selector) => matchesObject(selector, ref));
 }
 
 /**
  * Whether all volume claims of an object may be deleted, whatever their names are. It is not enough
- * to name a namespace, because the claims in it may belong to others.
+ * to name a namespace, because the claims in it may belong to others. `namespace` is where the
+ * claims are.
  */
-export function mayDeleteClaimsOf(owner: ObjectRef, allow: PruneAllow): boolean {
+export function mayDeleteClaimsOf(owner: ObjectRef, allow: PruneAllow, namespace = owner.namespace): boolean {
   const isNamespace = groupKindOf(owner) === "Namespace";
-  const anyClaim = { ...VOLUME_CLAIM, namespace: isNamespace ? owner.name : owner.namespace, name: "" };
+  const anyClaim = { ...VOLUME_CLAIM, namespace: isNamespace ? owner.name : namespace, name: "" };
   if (mayDelete(anyClaim, allow)) return true;
   return !isNamespace && allow.some((selector) => selector.kind !== undefined && matchesObject(selector, owner));
 }

@@ -169,6 +169,7 @@ async function pass({ kube, cache, live }: { kube: Kube; cache: ReturnType<typeo
     fingerprint,
     journal: noJournal,
     recordJobs: () => {},
+    recordOrigin: () => {},
     recordPruned: () => {},
     mayHeal: () => true,
     recordHeal: () => {},

@@ -4,6 +4,7 @@ import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
 import { GONE_KIND_SCRIPTS } from "../agent/reconcile/gone-kinds.ts";
 import { siteOn } from "../agent/reconcile/lab-site.ts";
+import { K3S_SCRIPTS } from "../agent/reconcile/next-to-k3s.ts";
 import { ORDER_ROOT, ownWebhook, restoredWebhook, SCRIPTS } from "../agent/reconcile/order.ts";
 import { RECOVERY_SCRIPTS } from "../agent/reconcile/recovery.ts";
 import { metaOf } from "../contract/kube/objects.ts";
@@ -41,6 +42,7 @@ describe("in order, on a real server", { timeout: 180_000 }, () => {
       ...SCRIPTS,
       ...RECOVERY_SCRIPTS,
       ...GONE_KIND_SCRIPTS,
+      ...K3S_SCRIPTS,
       "a bundle brings the webhook that its own pods are asked about": ownWebhook,
       "a restored webhook has the caBundle that a hook had filled in": restoredWebhook,
     }),

@@ -49,11 +49,15 @@ describe("the rights of an agent", () => {
     expect(rights()).toEqual(OWN);
   });
 
-  it("include reading Jobs where k3s charts are delegated", () => {
+  it("include reading Jobs, their Pods and claims where k3s charts are delegated", () => {
     expect(rights(of({ kinds: ["HelmChart.helm.cattle.io"] }))).toEqual([
       ...NODES,
+      "cluster /persistentvolumeclaims list",
       `shop helm.cattle.io/helmcharts ${MANAGE}`,
       "shop batch/jobs get,list,watch",
+      "shop /pods get,list,watch",
+      "shop /pods/log get",
+      "shop /events list",
       ...OWN.slice(NODES.length),
     ]);
   });

@@ -333,7 +333,7 @@ export const ORDER_ROOT = (unique: string) => ({
       keys: ["pos", "site"],
       threshold: 2,
       epoch: 1,
-      namespaces: [`${unique}-*`],
+      namespaces: [`${unique}-*`, "kube-system"],
       kinds: [
         "*",
         "Namespace",

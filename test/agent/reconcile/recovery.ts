@@ -75,7 +75,7 @@ export async function reach(
   await site.until(state, () => site.state() === `${state} 1.${seq - 1}.0`);
 }
 
-async function rollBack(site: OrderSite): Promise<void> {
+export async function rollBack(site: OrderSite): Promise<void> {
   site.skip(60_000);
   await site.until("reverted", () => site.hold()?.state === "reverted");
 }

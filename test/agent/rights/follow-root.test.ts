@@ -32,10 +32,11 @@ it("an agent that follows gets a custom kind in the whole cluster, and other kin
   expect(resources(objects.find(({ kind }) => kind === "ClusterRole"))).toEqual([
     "nodes",
     "nodes/stats",
+    "persistentvolumeclaims",
     "clusterissuers",
   ]);
   const role = objects.find(({ kind, metadata }) => kind === "Role" && metadata["namespace"] === "shop");
-  expect(resources(role)).toEqual(["configmaps", "helmcharts", "jobs"]);
+  expect(resources(role)).toEqual(["configmaps", "helmcharts", "jobs", "pods", "pods/log", "events"]);
 });
 
 it("ends with the rights of the newest root, also if those of an older one take longer", async () => {

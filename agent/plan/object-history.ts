@@ -1,0 +1,90 @@
+/**
+ * A rollback must know what the updates before it have found and done in the cluster. The site
+ * keeps that in the state of the bundle, where an older agent on the same database ignores it.
+ */
+import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { identityOf, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
+import type { RenderedBundle } from "../../shared/render/render.ts";
+import type { BundleState, InventoryRow, Takeover } from "../store/store.ts";
+import { objectsOf } from "./ownership.ts";
+
+/** At a site with several nodes, the states of all bundles must fit into one Secret. */
+const MAX_SAVED_CHARACTERS = 64_000;
+
+/** What the site found before it first applied an object. */
+export type Origin =
+  | { is: "new" }
+  /** The object is a new HelmChart or HelmRelease, whose release has no volume claim yet. */
+  | { is: "new-release" }
+  /** `isTouched` means that the agent already owns some of the object's fields. */
+  | ({ is: "existing"; isTouched: boolean } & Pick<Takeover, "uid" | "values">);
+
+/** What the history means for the running revision. Objects are named by `identityOf`. */
+export interface ObjectHistory {
+  /** These objects are restored instead of deleted, if the revision does not have them. */
+  toRestore: readonly Takeover[];
+  newReleases: readonly string[];
+  /** These objects may have been recreated since the version to which the site goes back. */
+  recreatedSince: readonly string[];
+  isFirstVersion: boolean;
+}
+
+/** `leaving` returns the committed version, or null if it is not on disk. */
+export function historyOf(state: BundleState, leaving: () => RenderedBundle | null): ObjectHistory {
+  const { running, committed, up, takeovers = [], newReleases = [], recreated = [] } = state;
+  const goesBack = up !== true && committed !== null && committed.digest !== running.digest;
+  // The rules of that version count too, because older agents did not note what they recreated.
+  const byRule = (goesBack ? (leaving()?.objects ?? []) : []).filter(({ recreate }) => recreate);
+  return {
+    toRestore: takeovers.filter((takeover) => !takeover.isCommitted || isUndone(takeover, state)),
+    newReleases: state.state === "committed" ? [] : newReleases,
+    recreatedSince: goesBack ? [...recreated, ...byRule.map(({ ref }) => identityOf(ref))] : [],
+    isFirstVersion: committed === null,
+  };
+}
+
+function isUndone({ after }: Takeover, { running }: BundleState): boolean {
+  return compareVersionOrder(running.pair, after) <= 0;
+}
+
+/** Returns `state` itself if there is nothing to note, which is the case for most objects. */
+export function withOrigin(state: BundleState, ref: ObjectRef, origin: Origin): BundleState {
+  const object = identityOf(ref);
+  const { takeovers = [], newReleases = [] } = state;
+  const known = takeovers.find((each) => each.object === object);
+  const others = takeovers.filter((each) => each !== known);
+  const otherReleases = newReleases.filter((each) => each !== object);
+  if (origin.is === "new-release") return { ...state, newReleases: [...otherReleases, object] };
+  if (origin.is === "new") return newReleases.includes(object) ? { ...state, newReleases: otherReleases } : state;
+  // An interrupted attempt has saved the object already, and may have changed it since.
+  if (known !== undefined && !known.isCommitted && origin.isTouched) return state;
+  const size = [...others, origin].reduce((sum, { values }) => sum + (values?.length ?? 0), 0);
+  const values = size > MAX_SAVED_CHARACTERS ? null : origin.values;
+  const takeover: Takeover = {
+    object,
+    uid: origin.uid,
+    values,
+    after: state.committed?.pair ?? [0, 0],
+    isCommitted: false,
+  };
+  return { ...state, takeovers: [...others, takeover], newReleases: otherReleases };
+}
+
+/** Notes which takeovers are committed, and forgets those that no rollback can undo any more. */
+export function currentTakeovers(
+  state: BundleState,
+  running: RenderedBundle,
+  inventory: readonly InventoryRow[],
+): Takeover[] {
+  if (!state.takeovers?.length) return [];
+  const tracked = new Set(inventory.map(({ object }) => identityOf(object)));
+  const takeovers = state.takeovers.filter(({ object }) => tracked.has(object));
+  if (state.state !== "committed") return takeovers;
+  return takeovers.flatMap((takeover) => {
+    const isCommitted =
+      objectsOf(running).all.has(takeover.object) || (takeover.isCommitted && !isUndone(takeover, state));
+    return isCommitted && compareVersionOrder(takeover.after, state.running.floor) < 0
+      ? []
+      : { ...takeover, isCommitted };
+  });
+}
