@@ -13,7 +13,8 @@ import { findVersion, type VersionContent } from "../inspect/versions.ts";
 import { readSiteRecord, readSiteRecords } from "../sign/write-site-records.ts";
 import { nameSites } from "./change-records.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
-import { immutableChanges } from "./immutable-changes.ts";
+import { immutableChanges, recreatesWorkload } from "./immutable-changes.ts";
+import { installerWarnings } from "./installer-warnings.ts";
 import { warnOfNewerBundles, warnOfOldAgents } from "./old-agents.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
@@ -26,6 +27,8 @@ import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
  */
 const RESTARTING_AGENT = "0.4.0";
 const RERUNNING_AGENT = "0.5.0";
+/** This is the first agent that keeps Helm releases, and undoes takeovers and `recreate`. */
+const RESTORING_AGENT = "0.9.0";
 
 /** Names the workloads and the sites at which a version will not have its whole effect. */
 export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
@@ -43,6 +46,12 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
     return scope.some(({ sites }) => matchesLabels(sites, record.labels));
   };
+  const { warnings, ofOldAgents } = installerWarnings(before, built);
+  context.printNotes("warning", warnings);
+  if (before !== null && recreatesWorkload(before, built))
+    ofOldAgents.push("a revert of this version fails there, because it would have to recreate a workload");
+  if (ofOldAgents.length > 0)
+    await warnOfOldAgents(context, { needed: RESTORING_AGENT, isConcerned, effect: ofOldAgents.join(", and ") });
   const deployment = built.sources.map(({ object }) => refOf(object)).find(isAgentDeployment);
   const agent = deployment === undefined ? null : agentVersionOf(deployment.name);
   if (agent !== null) await warnOfNewerBundles(context, checkout.repository, { agent, isConcerned });

@@ -1,0 +1,71 @@
+import { expect, it } from "vitest";
+import { installerWarnings } from "../../../cli/release/installer-warnings.ts";
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { deployment } from "../../agent/reconcile/lab-site.ts";
+import { helmChart } from "../../agent/reconcile/next-to-k3s.ts";
+import { map } from "../../agent/reconcile/order.ts";
+import { withPod } from "../../agent/reconcile/recovery.ts";
+
+const version = (objects: KubeObject[], manifest: object = {}) => ({
+  manifest: { prune: {}, health: {}, ...manifest } as BundleManifest,
+  files: objects.map((object, index) => ({ path: `${index}.json`, bytes: Buffer.from(JSON.stringify(object)) })),
+});
+const CHART = helmChart("ledger", "shop");
+const RELEASE = helmChart("ledger", "shop", { apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease" });
+const annotated = (annotations: JsonObject): KubeObject => ({ ...CHART, metadata: { ...CHART.metadata, annotations } });
+const CHECKED = { health: { checks: [{ name: "ledger" }] } };
+const NOTHING = { warnings: [], ofOldAgents: [] };
+
+it.each([
+  [CHART, "helmcharts.helm.cattle.io/unmanaged"],
+  [RELEASE, "spec.suspend"],
+])("warns of a removed $kind, and says how to keep the data", (installer, setting) => {
+  expect(installerWarnings(version([installer]), version([]))).toEqual({
+    warnings: [expect.stringMatching(`uninstalls the Helm release.* Sites keep it .*${setting}`)],
+    ofOldAgents: [expect.stringContaining("Helm deletes the volume claims")],
+  });
+  const allowed = version([], { prune: { allow: [{ kind: installer.kind }] } });
+  expect(installerWarnings(version([installer]), allowed).warnings[0]).toContain("the data of the release is lost");
+});
+
+it("does not warn of an object that stays", () => {
+  expect(installerWarnings(version([CHART]), version([CHART]))).toEqual(NOTHING);
+  expect(installerWarnings(version([annotated({ "skerry.dev/prune": "never" })]), version([]))).toEqual(NOTHING);
+  const beta = { ...RELEASE, apiVersion: "helm.toolkit.fluxcd.io/v2beta2" };
+  expect(installerWarnings(version([beta]), version([RELEASE]))).toEqual(NOTHING);
+});
+
+it("warns only of old agents when a HelmChart becomes unmanaged", () => {
+  const unmanaged = annotated({ "helmcharts.helm.cattle.io/unmanaged": "true" });
+  expect(installerWarnings(version([CHART]), version([unmanaged]))).toEqual({
+    warnings: [],
+    ofOldAgents: [expect.stringContaining("a rollback deletes")],
+  });
+});
+
+it.each([
+  CHART,
+  { ...CHART, kind: "HelmChartConfig" },
+  { ...RELEASE, spec: { upgrade: { disableWait: true } } },
+  map("kube-system", "coredns-custom"),
+])("says that sites cannot see the effect of a $kind, unless the bundle has a check", (object) => {
+  expect(installerWarnings(null, version([object])).warnings).toEqual([
+    expect.stringContaining("cannot see the health"),
+  ]);
+  expect(installerWarnings(null, version([object], CHECKED))).toEqual(NOTHING);
+});
+
+it("sites see the effect of a ConfigMap that the bundle reads", () => {
+  const reader = withPod(deployment("vip", "ready", {}, "kube-system"), {
+    volumes: [{ name: "a", configMap: { name: "vip" } }],
+  });
+  expect(installerWarnings(null, version([map("kube-system", "vip"), reader]))).toEqual(NOTHING);
+});
+
+it("warns that k3s reinstalls a chart after a failed upgrade, until somebody chooses a policy", () => {
+  const warningsOf = (spec: JsonObject) =>
+    installerWarnings(version([CHART]), version([{ ...CHART, spec }], CHECKED)).warnings;
+  expect(warningsOf({ version: "2" })).toEqual([expect.stringContaining("spec.failurePolicy")]);
+  expect(warningsOf({ version: "2", failurePolicy: "reinstall" })).toEqual([]);
+});
