@@ -5,19 +5,25 @@ import { AppError } from "../../shared/errors.ts";
 import { type DriveAssignment, driveAssignmentChannel, type Visit } from "../../shared/messages/drive.ts";
 import { type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { DriveContent } from "../common/contract/drives.ts";
+import { rememberDrive } from "../fleet/commits.ts";
 import { importReport } from "../fleet/import-report.ts";
-import type { FleetMember } from "../fleet/site.ts";
+import type { FleetMember, Site } from "../fleet/site.ts";
 import { openMessage } from "../messages/open-message.ts";
 import type { Signer } from "../messages/sign-frame.ts";
-import { versionsForDrive } from "../rollout/desired/versions-for-drive.ts";
+import { type DriveVersions, versionsForDrive } from "../rollout/desired/versions-for-drive.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 import { withOrigin } from "./change-origin.ts";
 import type { EngineState } from "./engine-state.ts";
 
-/** Says and signs what the hub would assign to a site now. Nothing is stored. */
-export function driveContentFor(site: string, state: EngineState, signer: Signer, now: number): DriveContent {
+/** Says and signs what the hub would assign to a site now. `noted` must be stored first. */
+export function driveContentFor(
+  site: string,
+  state: EngineState,
+  signer: Signer,
+  now: number,
+): { content: DriveContent; noted: Site | null } {
   const member = activeMember(site, state);
   const hub = state.hubFacts();
   const names = new Set([...hub.runs.values()].map(({ target }) => target.bundle));
@@ -30,15 +36,12 @@ export function driveContentFor(site: string, state: EngineState, signer: Signer
     writtenAt: formatTimestamp(now),
     lastSet: [hub.term, state.assignments.get(site)?.set.number ?? 0],
     stored: { report: report?.body.number ?? 0, event },
-    items: offers.flatMap(({ bundle, targets, record, back }) => {
-      const versions = targets.map(({ version, digest, given }) => ({ version, digest, values: given }));
-      return versions.length === 0 ? [] : [{ bundle, versions, record, back }];
-    }),
+    ...assignedByDrive(offers),
   };
   const channel = driveAssignmentChannel(signer.fleet, site);
   const frame = encodeFrame({ ...channel, json: stringifySorted(assignment), format: "plain", key: signer.key });
   const architectures = report?.body.facts?.nodes.map(({ architecture }) => architecture) ?? [];
-  return {
+  const content: DriveContent = {
     site,
     record: member.record,
     assignment: Buffer.from(frame).toString("base64"),
@@ -48,6 +51,25 @@ export function driveContentFor(site: string, state: EngineState, signer: Signer
       ...(note !== null && { note }),
     })),
     platforms: [...new Set(architectures)].map((architecture) => `linux/${architecture}`),
+  };
+  const noted = offers.reduce((each, { bundle, entries }) => rememberDrive(each, bundle, entries), member.site);
+  return { content, noted: noted === member.site ? null : noted };
+}
+
+export function assignedByDrive(
+  offers: readonly (DriveVersions & { bundle: string })[],
+): Pick<DriveAssignment, "items" | "bundles"> {
+  return {
+    items: offers.flatMap(({ bundle, targets, record, back, backFrom: entries }) => {
+      const versions = targets.map(({ version, digest, given }) => ({ version, digest, values: given }));
+      const backFrom = entries?.map((entry) => ({ digest: entry.digest, record: entry.record }));
+      return versions.length === 0 ? [] : [{ bundle, versions, record, back, ...(backFrom && { backFrom }) }];
+    }),
+    bundles: offers.map(({ bundle, record, entries, stopped }) => ({
+      bundle,
+      ...(entries.length > 0 && { record }),
+      stopped,
+    })),
   };
 }
 

@@ -207,7 +207,11 @@ export class Engine implements HubPort, BusEvents {
   }
 
   driveContent(site: string): Promise<DriveContent> {
-    return this.command(async () => driveContentFor(site, this.state, this.signer, this.options.clock.now()));
+    return this.command(async () => {
+      const { content, noted } = driveContentFor(site, this.state, this.signer, this.options.clock.now());
+      if (noted !== null) await this.commit("ingest", { sites: [noted] });
+      return content;
+    });
   }
 
   readonly importReport: HubPort["importReport"] = (request) =>

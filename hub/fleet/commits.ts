@@ -1,7 +1,7 @@
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { isSettled, type Report, type ReportItem } from "../../shared/messages/report.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import type { Commit, Site } from "./site.ts";
+import type { Commit, DriveEntry, Site } from "./site.ts";
 
 /**
  * This file tracks the versions that a site has committed. A report names only the last two, so the
@@ -57,19 +57,27 @@ export function rememberCommits(site: Site, next: Report): Site {
   return { ...site, commits: Object.fromEntries(kept) };
 }
 
+/** Notes what a drive brings to the site. Returns the same site if all entries are known. */
+export function rememberDrive(site: Site, bundle: string, entries: readonly DriveEntry[]): Site {
+  const known = ownValue(site.onDrives, bundle) ?? [];
+  const news = entries.filter((entry) => !known.some((each) => each.run === entry.run && isSameCommit(each, entry)));
+  if (news.length === 0) return site;
+  return { ...site, onDrives: { ...site.onDrives, [bundle]: news.reduce(append<DriveEntry>, known) } };
+}
+
 function withCommit(commits: readonly Commit[], item: ReportItem): readonly Commit[] {
   if (!runsCommit(item) || isSameCommit(commits.at(-1), item)) return commits;
   const { digest, values, record } = item;
   const previous = previousOf(item);
   const missed = previous === undefined || isSameVersion(commits.at(-1), previous) ? [] : [previous];
-  return [...missed, { digest, values, record }].reduce(append, commits);
+  return [...missed, { digest, values, record }].reduce(append<Commit>, commits);
 }
 
 /**
  * If the list is full, a commit whose version appears again later is dropped first. New site
  * records therefore never push an older version out of the list.
  */
-function append(commits: readonly Commit[], commit: Commit): readonly Commit[] {
+function append<T extends Commit>(commits: readonly T[], commit: T): readonly T[] {
   const all = [...commits, commit];
   if (all.length <= MAX_COMMITS) return all;
   const repeated = all

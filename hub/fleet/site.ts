@@ -34,6 +34,11 @@ export interface Site {
    * to read the complete list.
    */
   commits?: Readonly<Record<string, readonly Commit[]>>;
+  /**
+   * Lists by bundle what runs have put on USB drives for the site, oldest first. No report ends an
+   * entry, because its drive may still be in the post.
+   */
+  onDrives?: Readonly<Record<string, readonly DriveEntry[]>>;
   /** Keeps by bundle the crash counts of earlier versions. Use `earlierCrashesOf` to read them. */
   earlierCrashes?: Readonly<Record<string, readonly StoredCrashCounts[]>>;
   /** This is the highest event number that is stored. */
@@ -111,6 +116,10 @@ export interface Commit {
   values: string;
   /** This is left out if the hub knows the commit only from `previous` in a later report. */
   record?: number;
+}
+
+export interface DriveEntry extends Required<Commit> {
+  run: string;
 }
 
 /** This form is short, because every report rewrites its whole site in the store. */

@@ -4,6 +4,7 @@ import {
   dnsLabel,
   positiveInteger,
   sha256,
+  shortDigest,
   siteId,
   textPattern,
   timestamp,
@@ -44,7 +45,24 @@ export const driveAssignment = z.object({
       record: positiveInteger,
       /** Allows an older version and an older site record. */
       back: z.boolean(),
+      /**
+       * With this list, the hub only suspects that the site has one of these reverted revisions. A
+       * site that has none of them keeps a higher version and a newer record.
+       */
+      backFrom: z.optional(z.array(z.object({ digest: shortDigest, record: positiveInteger }))),
     }),
+  ),
+  /** These entries apply whichever version the site runs, also for a bundle without an item. */
+  bundles: z.optional(
+    z.array(
+      z.object({
+        bundle: dnsLabel,
+        /** The site should use at least this site record. */
+        record: z.optional(positiveInteger),
+        /** No older drive may install these reverted or aborted versions. */
+        stopped: z.array(shortDigest),
+      }),
+    ),
   ),
 });
 export type DriveAssignment = z.infer<typeof driveAssignment>;

@@ -14,7 +14,7 @@ export function addDriveRoutes(app: Hono): void {
   app.get("/api/v1/sites/:id/drive", async (context) => {
     const caller = signedInCaller(context);
     if (caller instanceof Response) return caller;
-    // Nothing is changed or recorded, so the shared token need not state a name.
+    // The hub does not record who asks, so the shared token need not state a name.
     const who = authorize(caller, "drive", caller.kind === "shared" ? "anybody" : undefined);
     if (who instanceof Response) return who;
     return json(context, await seenBy(context).hub.driveContent(context.req.param("id")));

@@ -275,7 +275,10 @@ export function mayGoDown(run: Run, { member, item }: SiteState, { history, hub 
  * report arrived only after it had lost the assignment. The site keeps that record, just as the
  * other sites keep theirs.
  */
-function takenUnreported({ run, version }: RunFacts, { member, item }: SiteState): number | null {
+function takenUnreported({ run, version }: RunFacts, site: SiteState): number | null {
+  const { member, item } = site;
+  // The values may have changed between the last drive and the end of the run.
+  if (site.asOffer === "drive" && (item?.record ?? 0) < valuesSince(site)) return null;
   if (run.stage.kind !== "completed" || servesOnlyLateSites(run) || item === undefined || versionKey(item) !== version)
     return null;
   return ownValue(run.plan.had, member.id) === undefined ? item.record : null;

@@ -77,7 +77,8 @@ export function whyNoCatchUp(
   if (asked?.pin?.from === version) return { reason: "pinned" };
   if (item === undefined || (isSameVersion(item, run.target) && !isSettled(item))) return null;
   if (!lacksBundle(site, facts)) {
-    if (hasCandidate(newestOfFile(owner.rollout, facts))) return { reason: "candidate" };
+    // A site that is served by drive cannot wait, because its next visit may be months away.
+    if (site.asOffer !== "drive" && hasCandidate(newestOfFile(owner.rollout, facts))) return { reason: "candidate" };
     if (hasLaterVersion(run, owner.run, site, facts)) return { reason: "ahead" };
   }
   return checkNotGivenUp(run, site);

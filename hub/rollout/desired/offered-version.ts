@@ -4,7 +4,7 @@ import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { type SiteState, siteState } from "../facts/evidence.ts";
 import { type Desired, desiredVersion } from "./desired-version.ts";
 
-const NO_REPORT: Report = { number: 1, boot: "", root: 1, record: 1, at: "", synced: false, items: [] };
+export const NO_REPORT: Report = { number: 1, boot: "", root: 1, record: 1, at: "", synced: false, items: [] };
 
 /**
  * Says what a site would get if only the rollout mattered. At some sites, a person chooses the

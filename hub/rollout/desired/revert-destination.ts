@@ -318,13 +318,18 @@ function olderRecord(
   const run = facts.runs.get(sent?.run ?? "")?.run;
   const scope = run?.revert?.covers;
   if (sent === undefined || run === undefined || scope === undefined) return null;
-  const [had, progress] = [ownValue(run.plan.had, member.id), run.sites.get(member.id)];
+  // The plan knows only the reports that had arrived, and those on drives can take weeks.
+  const onDrives =
+    keepsVersions(run) && site.asOffer === "drive" ? ownValue(member.site.onDrives, site.bundle) : undefined;
+  const byDrive = onDrives?.findLast((entry) => entry.run !== run.id && versionKey(entry) === versionKey(item));
+  const [planned, progress] = [ownValue(run.plan.had, member.id), run.sites.get(member.id)];
+  const had = byDrive !== undefined && planned === item.record ? byDrive.record : planned;
   const target = (keepsVersions(run) ? targetOf(sent, sent, facts) : undefined) ?? run.target;
   if (had === undefined || asked?.again?.run === run.id || versionKey(item) !== versionKey(target)) return null;
   if (scope !== "changed" && scope !== progress?.wave) return null;
   // The site may have got its version with a newer record since the run was planned.
   const first = commitsOf(member.site, site.bundle).find((commit) => versionKey(commit) === versionKey(item));
-  const record = keepsVersions(run) ? Math.max(had, first?.record ?? 0) : had;
+  const record = keepsVersions(run) ? Math.max(had, (byDrive ?? first)?.record ?? 0) : had;
   if (item.record <= record && (sent.record <= record || !hasAcknowledged(member.site, sent))) return null;
   // The site's refusal disappears with the refused assignment, so the run has to remember it.
   const isRefused = refusesRecord(site) || (progress?.rollbackTo === null && progress.code === "floor");

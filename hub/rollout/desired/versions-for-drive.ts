@@ -1,13 +1,18 @@
+import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { isSettled } from "../../../shared/messages/report.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import { compareVersions } from "../../../shared/version-order.ts";
 import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
-import type { FleetMember } from "../../fleet/site.ts";
-import { type BundleFacts, targetOf } from "../facts/bundle-facts.ts";
+import type { DriveEntry, FleetMember } from "../../fleet/site.ts";
+import { type BundleFacts, contentOf, targetOf } from "../facts/bundle-facts.ts";
 import { siteState, valuesSince } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
 import type { Desired } from "./desired-version.ts";
-import { isChange, offeredVersion } from "./offered-version.ts";
+import { afterCommit, asServedByDrive, entryOf, type Move, movesOf, runOfEntry } from "./drive-outcome.ts";
+import { offeredVersion } from "./offered-version.ts";
+import { rollbackPlan as planRollback } from "./revert-destination.ts";
 import { pathTo } from "./steps.ts";
 import type { Wait } from "./wait.ts";
 
@@ -16,9 +21,18 @@ export interface DriveVersions {
   targets: readonly Target[];
   record: number;
   back: boolean;
+  /** This is set if `back` is only for the case that the site has got one of these by drive. */
+  backFrom?: readonly DriveEntry[];
+  /** Holds the short digests of the versions that no older drive may install any more. */
+  stopped: string[];
+  /** The hub must note these before the drive is written. */
+  entries: DriveEntry[];
   /** Says why the site does not get the newest version of its rollout. */
   note: string | null;
 }
+
+/** The assignment on a drive has a size limit, so it names only the newest stopped versions. */
+const MAX_STOPPED = 16;
 
 const WHY: Partial<Record<Wait["reason"], string>> = {
   wave: "its wave has not begun",
@@ -33,27 +47,109 @@ const WHY: Partial<Record<Wait["reason"], string>> = {
  * to do with the bundle. The drive also has the version that the site runs already, because the
  * machine may have been replaced since its last report.
  */
-export function versionsForDrive(member: FleetMember, facts: BundleFacts): DriveVersions | null {
-  if (!isAllowedByRecord(member, facts.bundle)) return null;
+export function versionsForDrive(reported: FleetMember, facts: BundleFacts): DriveVersions | null {
+  if (!isAllowedByRecord(reported, facts.bundle)) return null;
+  const member = asServedByDrive(reported, facts);
   const site = siteState(member, facts.bundle);
   const { item, sent } = site;
-  const desired = offeredVersion(member, facts, "drive");
-  const { owner, revision, reason } = desired;
-  if (owner === undefined && revision === null && item === undefined) return null;
+  const offered = offeredVersion(member, facts, "drive");
+  const moves = movesOf(member, facts);
+  const { revision } = moves.at(-1) ?? offered;
   const present = item !== undefined && isSettled(item) ? targetOf(item, sent, facts) : undefined;
-  const target = isChange(desired) || item === undefined ? revision?.target : present;
-  const isRollback = reason === "rolling-back" || reason === "pinned";
-  const rollout = owner?.run.rollout ?? "";
-  const isStopped = target && !isRollback && stopsOf(facts.history, versionKey(target), rollout).length > 0;
-  const path = target && owner && !isRollback ? pathTo({ rollout, target }, site, facts) : null;
-  const steps = path?.kind === "steps" ? path.steps.map(({ run }) => run.target) : [];
-  const record = revision?.record ?? item?.record ?? member.record;
-  return {
-    targets: target === undefined || isStopped ? [] : [...steps, target],
-    record,
-    back: isRollback || (isChange(desired) && revision?.mayGoDown === true),
-    note: isStopped ? `${target.version} is stopped` : noteOf(desired, target, record < valuesSince(site)),
+  const byReport = {
+    target: moves.length > 0 || item === undefined ? revision?.target : present,
+    record: revision?.record ?? item?.record ?? member.record,
   };
+  const guess = unreportedRollback(member, byReport, facts);
+  const { owner } = offered;
+  if (owner === undefined && revision === null && item === undefined && guess === null) return null;
+  const isGuessed = guess !== null && (!byReport.target || compareVersions(guess.target, byReport.target) > 0);
+  const { target, record: wanted } = isGuessed ? guess : byReport;
+  const way = [...moves, ...(guess?.moves ?? [])].filter((move) => isSameVersion(target, move.revision.target));
+  const rollout = owner?.run.rollout ?? "";
+  const isStopped = target && !way.some(isRollback) && stopsOf(facts.history, versionKey(target), rollout).length > 0;
+  const path =
+    target && owner && (isGuessed || !moves.some(isRollback)) ? pathTo({ rollout, target }, site, facts) : null;
+  const steps = path?.kind === "steps" ? path.steps.map(({ run }) => run) : [];
+  const targets = target === undefined || isStopped ? [] : [...steps.map((run) => run.target), target];
+  const isKnownBack = moves.some((move) => isRollback(move) || move.revision.mayGoDown);
+  const back = isKnownBack || guess !== null;
+  const record = back && offered.reason !== "pinned" ? Math.max(wanted, lastGoodRecord(member, facts)) : wanted;
+  const given = [
+    ...steps.map((run) => ({ target: run.target, record, run: run.id })),
+    ...way
+      .filter((move) => !isRollback(move))
+      .slice(-1)
+      .map((move) => move.revision),
+  ];
+  const note = noteOf(way.find(isRollback) ?? way.at(-1) ?? offered, target, record < valuesSince(site));
+  return {
+    targets,
+    record,
+    back,
+    ...(!isKnownBack && guess !== null && { backFrom: guess.from }),
+    stopped: stoppedVersions(rollout, targets, site.asked?.pin?.from, facts),
+    entries: given.map(entryOf),
+    note: isStopped ? `${target.version} is stopped` : note,
+  };
+}
+
+function isRollback({ reason }: Desired): boolean {
+  return reason === "rolling-back" || reason === "pinned";
+}
+
+/** Says where the site must go if earlier drives have brought something that is reverted now. */
+function unreportedRollback(
+  member: FleetMember,
+  byReport: { target: Target | undefined; record: number },
+  facts: BundleFacts,
+): { from: DriveEntry[]; moves: Move[]; target: Target; record: number } | null {
+  const entries = ownValue(member.site.onDrives, facts.bundle) ?? [];
+  const after = (commits: readonly DriveEntry[]) =>
+    commits.reduce((site, each) => afterCommit(site, each, facts), member);
+  const reverted = entries.filter(
+    (entry) => planRollback({ ...siteState(after([entry]), facts.bundle), asOffer: "drive" }, facts) !== null,
+  );
+  const good = entries.filter((entry) => !reverted.includes(entry));
+  const needsBack = ({ digest, record }: DriveEntry): boolean => {
+    const pair = contentOf(digest, facts.hub)?.pair;
+    return record > byReport.record || !pair || !byReport.target || compareVersionOrder(pair, byReport.target.pair) > 0;
+  };
+  const from = reverted.filter(needsBack);
+  const ways = from.map((entry) => movesOf(after([...good, entry]), facts));
+  const moves = ways.at(-1) ?? [];
+  const end = moves.at(-1)?.revision;
+  // A hold or an irreversible phase may keep the site where it is. Only its report can tell.
+  return end === undefined || ways.some((way) => way.length === 0) ? null : { ...end, from, moves };
+}
+
+/** With `back`, a site takes an older record too, which must not undo an unreported rotation. */
+function lastGoodRecord({ site }: FleetMember, facts: BundleFacts): number {
+  const entries = ownValue(site.onDrives, facts.bundle) ?? [];
+  return Math.max(
+    0,
+    ...entries.filter((entry) => runOfEntry(entry, facts)?.revert === undefined).map(({ record }) => record),
+  );
+}
+
+/** `pinnedFrom` is the `versionKey` of the version that `site revert` took from this site alone. */
+function stoppedVersions(
+  rollout: string,
+  onDrive: readonly Target[],
+  pinnedFrom: string | undefined,
+  { history }: BundleFacts,
+): string[] {
+  const stops = [...history.stops.keys()].flatMap((version) => stopsOf(history, version, rollout));
+  const digests = [
+    ...stops,
+    ...(history.rollouts.get(rollout)?.reverted.values() ?? []),
+    history.lastRuns.get(pinnedFrom ?? ""),
+  ]
+    .flatMap((each) => each?.target ?? [])
+    .filter(({ digest }) => onDrive.every((target) => target.digest !== digest))
+    .toSorted((a, b) => compareVersionOrder(b.pair, a.pair))
+    .map(({ digest }) => shortenDigest(digest));
+  return [...new Set(digests)].slice(0, MAX_STOPPED);
 }
 
 function noteOf(

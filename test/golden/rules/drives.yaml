@@ -152,3 +152,37 @@
     - rule: The same holds for a site that a person has reverted
       when: c is pinned
       expect: { c gets: v2, c gets by drive: v2 back }
+
+# The hub cannot know whether a drive has arrived until a report comes back.
+- given: a opens, b opens, c opens, north completes v1, c is visited, north completes v2
+  rules:
+    - rule: A drive takes a site back from a reverted version that it may have got
+      when: c is sent a drive, revert north
+      expect: { c gets by drive: v1 back, c has the drive note: a rollback }
+    - rule: A later report does not change that, because the drive may still be in the post
+      when: c is sent a drive, revert north, c is visited
+      expect: { c gets by drive: v1 back }
+    - rule: A drive has no rollback if no drive had the reverted version
+      when: revert north
+      expect: { c gets by drive: v1 }
+    - rule: A drive has no rollback for a held site
+      when: c is sent a drive, c is held, revert north
+      expect: { c gets by drive: v1 }
+    - rule: A drive with a fix needs no rollback
+      when: c is sent a drive, revert north, north completes v3
+      expect: { c gets by drive: v3 }
+    - rule: A rollback by drive keeps a password that an earlier drive has brought
+      when: c has a new secret, start north --records-only, sites follow, c is sent a drive, north completes v3, c is sent a drive, c has a new secret, revert north
+      expect: { c gets by drive: v2#2 back }
+    - rule: One drive rolls a site back and lets it catch up
+      when: north completes v3, c adopts its drive, revert north
+      expect: { c gets by drive: v2 back }
+    - rule: A drive has the stable version while a candidate soaks
+      when: north names v3 soaking
+      expect: { c gets by drive: v2, c has the drive note: 'not 1.3.0: its wave has not begun' }
+    - rule: One drive brings a missed version and a new password
+      when: c has a new secret, start north --records-only
+      expect: { c gets by drive: v2#2, c has the drive note: nothing }
+    - rule: A pin ends when a drive has a later version
+      when: c returns, c commits, c is pinned, c is visited, north completes v3, c adopts its drive, north names v4 soaking
+      expect: { c gets by drive: v3 }

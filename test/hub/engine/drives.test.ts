@@ -35,6 +35,18 @@ test("a drive takes a site back from a reverted version", async () => {
   expect(await onDrive(lab, "s-4")).toEqual(["1.0.0", "a rollback"]);
 });
 
+test("the hub remembers what it has written to a drive, also after a restart", async () => {
+  const lab = await ShopLab.running();
+  await lab.disconnect("s-4");
+  await importReportOf(lab, "s-4");
+  await lab.release("1.1.0");
+  expect(await onDrive(lab, "s-4")).toEqual(["1.1.0"]);
+  await lab.kill();
+  await lab.start();
+  await lab.ask("revert", "pos-2");
+  expect(await onDrive(lab, "s-4")).toEqual(["1.0.0", "a rollback"]);
+});
+
 /** Lets the site write its next report to a drive, and gives that to the hub. */
 async function importReportOf(lab: ShopLab, id: string): Promise<boolean> {
   const site = lab.site(id);

@@ -67,8 +67,9 @@ const OF_SITE: Events<TableSite> = {
     site.report();
   },
   "is visited": (site) => site.importReport(),
+  "is sent a drive": (site) => site.writeDrive(),
   "(adopts|begins) its drive": (site, verb) => {
-    const { targets = [], record = 1 } = site.drive() ?? {};
+    const { targets = [], record = 1 } = site.writeDrive() ?? {};
     for (const target of targets) site.disk.update({ ...target, record }, verb === "adopts" ? "committed" : "applying");
     site.importReport();
   },

@@ -1,5 +1,6 @@
 import type { Revision } from "../../../../agent/store/store.ts";
 import { isSameRevision } from "../../../../agent/target/bundle-state.ts";
+import { rememberDrive } from "../../../../hub/fleet/commits.ts";
 import type { FleetMember, Site } from "../../../../hub/fleet/site.ts";
 import { withEndedPins } from "../../../../hub/rollout/desired/pin.ts";
 import { type DriveVersions, versionsForDrive } from "../../../../hub/rollout/desired/versions-for-drive.ts";
@@ -102,6 +103,13 @@ export class TableSite {
   /** Returns what `skerry drive write` would put on a drive for the site now. */
   drive(): DriveVersions | null {
     return versionsForDrive(this.state.member, this.hub.facts());
+  }
+
+  /** The hub notes what it has written, as the engine does. */
+  writeDrive(): DriveVersions | null {
+    const drive = this.drive();
+    this.store(rememberDrive(this.state.member.site, "pos", drive?.entries ?? []));
+    return drive;
   }
 
   /** A visitor brings the site's report to the hub. The site itself has no connection. */
