@@ -31,7 +31,13 @@ import {
 import { webAddressOf } from "../shared/documents/root.ts";
 import { validate } from "../shared/documents/validate.ts";
 import { AppError, messageOf } from "../shared/errors.ts";
-import { HttpClient, type HttpRequest, type HttpResponse, readBody } from "../shared/http/http-client.ts";
+import {
+  HttpClient,
+  type HttpClientOptions,
+  type HttpRequest,
+  type HttpResponse,
+  readBody,
+} from "../shared/http/http-client.ts";
 import { proxyFor } from "../shared/http/proxy.ts";
 import type { Visit } from "../shared/messages/drive.ts";
 import type { FleetVerb, SiteVerb } from "../shared/run-verbs.ts";
@@ -40,6 +46,7 @@ import type { CliContext } from "./context.ts";
 import { withDetails } from "./error-details.ts";
 import { gitTextOrNull } from "./git/run-git.ts";
 import { type Credentials, readCredentials } from "./login/credentials.ts";
+import { findHub } from "./login/find-hub.ts";
 import { readRootChain } from "./sign/root-chain.ts";
 import { trustSystemAuthorities } from "./system-authorities.ts";
 
@@ -67,6 +74,13 @@ interface EventQuery {
 
 type Request = Pick<HttpRequest, "method" | "headers" | "body">;
 
+/** An address at which the hub may be, with the person's login there. */
+interface Candidate {
+  server: HttpClientOptions;
+  login: Credentials;
+  pins: string;
+}
+
 interface Connection {
   http: HttpClient;
   url: string;
@@ -83,6 +97,8 @@ interface Connection {
 export class HubClient {
   readonly #context: CliContext;
   readonly #options: HubOptions;
+  readonly #closing = new AbortController();
+  #candidates: Promise<Candidate[]> | undefined;
   #connection: Promise<Connection> | undefined;
   /**
    * After the first answer, this is when the certificate of the hub or its proxy expires, in ms.
@@ -96,6 +112,7 @@ export class HubClient {
 
   /** Aborts the requests that have no answer yet. */
   async close(): Promise<void> {
+    this.#closing.abort();
     (await this.#connection?.catch(() => undefined))?.http.close();
   }
 
@@ -109,8 +126,9 @@ export class HubClient {
    * Returns true if the person has a login for the hub, or has named the hub. It sends no request.
    */
   async isInUse(): Promise<boolean> {
-    const { login } = await this.#connect();
-    return login !== "none" || (this.#options.hub ?? this.#context.env["SKERRY_HUB"]) !== undefined;
+    this.#candidates ??= this.#readCandidates();
+    const hasLogin = (await this.#candidates).some(({ login }) => login.kind !== "none");
+    return hasLogin || (this.#options.hub ?? this.#context.env["SKERRY_HUB"]) !== undefined;
   }
 
   /** Throws `unsupported` if the hub is too old to have this route. */
@@ -328,31 +346,40 @@ export class HubClient {
   }
 
   async #open(): Promise<Connection> {
+    this.#candidates ??= this.#readCandidates();
+    const { server, login, pins } = await findHub(await this.#candidates, this.#closing.signal);
+    const http = new HttpClient({
+      ...server,
+      ...(login.kind !== "none" && { authorization: `Bearer ${login.secret}` }),
+    });
+    return { http, url: server.url, login: login.kind, pins };
+  }
+
+  async #readCandidates(): Promise<Candidate[]> {
     const { env, repo } = this.#context;
     // Commands that only query the hub must also work outside a fleet repository.
     const root = await readRootChain(repo()).catch(() => null);
     const hubs = root?.newest.document.hubs ?? [];
     const named = this.#options.hub ?? env["SKERRY_HUB"];
-    const address = named ?? hubs.map(webAddressOf).find((web) => web !== null);
+    const addresses = named === undefined ? hubs.flatMap((hub) => webAddressOf(hub) ?? []) : [named];
+    const [address] = addresses;
     if (address === undefined || !/^https?:\/\/[^/]/.test(address)) {
       const source = this.#options.hub === undefined ? "SKERRY_HUB" : "--hub";
       throw new AppError("usage", address === undefined ? "no hub is set" : `${source} is not an HTTP address`, {
         fix: "set --hub or SKERRY_HUB to an address such as https://hub.example.com, or run this in the fleet repository",
       });
     }
-    const url = address.replace(/\/+$/, "");
-    const pinned = hubs.find((hub) => webAddressOf(hub) === new URL(url).origin);
-    const pins = pinned?.ca ?? "";
-    const login = await readCredentials(url, this.#options.tokenFile, this.#context, pinned && root?.chain[0]);
-    if (url.startsWith("https:") && (pins === "" || proxyFor(new URL(url), env)?.protocol === "https:"))
-      trustSystemAuthorities();
-    const http = new HttpClient({
-      url,
-      ...(login.kind !== "none" && { authorization: `Bearer ${login.secret}` }),
-      ...(url.startsWith("https:") && { pins, proxy: env }),
-      idleTimeoutMs: TIMEOUT_MS,
-    });
-    return { http, url, login: login.kind, pins };
+    const candidates: Candidate[] = [];
+    for (const url of addresses.map((each) => each.replace(/\/+$/, ""))) {
+      const pinned = hubs.find((hub) => webAddressOf(hub) === new URL(url).origin);
+      const pins = pinned?.ca ?? "";
+      const login = await readCredentials(url, this.#options.tokenFile, this.#context, pinned && root?.chain[0]);
+      if (url.startsWith("https:") && (pins === "" || proxyFor(new URL(url), env)?.protocol === "https:"))
+        trustSystemAuthorities();
+      const server = { url, ...(url.startsWith("https:") && { pins, proxy: env }), idleTimeoutMs: TIMEOUT_MS };
+      candidates.push({ server, login, pins });
+    }
+    return candidates;
   }
 }
 

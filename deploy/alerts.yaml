@@ -126,7 +126,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The hub cannot connect to the MQTT broker"
+          summary: "The hub or its sites cannot connect to the MQTT broker"
       - alert: SkerryMirrorFails
         expr: skerry_hub_problem{of="mirror"} == 1
         for: 1m

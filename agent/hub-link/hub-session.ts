@@ -21,6 +21,7 @@ import type { AgentStore } from "../store/store.ts";
 import { Answers, type Operations } from "./answers.ts";
 import { eventForHub, type HubVersion, isEventForHub, reportForHub } from "./for-hub.ts";
 import { buildHello } from "./hello.ts";
+import type { HubSilence } from "./hub-silence.ts";
 import type { Link } from "./link.ts";
 import { openAck, openAsk, openIdentify, openTrust, type Sender, signFrame } from "./messages.ts";
 import { isReportDue, type UnnumberedReport } from "./report.ts";
@@ -76,6 +77,7 @@ export interface HubSessionDeps {
   networkSettings?(): SettingsReport | undefined;
   /** This is called for each signed acknowledgement of the hub. */
   onAck?(): void;
+  silence?(): Pick<HubSilence, "onHubGone" | "onReportSent">;
   siteObjects(): Promise<SiteObjects>;
   siteLogs(query: LogQuery): Promise<SiteLogs>;
   operations?: Operations;
@@ -172,6 +174,7 @@ export class HubSession {
         this.answers.answer({ ...openIdentify(frame, sender), proxy: this.link?.proxyIssuer });
       else if (kind === "down/hello") void (this.answers.isAllowed(kind) && this.onConnect());
       else if (kind === "down/news") this.deps.onNews();
+      else if (kind === "down/gone") this.deps.silence?.().onHubGone();
       else if (root === null) return;
       else if (kind === "down/ack") this.handleAck(frame, openAck(frame, sender.site, root));
       else if (kind === "down/ask") this.answerQuestion(frame, openAsk(frame, sender.site, root));
@@ -216,9 +219,13 @@ export class HubSession {
       events: [...batches.values()].map((batch) => sign({ kind: "up/event", body: { boot, events: batch } })),
     };
     // If the site is connected, its newest report must not be the one on the drive.
+    this.reportNow();
+    return visit;
+  }
+
+  reportNow(): void {
     this.forgetReport();
     this.deps.onChange();
-    return visit;
   }
 
   /** The next report tells the hub of the change. */
@@ -272,6 +279,7 @@ export class HubSession {
       const factsSince = isSame ? last.factsSince : number;
       this.lastReport = { report, at: now, number, factsSince };
       const body = { number, ...(reportAcked >= factsSince ? withoutFacts : report) };
+      this.deps.silence?.().onReportSent();
       await this.send("up/report", signFrame(sender, { kind: "up/report", body }));
     }
     const awaitsAck = this.lastEvents !== null && this.lastEvents.number > eventAcked && !resendsEvents;

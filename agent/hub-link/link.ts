@@ -13,6 +13,8 @@ export interface Link {
   publish(kind: TopicKind, frame: Uint8Array, options?: { retain?: boolean }): Promise<void>;
   /** Requests a file of the hub's mirror. Never rejects. */
   askForFile?(request: FileRequest): Promise<FileAnswer>;
+  /** Ends the connection and tries the next address, if the site has more than one. */
+  moveOn?(): void;
   readonly connected: boolean;
   /** The bytes sent and received over all connections of this link. */
   readonly bytes: { up: number; down: number };

@@ -44,6 +44,7 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
   const webSocketProbe = new RouteProbe(webSocketWorks, options);
   const proxyProbe = new RouteProbe(proxyWorks, options);
   let search = firstSearch(hubs);
+  let current: MqttConnection | undefined;
   let number = options.lastNumber ?? 0;
 
   function open(on: ConnectionEvents): MqttConnection {
@@ -86,10 +87,17 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
       },
       onUntrusted: (problem) => options.onUntrusted?.(problem),
     });
+    current = connection;
     return connection;
   }
 
-  return keepConnected({ ...options, beginsRound: () => beginsRound(search, hubs) }, open, events);
+  const link = keepConnected({ ...options, beginsRound: () => beginsRound(search, hubs) }, open, events);
+  link.moveOn = () => {
+    if (hubs.length === 1 || !link.connected) return;
+    search = afterFailure(search, "broker", hubs);
+    current?.leave("no hub answers through this broker, so the agent tries the next address");
+  };
+  return link;
 }
 
 function urlOf(hub: string, transport: TransportName): string {

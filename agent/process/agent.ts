@@ -312,6 +312,7 @@ export class Agent {
       facts: () => this.facts.current(),
       networkSettings: () => this.network.report,
       onAck: () => this.hub.onAck(),
+      silence: () => this.hub.silence,
       siteLogs: (query) => readLogs(this.loop.logSources(), query, this.site.kube),
       operations: {
         carryOut: async (request) =>

@@ -6,6 +6,7 @@ import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.
 import type { TrustMessage } from "../../shared/messages/relayed-documents.ts";
 import type { AgentConfig } from "../config.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
+import { HubSilence } from "../hub-link/hub-silence.ts";
 import type { Link } from "../hub-link/link.ts";
 import {
   type HubAddress,
@@ -43,6 +44,7 @@ const LEND_MS = 90_000;
 
 /** The connection to a hub that the root names. A newer agent may borrow it for a moment. */
 export class HubAccess {
+  readonly silence: HubSilence;
   private readonly deps: HubAccessDeps;
   private readonly counter: PasswordCounter;
   private address: HubAddress | null = null;
@@ -69,6 +71,12 @@ export class HubAccess {
   constructor(deps: HubAccessDeps) {
     this.deps = deps;
     this.counter = { boot: deps.boot, number: 0 };
+    this.silence = new HubSilence({
+      clock: deps.site.clock,
+      random: deps.site.random,
+      sendReport: () => deps.session.reportNow(),
+      leaveBroker: () => this.link?.moveOn?.(),
+    });
     this.rootFetcher = new RootFetcher({
       newestRoot: () => deps.trust().root?.document.number ?? null,
       onRoots: deps.onRoots,
@@ -104,6 +112,7 @@ export class HubAccess {
 
   /** Call this for each signed acknowledgement of the hub. */
   onAck(): void {
+    this.silence.onAck();
     if (this.connected) this.attempts = { isAnswered: true, failures: 0 };
   }
 
@@ -179,6 +188,7 @@ export class HubAccess {
     this.cancelLoan?.();
     this.rootFetcher.stop();
     await this.link?.close();
+    this.silence.stop();
   }
 
   /**

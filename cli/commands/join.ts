@@ -60,8 +60,13 @@ export function joinCommand(context: CliContext): Command {
     const options: CreateOptions = isOne ? { ...given, each: true } : given;
     const repository = await openRepository(context.repo());
     const roots = await readNewestRoots(repository.folder);
-    const planned = await planBatch(context, repository.folder, roots, name, options);
     const hub = new HubClient(context, options);
+    // The request below reports a hub that cannot be found, after the options have been checked.
+    const found = await hub.address().then(
+      ({ url }) => ({ hub: url }),
+      () => ({}),
+    );
+    const planned = await planBatch(context, repository.folder, roots, name, { ...options, ...found });
     // Join files are never rewritten, so the hub must answer before its address goes into them.
     const published = new Set((await hub.fleet()).versions.map(({ bundle }) => bundle));
     const batch = await createJoinFiles(repository.folder, planned);
@@ -122,7 +127,7 @@ async function planBatch(
   if (!duration.safeParse(options.for).success || durationMs(options.for) === 0) {
     throw new AppError("usage", `--for ${options.for} is not a duration`, { fix: "write 30d or 12h" });
   }
-  const hub = hubForJoins(root.hubs, options.hub ?? context.env["SKERRY_HUB"]);
+  const hub = hubForJoins(root.hubs, options.hub);
   if (hub === undefined) {
     throw new AppError("config", "the root names no hub with TLS, which new sites need", {
       where: `root/${root.number}.json /hubs`,

@@ -22,12 +22,15 @@ const ON_THE_WAY = 35;
 const RETRY: Backoff = { firstMs: 1_000, maxMs: 60_000, jitter: "full" };
 
 /**
- * Publishes the newest stored assignment set of each site. The outbox retries forever, with
- * exponential backoff and full jitter. After a restart, all sets are published again.
+ * Publishes the newest stored assignment set of each site. A set that fails is retried forever,
+ * with exponential backoff and full jitter. It delays no other set, because other sites may be at a
+ * broker that works. After a restart, all sets are published again.
  */
 export class Outbox {
   private readonly options: OutboxOptions;
   private readonly waiting = new Map<string, SiteAssignment>();
+  /** These sets wait for the next retry. */
+  private readonly failed = new Map<string, SiteAssignment>();
   private failures = 0;
   private running: Promise<void> | null = null;
   private released: Promise<void> = Promise.resolve();
@@ -39,8 +42,11 @@ export class Outbox {
   }
 
   enqueue(sets: Iterable<SiteAssignment>): void {
-    for (const set of sets) this.waiting.set(set.site, set);
-    if (this.cancelRetry === null) this.start();
+    for (const set of sets) {
+      this.failed.delete(set.site);
+      this.waiting.set(set.site, set);
+    }
+    this.start();
   }
 
   /** Publishes nothing until the returned function is called. */
@@ -62,14 +68,13 @@ export class Outbox {
     if (this.running !== null || this.stopped || this.waiting.size === 0) return;
     this.running = this.publishWaiting().finally(() => {
       this.running = null;
-      if (this.cancelRetry === null) this.start();
+      this.start();
     });
   }
 
   private async publishWaiting(): Promise<void> {
     // The iterator also yields the sites that are added while it runs.
     const sites = this.waiting.keys();
-    let failure: { error: unknown } | null = null;
     const publishNext = async () => {
       for (const site of sites) {
         await this.released;
@@ -78,19 +83,18 @@ export class Outbox {
         try {
           await this.publish(set);
         } catch (error) {
-          failure ??= { error };
-          return;
+          if (this.waiting.get(site) === set) this.failed.set(site, set);
+          if (this.cancelRetry === null) this.retryLater(error);
         }
         const newer = this.waiting.get(site);
         this.waiting.delete(site);
         // The newer set goes to the end of the map, where the iterator finds it again.
         if (newer !== undefined && newer !== set) this.waiting.set(site, newer);
-        if (failure !== null || this.stopped) return;
+        if (this.stopped) return;
       }
     };
     await Promise.all(Array.from({ length: ON_THE_WAY }, publishNext));
-    if (failure === null) this.failures = 0;
-    else this.retryLater((failure as { error: unknown }).error);
+    if (this.failed.size === 0) this.failures = 0;
   }
 
   private retryLater(error: unknown): void {
@@ -101,7 +105,7 @@ export class Outbox {
     if (this.stopped) return;
     this.cancelRetry = clock.after(delay, () => {
       this.cancelRetry = null;
-      this.start();
+      this.enqueue([...this.failed.values()]);
     });
   }
 

@@ -25,6 +25,8 @@ export interface BrokerConnectionOptions extends BrokerAccount {
    */
   clientId: string;
   filters: readonly string[];
+  /** The broker publishes a message on this topic when the connection ends. */
+  willTopic: string;
 }
 
 export interface BrokerConnectionEvents {
@@ -116,7 +118,7 @@ export class BrokerConnection {
 
   private start(stream: Duplex): void {
     if (this.endReason !== null) return;
-    const { clientId, user, password, filters } = this.options;
+    const { clientId, user, password, filters, willTopic } = this.options;
     this.stream = stream;
     const client = new MqttClient(() => stream, {
       clientId,
@@ -124,6 +126,7 @@ export class BrokerConnection {
       ...(password !== undefined && { password }),
       protocolVersion: 4,
       clean: false,
+      will: { topic: willTopic, payload: Buffer.alloc(0), qos: 0, retain: false },
       reconnectPeriod: 0,
       resubscribe: false,
       keepalive: KEEPALIVE_SECONDS,

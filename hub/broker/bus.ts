@@ -24,6 +24,15 @@ export interface BusEvents {
   onViolation(violation: { client: string; message: string }): void;
 }
 
+/** Says whether sites use the external broker. */
+export type ClusterUse =
+  /** The root sends the sites to the embedded broker first. */
+  | "not-preferred"
+  | "used"
+  | "empty"
+  /** No site is there, and sites that the hub has sent there have come back. */
+  | "refusing";
+
 /** What a site reports about its connection. */
 export interface SiteConnection {
   /**

@@ -80,6 +80,8 @@ export interface Broker extends Bus {
    * the next address in its root.
    */
   sendAway(sites: readonly string[]): void;
+  /** Whether messages for this site reach it through this broker. */
+  hasSite(site: string): boolean;
   /** Calls `begin` when the hub has time for the TLS handshake of a site. */
   admitHandshake(socket: Duplex, begin: () => void): void;
   /**
@@ -122,7 +124,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
   const open = new Set<GuardedSocket>();
   const sentAway = new Set<string>();
   const deliveries = new Deliveries();
-  const subscriptions = new SiteSubscriptions(fleet, deliveries);
+  const subscriptions = new SiteSubscriptions(fleet, deliveries, (site) => options.isKnownSite(site));
   const runInOrder = keyedQueue();
   const yieldToEventLoop = sharedYield();
   const admission = new Admission();
@@ -278,7 +280,9 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
     },
     authorizeSubscribe(client, subscription, done) {
       const session = sessionOf(client);
-      const violation = subscribeViolation(fleet, session.client, subscription.topic);
+      const violation = options.isKnownSite(session.client)
+        ? subscribeViolation(fleet, session.client, subscription.topic)
+        : UNKNOWN_SITE;
       if (violation === undefined) done(null, subscription);
       else done(reportViolation(session, "sender", violation));
     },
@@ -334,6 +338,7 @@ export async function embeddedBroker(options: BrokerOptions, events: BusEvents):
 
   return {
     accept,
+    hasSite: (site) => subscriptions.has(site),
     admitHandshake: (socket, begin) => admission.admitHandshake(socket, begin),
     disconnect() {
       for (const socket of open) socket.destroy();

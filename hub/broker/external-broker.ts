@@ -1,12 +1,13 @@
 import { backoffMs } from "../../shared/backoff.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import { PACKET_MAX_BYTES, parseTopic, topicOf } from "../../shared/messages/protocol.ts";
+import { PACKET_MAX_BYTES, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Log, Random } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { type BrokerAccount, BrokerConnection } from "./broker-connection.ts";
 import type { Bus, BusEvents, ConnectionProofs, SiteConnection } from "./bus.ts";
 import { keyedQueue } from "./keyed-queue.ts";
 import { SiteConnections } from "./site-connections.ts";
+import { reachesRetiredSite } from "./topic-rules.ts";
 
 export interface ExternalBrokerOptions extends BrokerAccount {
   /** Called for each new connection. Its result replaces the fixed credentials. */
@@ -18,6 +19,8 @@ export interface ExternalBrokerOptions extends BrokerAccount {
   sites(): Iterable<string>;
   /** Whether the site is online according to its last signed presence message. */
   isOnline(site: string): boolean;
+  /** The hub cannot close the connection of a retired site, so it ignores that connection. */
+  isRetired?(site: string): boolean;
   /** While this returns false, the hub does not reconnect. By default, it is always the leader. */
   isLeading?(): boolean;
   clock: Clock;
@@ -66,7 +69,7 @@ const EMPTY = Buffer.alloc(0);
  * lost their messages. Returns before it is connected, and keeps reconnecting until `close`.
  */
 export function externalBroker(options: ExternalBrokerOptions, events: BusEvents): ExternalBroker {
-  const { url, fleet, proofs, clock, random, log, backoffMs: firstMs = 1_000 } = options;
+  const { url, fleet, proofs, clock, random, log, backoffMs: firstMs = 1_000, isRetired = () => false } = options;
   const connections = proofs && new SiteConnections(proofs, clock);
   /** The retained messages, by site and then by topic. */
   const retained = new Map<string, Map<string, Buffer>>();
@@ -98,7 +101,7 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
     const filters = [`skerry/1/${fleet}/+/up/#`, `skerry/1/${fleet}/+/presence`];
     const { user, password, ca } = options.credentials?.() ?? options;
     const current = new BrokerConnection(
-      { url, user, password, ca, clientId, filters },
+      { url, user, password, ca, clientId, filters, willTopic: topicOf(fleet, "all", "down/gone") },
       { onUp, onEnd, onMessage: (topic, frame) => receive(current, topic, frame) },
     );
     connection = current;
@@ -140,7 +143,8 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
   }
 
   function receive(from: BrokerConnection, topic: string, frame: Uint8Array): Promise<void> {
-    const site = topic.split("/", 4).at(-1) ?? "";
+    const site = siteOf(topic);
+    if (isRetired(site)) return Promise.resolve();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     silent.delete(site);
     waitingMessages += 1;
@@ -176,12 +180,13 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
     const asked = waitingMessages > BUSY_MESSAGES ? [] : [...unheard].slice(0, ASKED_PER_BATCH);
     for (const site of asked) {
       unheard.delete(site);
+      if (isRetired(site)) continue;
       connection.publish(topicOf(fleet, site, "down/hello"), EMPTY).catch(() => unheard.add(site));
     }
     cancelQuestions = unheard.size === 0 ? () => {} : clock.after(ASK_INTERVAL_MS, askForHello);
   }
 
-  const isConnected = (site: string): boolean => options.isOnline(site) && !silent.has(site);
+  const isConnected = (site: string): boolean => options.isOnline(site) && !silent.has(site) && !isRetired(site);
   open();
   return {
     url,
@@ -198,11 +203,12 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
         });
       }
       const payload = Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength);
+      const site = siteOf(topic);
       if (retain) {
-        const { site } = parseTopic(topic);
         retained.set(site, (retained.get(site) ?? new Map<string, Buffer>()).set(topic, payload));
         sentAt.set(site, clock.monotonic());
       }
+      if (isRetired(site) && !reachesRetiredSite(topic)) return;
       await withTimeout(connection.publish(topic, payload), { clock, ms: ACKNOWLEDGE_MS, whenLate: () => {} });
     },
     async close() {
@@ -212,4 +218,8 @@ export function externalBroker(options: ExternalBrokerOptions, events: BusEvents
       connection.end("the hub stops");
     },
   };
+}
+
+function siteOf(topic: string): string {
+  return topic.split("/", 4).at(-1) ?? "";
 }

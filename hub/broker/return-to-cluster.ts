@@ -13,6 +13,12 @@ interface ReturnOptions {
   log: Log;
 }
 
+interface Returns {
+  /** Whether a site that was sent to the cluster has come back without having been there. */
+  hasFailed(): boolean;
+  stop(): void;
+}
+
 const CHECK_MS = 5_000;
 /** The cluster asks the hub about each login, so a large fleet moves in parts. */
 const SITES_PER_CHECK = 500;
@@ -21,11 +27,12 @@ const RETRIES: Backoff = { firstMs: 300_000, maxMs: 86_400_000, jitter: "none" }
 
 /**
  * Sends the sites that have fallen back to the embedded broker to the MQTT cluster, while the
- * cluster works. Returns a function that stops this.
+ * cluster works.
  */
-export function returnToCluster({ embedded, cluster, isClusterFirst, clock, log }: ReturnOptions): () => void {
+export function returnToCluster({ embedded, cluster, isClusterFirst, clock, log }: ReturnOptions): Returns {
   /** The sites that were sent away, and have not been seen at the cluster since. */
   const sent = new Map<string, { attempts: number; nextAt: number }>();
+  let hasFailed = false;
   let cancel = clock.after(CHECK_MS, check);
 
   function check(): void {
@@ -34,6 +41,7 @@ export function returnToCluster({ embedded, cluster, isClusterFirst, clock, log 
     const now = clock.monotonic();
     const here = embedded.connections();
     const gone = [...sent.keys()].filter((site) => !here.has(site));
+    hasFailed = gone.length < sent.size;
     const there = gone.length === 0 ? null : cluster.connections();
     for (const site of gone) if (there?.has(site) === true) sent.delete(site);
     const due = [...here.keys()].filter((site) => (sent.get(site)?.nextAt ?? now) <= now).slice(0, SITES_PER_CHECK);
@@ -46,7 +54,7 @@ export function returnToCluster({ embedded, cluster, isClusterFirst, clock, log 
     embedded.sendAway(due);
   }
 
-  return () => cancel();
+  return { hasFailed: () => hasFailed, stop: () => cancel() };
 }
 
 /**

@@ -38,8 +38,10 @@ export function siteAccess(
       return problem === null && mustWait?.(client.user) !== true;
     },
     mayUse(site, { action, name }) {
-      const violation =
+      const ofTopic =
         action === "publish" ? publishViolation(fleet, site, { topic: name }) : subscribeViolation(fleet, site, name);
+      // A site can be retired while it is connected.
+      const violation = isKnownSite(site) ? ofTopic : UNKNOWN_SITE;
       if (violation !== undefined) report(site, violation);
       return violation === undefined;
     },

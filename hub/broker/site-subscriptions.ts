@@ -1,6 +1,7 @@
 import type { Client } from "aedes";
 import { parseTopic, TOPIC_KINDS, topicOf } from "../../shared/messages/protocol.ts";
 import type { Deliveries } from "./deliveries.ts";
+import { reachesRetiredSite } from "./topic-rules.ts";
 
 /**
  * Delivers the hub's messages to the connected sites, and retains them in memory. Each site has one
@@ -10,12 +11,14 @@ import type { Deliveries } from "./deliveries.ts";
 export class SiteSubscriptions {
   private readonly fleet: string;
   private readonly deliveries: Deliveries;
+  private readonly isKnownSite: (site: string) => boolean;
   /** The subscribed client of each site. */
   private readonly clients = new Map<string, Client>();
   /** The retained message of each topic. */
   private readonly retained = new Map<string, Buffer>();
 
-  constructor(fleet: string, deliveries: Deliveries) {
+  constructor(fleet: string, deliveries: Deliveries, isKnownSite: (site: string) => boolean) {
+    this.isKnownSite = isKnownSite;
     this.fleet = fleet;
     this.deliveries = deliveries;
   }
@@ -30,6 +33,10 @@ export class SiteSubscriptions {
       const payload = this.retained.get(topic);
       if (payload !== undefined) this.deliveries.send(client, { topic, payload, retain: true });
     }
+  }
+
+  has(site: string): boolean {
+    return this.clients.get(site)?.closed === false;
   }
 
   /** Whether the site has a newer connection than `client`. */
@@ -47,7 +54,8 @@ export class SiteSubscriptions {
    * other messages.
    */
   async publish(topic: string, payload: Buffer, { retain }: { retain: boolean }): Promise<void> {
-    const client = this.clients.get(parseTopic(topic).site);
+    const { site } = parseTopic(topic);
+    const client = this.isKnownSite(site) || reachesRetiredSite(topic) ? this.clients.get(site) : undefined;
     if (!retain) {
       if (client !== undefined) this.deliveries.sendOnce(client, { topic, payload });
       return;

@@ -28,6 +28,11 @@ export function subscribeViolation(fleet: string, site: string, filter: string):
   return `may not subscribe to ${quote(filter)}`;
 }
 
+/** A retired site still gets documents, because its record tells it that it is retired. */
+export function reachesRetiredSite(topic: string): boolean {
+  return parseTopic(topic).kind === "down/trust";
+}
+
 export function connectViolation(
   fleet: string,
   packet: { clientId: string; keepalive?: number | undefined; will?: Message | undefined },

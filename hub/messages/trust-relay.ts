@@ -21,9 +21,14 @@ interface KnownSite {
 }
 
 /**
- * Sends newer roots, records and heads to sites, one site at a time, and notifies sites of new
- * versions of their bundles. The relay stores nothing, because a site names its documents and polls
- * whenever it connects. A site that refuses a document gets it again only after its next connect.
+ * An MQTT cluster may take seconds to accept a message, and the other sites must not wait for it.
+ */
+const SITES_AT_ONCE = 35;
+
+/**
+ * Sends newer roots, records and heads to sites, and notifies sites of new versions of their
+ * bundles. The relay stores nothing, because a site names its documents and polls whenever it
+ * connects. A site that refuses a document gets it again only after its next connect.
  */
 export class TrustRelay {
   private readonly options: TrustRelayOptions;
@@ -31,7 +36,7 @@ export class TrustRelay {
   private readonly waiting = new Set<string>();
   /** The sites that have not been notified of new versions yet. */
   private readonly untold = new Set<string>();
-  private running: Promise<void> | null = null;
+  private readonly running = new Set<Promise<void>>();
   private stopped = false;
 
   constructor(options: TrustRelayOptions) {
@@ -58,16 +63,18 @@ export class TrustRelay {
 
   async stop(): Promise<void> {
     this.stopped = true;
-    await this.running;
+    await Promise.all(this.running);
   }
 
   private enqueue(sites: Iterable<string>): void {
     for (const site of sites) this.waiting.add(site);
-    if (this.running !== null || this.stopped || this.waiting.size === 0) return;
-    this.running = this.drain().finally(() => {
-      this.running = null;
-      this.enqueue([]);
-    });
+    while (this.running.size < SITES_AT_ONCE && this.waiting.size > 0 && !this.stopped) {
+      const sending = this.drain().finally(() => {
+        this.running.delete(sending);
+        this.enqueue([]);
+      });
+      this.running.add(sending);
+    }
   }
 
   private async drain(): Promise<void> {

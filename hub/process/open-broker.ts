@@ -2,10 +2,11 @@ import type { Duplex } from "node:stream";
 import { followFile, followFiles } from "../../shared/files/follow-files.ts";
 import { readCredentials } from "../../shared/http/credential-files.ts";
 import type { FileAnswer, FileRequest } from "../../shared/messages/mirror-file.ts";
-import type { BrokerQuestions, Bus, BusEvents, ConnectionProofs, SiteConnection } from "../broker/bus.ts";
+import type { BrokerQuestions, Bus, BusEvents, ClusterUse, ConnectionProofs, SiteConnection } from "../broker/bus.ts";
 import { type Broker, embeddedBroker } from "../broker/embedded-broker.ts";
 import type { ExternalBroker } from "../broker/external-broker.ts";
 import { mqttsServer } from "../broker/mqtts-server.ts";
+import { publishToBoth } from "../broker/publish-to-both.ts";
 import { namesClusterFirst, returnToCluster } from "../broker/return-to-cluster.ts";
 import { siteAccess } from "../broker/site-access.ts";
 import { type HubConfig, readToken } from "../config.ts";
@@ -27,6 +28,8 @@ interface BrokerParts {
 
 /** Combines all the ways in which sites reach this hub over MQTT. */
 interface SiteBus extends Bus, Pick<Broker, "admitHandshake">, Partial<Pick<ExternalBroker, "failure">> {
+  /** Only a hub with an external broker has this. */
+  clusterUse?(): ClusterUse;
   /** Disconnects all sites, so that they find the hub that is the leader. */
   disconnect(): void;
   /** Takes over a connection from a TLS listener. */
@@ -39,27 +42,32 @@ const ONLY_EXTERNAL = "the configuration has `broker` and no `mqtt`, so sites ca
 
 export async function openBroker(config: HubConfig, parts: BrokerParts): Promise<SiteBus> {
   const { mqtt, broker } = config;
-  const embedded = mqtt === undefined && broker !== undefined ? undefined : await openEmbeddedBroker(config, parts);
-  const external = broker && (await openExternalBroker(broker, config, parts));
-  if (external === undefined && embedded !== undefined) return embedded;
+  if (broker === undefined) return openEmbeddedBroker(config, parts);
+  const embedded = mqtt && (await openEmbeddedBroker(config, parts));
+  const external = await openExternalBroker(broker, config, parts);
   if (embedded === undefined) parts.environment.log.info({}, ONLY_EXTERNAL);
   const all = [embedded, external].filter((each) => each !== undefined);
   const isClusterFirst = () => namesClusterFirst(parts.state.rootsForSites.at(-1)?.root.document.hubs ?? [], config);
-  const stopReturns =
-    embedded && external && returnToCluster({ ...parts.environment, embedded, cluster: external, isClusterFirst });
+  const returns = embedded && returnToCluster({ ...parts.environment, embedded, cluster: external, isClusterFirst });
   return {
     url: all.map(({ url }) => url).join(" "),
     accept: embedded?.accept ?? ((stream) => stream.destroy()),
     admitHandshake: embedded?.admitHandshake ?? ((_socket, begin) => begin()),
     connections: () => new Map(all.flatMap((each) => [...each.connections()])),
-    failure: () => external?.failure() ?? null,
+    failure: () => external.failure(),
+    clusterUse: () => {
+      if (embedded !== undefined && !isClusterFirst()) return "not-preferred";
+      // The cluster still lists a site that has left it and is online at the embedded broker.
+      const sites = [...external.connections().keys()];
+      if (sites.some((site) => !embedded?.hasSite(site))) return "used";
+      return returns?.hasFailed() ? "refusing" : "empty";
+    },
     disconnect: () => {
       for (const each of all) each.disconnect();
     },
-    // While a fleet moves between the embedded and an external broker, a site may be at either.
-    publish: async (...message) => void (await Promise.all(all.map((each) => each.publish(...message)))),
+    publish: embedded ? publishToBoth(embedded, external) : external.publish,
     close: async () => {
-      stopReturns?.();
+      returns?.stop();
       await Promise.all(all.map((each) => each.close()));
     },
   };
@@ -98,7 +106,9 @@ async function openExternalBroker(
   const { externalBroker } = await import("../broker/external-broker.ts");
   const sites = () => state.members.keys();
   const isOnline = (site: string) => state.site(site).presence === "online";
-  return externalBroker({ ...environment, url, credentials, fleet, proofs, sites, isOnline, isLeading }, engine);
+  const isRetired = (site: string) => state.isRetired(site);
+  const options = { ...environment, url, credentials, fleet, proofs, sites, isOnline, isRetired, isLeading };
+  return externalBroker(options, engine);
 }
 
 /** Returns undefined unless an external broker is configured to ask this hub about its clients. */

@@ -48,6 +48,7 @@ export async function openGroup(config: HubConfig, { clock, log, gitChild }: Hub
   const hasBroker = config.broker !== undefined;
   const credentials = (): Credentials => ({
     assignKey: assignKey.public.spki,
+    hasBroker,
     tls: tls === undefined ? null : { names: tls.names, https: tls.https, hasBroker, chain: usableChain(config) },
   });
   const heartbeatMs = Math.min(pollMs, HEARTBEAT_MS);

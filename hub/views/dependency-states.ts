@@ -1,5 +1,6 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import type { ClusterUse } from "../broker/bus.ts";
 import type { MirrorFacts } from "../mirror/mirror-watch.ts";
 import type { PollResult } from "../repository/poll-result.ts";
 import type { Deliveries } from "../sending/retrying-sender.ts";
@@ -15,7 +16,7 @@ import { type CertificateFacts, certificateState, keyState, type RootFacts, root
 export interface DependencyFacts {
   database: { failure: string | null; isLeaseValid: boolean };
   repository: RepositoryFacts;
-  broker: { failure: string | null; hasMessages: boolean };
+  broker: { failure: string | null; hasMessages: boolean; cluster?: ClusterUse | undefined };
   mirror?: MirrorFacts;
   /** `assignKey` is the public part of the hub's key. */
   trust?: RootFacts & { assignKey: string };
@@ -38,6 +39,9 @@ const FULL_BYTES = 64 * 1024;
 /** A disk is nearly full if it is below both limits. */
 const NEARLY_FULL = { bytes: 1e9, percent: 5 };
 const MAX_NAMES = 3;
+const CLUSTER_REFUSES =
+  "no site gets into the MQTT cluster, so the sites use the hub's own broker; " +
+  "check that they reach the cluster, and that the cluster reaches /mqtt/auth/ at the leading hub";
 
 /**
  * Gives each dependency of the hub its state. The API, the web UI, the `doctor` commands, metrics
@@ -46,7 +50,11 @@ const MAX_NAMES = 3;
  */
 export function dependencyStates(facts: DependencyFacts, now: number): Dependency[] {
   const { database, repository, broker, mirror, trust, certificate, standbys = [], receivers = [] } = facts;
-  const leader = { root: trust?.root ?? null, pins: certificate?.pins ?? null };
+  const leader = {
+    root: trust?.root ?? null,
+    pins: certificate?.pins ?? null,
+    hasBroker: broker.cluster !== undefined,
+  };
   return [
     databaseState(database),
     repositoryState(repository),
@@ -83,9 +91,11 @@ function firstOf([first = "", ...others]: readonly string[]): string {
   return others.length === 0 ? first : `${first}; \`skerry fleet events\` lists ${others.length} more`;
 }
 
-function brokerState({ failure, hasMessages }: DependencyFacts["broker"]): Dependency {
+function brokerState({ failure, hasMessages, cluster }: DependencyFacts["broker"]): Dependency {
   const name = "broker";
   if (failure !== null) return { name, state: "failed", message: failure };
+  if (cluster === "refusing") return { name, state: "warning", message: CLUSTER_REFUSES };
+  if (cluster === "empty") return untried(name, "the hub is connected to the MQTT cluster, but no site is");
   if (!hasMessages) return untried(name, "no site has sent a message since the hub started");
   return { name, state: "ok", message: "the hub has received messages of sites" };
 }

@@ -11,6 +11,7 @@ import { keyState } from "./trust-states.ts";
 interface Leader {
   root: TrustedRoot | null;
   pins: PinCheck | null;
+  hasBroker: boolean;
 }
 
 interface Verdict {
@@ -27,7 +28,7 @@ export function standbyState(standbys: readonly StandbyFacts[], leader: Leader, 
   return state === "untried" ? untried("standby", message) : { name: "standby", state, message };
 }
 
-function judgeStandby(standby: StandbyFacts, { root, pins }: Leader, now: number): Verdict {
+function judgeStandby(standby: StandbyFacts, { root, pins, hasBroker }: Leader, now: number): Verdict {
   const { name, state, seenAt, credentials } = standby;
   if (state === "missing") return { state: "failed", message: `${name} was last seen at ${formatTimestamp(seenAt)}` };
   const isKnown = root !== null && credentials !== null;
@@ -38,6 +39,9 @@ function judgeStandby(standby: StandbyFacts, { root, pins }: Leader, now: number
       ? `root ${root.document.number} does not name its assign key`
       : null,
     isKnown && needsCertificate ? certificateFault(credentials.tls, root, now) : null,
+    hasBroker && (credentials?.hasBroker ?? credentials?.tls?.hasBroker) === false
+      ? "its hub.yaml has no `broker`, so it would not hear the sites at the MQTT cluster"
+      : null,
   ].filter((fault) => fault !== null);
   if (faults.length > 0)
     return { state: "failed", message: `${name} cannot take over, because ${faults.join(", and ")}` };

@@ -30,6 +30,7 @@ export const TOPIC_KINDS = [
   "down/identify",
   "down/hello",
   "down/news",
+  "down/gone",
   "down/file",
 ] as const;
 export type TopicKind = (typeof TOPIC_KINDS)[number];
@@ -55,6 +56,9 @@ export const FRAME_NAMESPACE: Readonly<Record<TopicKind, string>> = {
   "down/hello": "skerry-hello@v1",
   // This message is empty and not signed. It only keeps a site from skipping its next poll.
   "down/news": "skerry-news@v1",
+  // This message is empty and not signed. An external broker sends it to all sites when it loses
+  // the hub. Agents before 0.9.0 ignore it, like every topic that they do not know.
+  "down/gone": "skerry-gone@v1",
   // These messages are not signed. `mirror-file.ts` explains why.
   "up/file": "skerry-file@v1",
   "down/file": "skerry-file@v1",

@@ -65,8 +65,8 @@ export class GitBranch {
   }
 
   /**
-   * Reads the files at or below these paths of a commit. If this fails because the cache is damaged,
-   * everything is fetched again.
+   * Reads the files at or below these paths of a commit. If this fails because the cache is
+   * damaged, everything is fetched again.
    */
   async readAt<T>(commit: string, paths: readonly string[], read: (files: Files) => T | Promise<T>): Promise<T> {
     // Most of `main` is never needed. Other branches are read file by file, and are listed once.

@@ -30,8 +30,8 @@ export function lsRefsRequest(prefixes: readonly string[]): Uint8Array {
 const FETCH = ["thin-pack", "ofs-delta", "no-progress"];
 
 /**
- * Asks for the objects in `want` and for all that they refer to, except those that the commit `have`
- * includes.
+ * Asks for the objects in `want` and for all that they refer to, except those that the commit
+ * `have` includes.
  */
 export interface Wanted {
   want: readonly string[];

@@ -279,7 +279,7 @@ tests:
         alertname: SkerryBrokerUnreachable
         exp_alerts:
           - exp_labels: { severity: critical, of: broker }
-            exp_annotations: { summary: "The hub cannot connect to the MQTT broker" }
+            exp_annotations: { summary: "The hub or its sites cannot connect to the MQTT broker" }
       - eval_time: 6m
         alertname: SkerryCertificateUnusable
         exp_alerts:

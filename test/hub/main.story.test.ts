@@ -595,7 +595,10 @@ test("new tokens in their files count without a restart: for Git, the API and th
 test("a hub that cannot connect to its external broker says so, with the reason", async () => {
   config = { ...config, broker: { url: `mqtt://127.0.0.1:${await freePort()}` } };
   hub = await start();
-  const item = { title: "The hub cannot connect to the MQTT broker", reason: expect.stringContaining("ECONNREFUSED") };
+  const item = {
+    title: "The hub or its sites cannot connect to the MQTT broker",
+    reason: expect.stringContaining("ECONNREFUSED"),
+  };
   await waitFor(async () => expect(attentionOf(await view())[0]).toMatchObject(item));
 });
 

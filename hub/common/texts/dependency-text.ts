@@ -22,8 +22,8 @@ export const DEPENDENCY_TEXT: Readonly<Record<DependencyName, DependencyText>> =
     next: "Check the repository, the Git server and the hub's token for it. Sites keep running what they have.",
   },
   broker: {
-    title: "The hub cannot connect to the MQTT broker",
-    recovered: "The hub is connected to the MQTT broker again",
+    title: "The hub or its sites cannot connect to the MQTT broker",
+    recovered: "The MQTT broker is no longer a problem",
     next: "Check the broker and the hub's account there. Sites keep running what they have.",
   },
   mirror: {

@@ -42,6 +42,12 @@ export function externalContract(name: string, setup: () => Promise<BusLab>): vo
       expect(events.connects()).toBe(1);
     });
 
+    it("tells the sites when it has lost the hub", async () => {
+      const { events } = await connected("pos-1");
+      await stage.bus.close();
+      await waitFor(() => expect(events.messages()).toContain("down/gone "));
+    });
+
     it("asks connected sites for a new hello when a hub starts, and sends retained messages after it", async () => {
       const { link, events } = await connected("pos-1");
       await stage.bus.close();

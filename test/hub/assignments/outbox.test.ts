@@ -135,15 +135,32 @@ test("a fleet that is larger than the limit of sets on the way gets all of its s
   expect(published).toHaveLength(100);
 });
 
-test("after a failure, no further set is published before the retry, even if it is new", async () => {
-  onTheWay = async () => {
-    if (attempts === 1) throw new AppError("unreachable", "down");
-  };
-  outbox.enqueue(setsOf(60));
+test("sets that keep failing delay no other set, even if they are more than can be on the way", async () => {
+  isDown = true;
+  outbox.enqueue(setsOf(100));
   await setImmediate();
-  outbox.enqueue([setOf("s-60", 1)]);
+  expect(attempts).toBe(100);
+  isDown = false;
+  outbox.enqueue([setOf("s-100", 1)]);
   await setImmediate();
-  expect(attempts).toBe(35);
+  expect(published).toEqual(["skerry/1/shops/s-100/down/assign 1 retained"]);
+  clock.advance(1_000);
+  await setImmediate();
+  expect(new Set(published).size).toBe(101);
+});
+
+test("a set that fails after a newer one was stored is not retried", async () => {
+  const { promise, reject } = Promise.withResolvers<void>();
+  onTheWay = () => promise;
+  outbox.enqueue([setOf("s-1", 1)]);
+  await setImmediate();
+  onTheWay = async () => {};
+  outbox.enqueue([setOf("s-1", 2)]);
+  reject(new AppError("unreachable", "down"));
+  await setImmediate();
+  clock.advance(60_000);
+  await setImmediate();
+  expect(published.at(-1)).toBe("skerry/1/shops/s-1/down/assign 2 retained");
 });
 
 test("a stop waits only for the sets that are on the way", async () => {

@@ -166,3 +166,9 @@ it("answers only with the token, and the same to every question", async () => {
   expect(new Set(answers).size).toBe(1);
   expect(onViolation).not.toHaveBeenCalled();
 });
+
+it("refuses even its own topics to a site that is no longer known", async () => {
+  const body = JSON.stringify({ username: "s-3", topic: "skerry/1/shops/s-3/up/report", action: "publish" });
+  const response = await app.request(`/mqtt/auth/emqx/topic?token=${TOKEN}`, { method: "POST", body });
+  expect(await response.json()).toEqual({ result: "deny" });
+});

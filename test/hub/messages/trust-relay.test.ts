@@ -25,6 +25,7 @@ beforeEach(() => {
       url: "",
       publish: async (topic, _frame, { retain }) => {
         await setImmediate();
+        if (topic.includes("/slow-")) await new Promise(() => {});
         if (isDown) throw new AppError("unreachable", "down");
         published.push({ topic, retain });
       },
@@ -72,12 +73,12 @@ test("a site gets the remaining documents after its next report", async () => {
 });
 
 test("a new document is sent once to each known site", async () => {
-  for (let index = 0; index < 5; index += 1) relay.onTrustVersions(`s-${index}`, holding(2), true);
+  for (let index = 0; index < 50; index += 1) relay.onTrustVersions(`s-${index}`, holding(2), true);
   expect(await newMessages()).toBe(0);
   held = { ...held, roots: roots(1, 2, 3) };
   relay.onDocumentsChanged();
   relay.onDocumentsChanged();
-  expect(await newMessages()).toBe(5);
+  expect(await newMessages()).toBe(50);
   relay.onDocumentsChanged();
   expect(await newMessages()).toBe(0);
 });
@@ -98,10 +99,10 @@ test("a report during a transfer causes another one with what is missing then", 
   expect(await newMessages()).toBe(2);
 });
 
-test("stop waits for the current transfer", async () => {
-  for (let index = 0; index < 5; index += 1) relay.onTrustVersions(`s-${index}`, holding(1), true);
+test("stop waits for the current transfers", async () => {
+  for (let index = 0; index < 50; index += 1) relay.onTrustVersions(`s-${index}`, holding(1), true);
   await relay.stop();
-  expect(await newMessages()).toBe(1);
+  expect(await newMessages()).toBe(35);
   relay.onTrustVersions("s-9", holding(1), true);
   expect(await newMessages()).toBe(0);
 });
@@ -116,4 +117,10 @@ test("news that the bus did not take is sent with the next change", async () => 
   expect(await newMessages()).toBe(1);
   relay.onDocumentsChanged();
   expect(await newMessages()).toBe(0);
+});
+
+test("sites for which the broker accepts nothing do not keep the documents from a hundred others", async () => {
+  for (const site of ["slow-1", "slow-2"]) relay.onTrustVersions(site, holding(1), true);
+  for (let site = 0; site < 100; site += 1) relay.onTrustVersions(`s-${site}`, holding(1), true);
+  expect(await newMessages()).toBe(100);
 });

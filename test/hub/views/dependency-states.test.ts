@@ -102,6 +102,7 @@ test.each<[DependencyName, string, string, Partial<DependencyFacts>]>([
   ["receivers", "warning", "answers 500", { receivers: [slack, webhook] }],
   ["statuses", "warning", "Bad credentials", { statuses: { sentAt: NOW, failure: "401: Bad credentials" } }],
   ["broker", "failed", "ECONNREFUSED", { broker: { failure: "ECONNREFUSED", hasMessages: true } }],
+  ["broker", "warning", "no site gets into", { broker: { failure: null, hasMessages: true, cluster: "refusing" } }],
   ["mirror", "failed", "EROFS", { mirror: { ...mirror, failure: "EROFS" } }],
   ["mirror", "failed", "cannot download pos 1.2.0", { mirror: { ...mirror, lacks: ["pos 1.2.0"] } }],
   ["mirror", "failed", "is full", { mirror: { ...mirror, free: { bytes: 0, percent: 0 } } }],

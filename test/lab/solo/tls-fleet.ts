@@ -64,10 +64,10 @@ export interface TlsFleet {
   ): Promise<Replica>;
   /** Returns the file, for an agent in another process. */
   writeAgentConfig(root: SignedDocument, options: { sources: string; more?: string; poll?: string }): string;
-  /** `sources`: YAML. `now`: the site's wrong clock. */
+  /** `sources`: YAML. `now`: the site's wrong clock. `timers`: a clock for the site's waits. */
   startAgent(
     root: SignedDocument,
-    options: { sources: string; more?: string; now?: () => number; poll?: string; log?: Log },
+    options: { sources: string; more?: string; now?: () => number; poll?: string; log?: Log; timers?: Clock },
   ): Promise<Agent>;
   /** A request to the API server of the site. */
   api(method: string, path: string, body?: unknown): Promise<Response>;
@@ -188,10 +188,10 @@ ${more}`,
       await Promise.race([ended, waitUntil(hasStarted)]);
       return replica;
     },
-    startAgent: async (root, { now = () => clock.now(), log = quiet, ...options }) => {
+    startAgent: async (root, { now = () => clock.now(), log = quiet, timers = clock, ...options }) => {
       const agent = await runAgent(readAgentConfig(writeAgentConfig(root, options)), {
         ...world,
-        clock: { now, monotonic: () => clock.monotonic(), after: (ms, run) => clock.after(ms, run) },
+        clock: { now, monotonic: () => timers.monotonic(), after: (ms, run) => timers.after(ms, run) },
         log,
         kernelSaysSynced: async () => false,
       });
