@@ -2,14 +2,15 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { cacheFolder } from "../k8s/build.ts";
+import { builtRelease } from "../support/released-programs.ts";
 
-const CHECKOUT = join(import.meta.dirname, "../..");
-
-/** A shell script that fills the current folder with version `$1` or `$2` of a layer. */
+/** A shell script that fills the current folder with version `$1` of a layer. */
 interface Recipe {
   name: string;
   versions: readonly [string, string];
   script: string;
+  /** Returns a folder, which the script gets as `$2`. */
+  source?: (version: string) => string;
 }
 
 const GO_SERVER = `package main
@@ -43,7 +44,10 @@ const RECIPES: readonly Recipe[] = [
   {
     name: "Skerry's programs, 0.1.0 to 0.2.0",
     versions: ["0.1.0", "0.2.0"],
-    script: `tar -xzf ${CHECKOUT}/test/golden/released/$1-programs.tar.gz`,
+    script: `cp -R "$2/." .
+      # The client for kubeconfig files is left out, because it is large and rarely changes.
+      find . -size +4M -delete`,
+    source: builtRelease,
   },
 ];
 
@@ -58,11 +62,14 @@ export interface LayerPair {
 export function realLayers(): LayerPair[] {
   const cache = join(cacheFolder(process.env), "layers");
   mkdirSync(cache, { recursive: true });
-  const layer = ({ name, script }: Recipe, version: string): Buffer => {
+  const layer = ({ name, script, source }: Recipe, version: string): Buffer => {
     const file = join(cache, `${name} ${version}.tar`.replaceAll(/[^\w.]+/g, "-"));
     if (!existsSync(file)) {
       const folder = mkdtempSync(join(cache, "making-"));
-      execFileSync("sh", ["-ec", script, "sh", version], { cwd: folder, stdio: ["ignore", "ignore", "inherit"] });
+      execFileSync("sh", ["-ec", script, "sh", version, source?.(version) ?? ""], {
+        cwd: folder,
+        stdio: ["ignore", "ignore", "inherit"],
+      });
       execFileSync("tar", ["--sort=name", "--format=gnu", "-cf", `${file}.new`, "-C", folder, "."]);
       renameSync(`${file}.new`, file);
       rmSync(folder, { recursive: true });

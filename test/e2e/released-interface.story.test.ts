@@ -53,7 +53,7 @@ async function presentHelp(fleet: StoredFleet, command: string): Promise<string>
 }
 
 for (const release of RELEASES) {
-  test(`no command, flag, JSON field or route of ${release} is gone${longUnlessLast(release)}`, LONG, async () => {
+  test(`no command, flag, field, column or route of ${release} is gone${longUnlessLast(release)}`, LONG, async () => {
     const file = join(import.meta.dirname, `../golden/released/${release}-interface.txt`);
     if (process.env["UPDATE_GOLDEN"] === "1" && !existsSync(file)) writeFileSync(file, await record(release));
     const fleet = await openStoredFleet(release, undo, { isClockStopped: true });
@@ -64,16 +64,19 @@ for (const release of RELEASES) {
   });
 }
 
-test("what is renamed or has another type is gone, and what is new does not matter", () => {
+test("what is renamed, has moved or has another type is gone, and what is new does not matter", () => {
   const [before, after] = [new Interface(), new Interface()];
   before.addJson("plan", [{ runs: null, stage: 1, waitingOn: [{ on: "order" }] }]);
   after.addJson("plan", [{ runs: "1.0.0", stage: "1", waitingOn: [{ reason: "order" }], more: true }]);
   before.addHelp("site", "\nOptions:\n  -l, --label <text>  a label\n\nCommands:\n  ls  list\n  rm <id>  remove\n");
   after.addHelp("site", "\nOptions:\n  --label <text>  a label\n  --all  all\n\nCommands:\n  ls  list\n");
+  before.addCsv("ls", "id,last heard\ns-1,\n");
+  after.addCsv("ls", "id,state,last heard,more\n");
   expect(after.lacks(before.toText())).toEqual([
     "plan > []: stage:number",
     "plan > [].waitingOn[]: on:string",
     "site --help: -l",
     "site --help: rm",
+    "ls: 2=last%20heard",
   ]);
 });

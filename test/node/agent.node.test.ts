@@ -1,8 +1,8 @@
-import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { CHECKOUT, pushAgent } from "./agent-image.ts";
+import { builtRelease } from "../support/released-programs.ts";
+import { pushAgent } from "./agent-image.ts";
 import { useShop } from "./shop.ts";
 import { eventually } from "./wait.ts";
 import { webApp } from "./web-app.ts";
@@ -85,8 +85,7 @@ test("the old agent takes back from a new one that crashes when it acts", async 
 test("`install` repairs a site that has lost its agent, and an agent of 0.2.0 hands over", async () => {
   await kubectl("delete serviceaccount/skerry-agent configmap/skerry-agent secret/skerry-join service/skerry-agent");
   await kubectl("delete deployment --all");
-  const released = join(CHECKOUT, "test/golden/released/0.2.0-programs.tar.gz");
-  const edit = (app: string) => void execFileSync("tar", ["-xzf", released, "-C", join(app, "dist")]);
+  const edit = (app: string) => cpSync(builtRelease("0.2.0"), join(app, "dist"), { recursive: true });
   expect(await install(await pushAgent(registry, "0.2.0", { edit }))).toContain("The agent of site s-1 is up.");
   // The committed version returns.
   await untilOnly("skerry-agent-9-0-2");

@@ -6,16 +6,14 @@ import { reportForHub } from "../../../agent/hub-link/for-hub.ts";
 import { report } from "../../../shared/messages/report.ts";
 import { isAtLeast } from "../../../shared/semver.ts";
 import { Undo } from "../../lab/demo/undo.ts";
-import { releasedPrograms } from "../../support/released-programs.ts";
+import { isBuilt, RELEASE_COMMITS, releasedPrograms } from "../../support/released-programs.ts";
+import { skipUnless } from "../../support/skip-unless.ts";
 
 /** A hub refuses a whole report if it does not know one of its fields, or one value of an enum. */
 
 type Schema = z.core.JSONSchema.JSONSchema;
 
 const GOLDEN = join(import.meta.dirname, "../../golden");
-const RELEASES = readdirSync(join(GOLDEN, "released")).flatMap(
-  (file) => /^(.*)-programs\.tar\.gz$/.exec(file)?.[1] ?? [],
-);
 const FULL: unknown = JSON.parse(readFileSync(join(GOLDEN, "documents/report/full.json"), "utf8"));
 const DECLARATION = /\b(report\d*)=strictObject\(/;
 
@@ -51,14 +49,21 @@ function variantsOf(example: unknown, schema: Schema, path: string): unknown[] {
   );
 }
 
-test.each(RELEASES)("a hub of %s accepts every field and code that this agent sends to it", async (release) => {
-  const released = await reportSchemaOf(release);
-  expect(released.safeParse({ ...report.parse(FULL), unknown: true }).success).toBe(false);
-  // A hub announces its version only from 0.3.0 on, and a report can be sent before it has done so.
-  const announced = isAtLeast(release, "0.3.0") ? [release, null] : [null];
-  for (const variant of [FULL, ...variantsOf(FULL, z.toJSONSchema(report), "")]) {
-    for (const hub of announced) {
-      expect(released.safeParse(reportForHub(report.parse(variant), hub)).error?.issues).toBeUndefined();
+for (const release of Object.keys(RELEASE_COMMITS)) {
+  // `npm test` builds no release, because it must pass without the history and without a network.
+  const needs = skipUnless(
+    isBuilt(release),
+    "run `node test/lab/released/build-programs.ts` to build the old releases",
+  );
+  test(`a hub of ${release} accepts every field and code that this agent sends to it`, needs, async () => {
+    const released = await reportSchemaOf(release);
+    expect(released.safeParse({ ...report.parse(FULL), unknown: true }).success).toBe(false);
+    // A hub announces its version only from 0.3.0 on, and a report can be sent before it has done so.
+    const announced = isAtLeast(release, "0.3.0") ? [release, null] : [null];
+    for (const variant of [FULL, ...variantsOf(FULL, z.toJSONSchema(report), "")]) {
+      for (const hub of announced) {
+        expect(released.safeParse(reportForHub(report.parse(variant), hub)).error?.issues).toBeUndefined();
+      }
     }
-  }
-});
+  });
+}

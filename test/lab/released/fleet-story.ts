@@ -46,7 +46,7 @@ export class FleetStory {
   }
 
   /** Replaces the hub's database with a server of PostgreSQL that has the stored dump. */
-  async loadDump(undo: Undo): Promise<void> {
+  async loadDump(undo: Undo): Promise<PostgresServer> {
     const server = await PostgresServer.start();
     undo.add(() => server.remove());
     const url = await server.database("skerry");
@@ -54,11 +54,12 @@ export class FleetStory {
     await server.sql(this.fleet.read("postgres.sql").replaceAll(/^\\.*/gm, ""), url);
     for (const file of ["hub.db", "hub.db-wal"]) rmSync(join(this.fleet.dir, "hub", file));
     this.fleet.edit("hub.yaml", (text) => `${text}store: { postgres: "${url}" }\n`);
+    return server;
   }
 
   /** Returns the output of a command that must succeed. */
-  async run(command: string): Promise<string> {
-    const { code, out, err } = await this.fleet.run(command);
+  async run(command: string, programs?: string): Promise<string> {
+    const { code, out, err } = await this.fleet.run(command, programs);
     expect(code, `${command}: ${err}`).toBe(0);
     return out;
   }

@@ -2,7 +2,7 @@ import { isJsonObject, type Json, objectAt } from "../../../shared/kubernetes/ku
 
 /**
  * What scripts can depend on. A subject is a command, a route, or an object in their JSON. Its
- * words are flags, exit codes, statuses, or fields with their types.
+ * words are flags, exit codes, statuses, columns with their positions, or fields with their types.
  */
 export class Interface {
   private readonly subjects = new Map<string, Set<string>>();
@@ -35,6 +35,12 @@ export class Interface {
       // Why a run waits changes a minute after the start of a hub. OpenAPI has all its forms.
       if (key !== "because") this.addJson(subject, item, `${path}.${key}`);
     }
+  }
+
+  /** Scripts may read a column by its position. */
+  addCsv(subject: string, text: string): void {
+    const [header = ""] = text.split(/\r?\n/);
+    this.add(subject, ...header.split(",").map((title, index) => `${index + 1}=${encodeURI(title)}`));
   }
 
   /** This has also the fields and values that are rare. */

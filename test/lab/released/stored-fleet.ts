@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { VERSION } from "../../../shared/version.ts";
 import { freePort } from "../../support/free-port.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
 import { labClusters } from "../demo/clusters.ts";
@@ -19,6 +20,7 @@ export const OPENED_AT = {
   "0.5.0": "2026-12-28T04:47:14Z",
   "0.6.0": "2026-12-29T21:54:50Z",
   "0.7.0": "2026-12-30T22:59:50Z",
+  "0.8.0": "2027-01-01T01:12:14Z",
 } as const;
 export type Release = keyof typeof OPENED_AT;
 
@@ -28,13 +30,20 @@ const PAST_CLOCK = `--import=${join(import.meta.dirname, "past-clock.ts")}`;
 const TOKEN_OF_0_1_0 = "skerry_vQDt5dkVCouU812V0VasWP4YqySK1aZyek4FCbG0kxI";
 
 export const RELEASES = Object.keys(OPENED_AT) as Release[];
+/** This is the newest release of an earlier minor version than the present one. */
+export const PREVIOUS_RELEASE = RELEASES.findLast(
+  (release) => !VERSION.startsWith(release.replace(/\d+$/, "")),
+) as Release;
 
 /** The end of a test's name. Each change is tested with the last release, and each release with all. */
 export function longUnlessLast(release: Release): string {
   return release === RELEASES.at(-1) ? "" : " @long";
 }
 
-/** A fleet of `test/golden/released` with new addresses. Its programs run in the past. */
+/**
+ * A fleet of `test/golden/released` with new addresses. Its programs run in the past. A `folder` has
+ * other programs than those with which the fleet was opened.
+ */
 export interface StoredFleet {
   dir: string;
   /** Without TLS. */
@@ -46,10 +55,9 @@ export interface StoredFleet {
   /** Gives a site a cluster with the objects that the archive has of it. */
   addCluster(site: string): Promise<Cluster>;
   /** Runs `git` or a program in the operator's checkout. Spaces separate the arguments. */
-  run(command: string): Promise<{ code: number; out: string; err: string }>;
-  /** `folder` has other programs than those with which the fleet was opened. */
+  run(command: string, folder?: string): Promise<{ code: number; out: string; err: string }>;
   startHub(folder?: string): Promise<Program>;
-  startAgent(site: string): Program;
+  startAgent(site: string, folder?: string): Program;
 }
 
 interface Opening {
@@ -60,33 +68,41 @@ interface Opening {
   at?: string;
 }
 
-export async function openStoredFleet(
-  release: Release,
-  undo: Undo,
-  { programs = join(TREE, "dist"), isClockStopped = false, at = OPENED_AT[release] }: Opening = {},
-): Promise<StoredFleet> {
+export async function openStoredFleet(release: Release, undo: Undo, opening: Opening = {}): Promise<StoredFleet> {
   const dir = mkdtempSync(join(tmpdir(), "skerry-released-"));
   undo.add(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
   execFileSync("tar", ["-xzf", join(TREE, `test/golden/released/${release}.tar.gz`), "-C", dir]);
   const git = await startGitServer({ root: join(dir, "served") });
   undo.add(() => git.stop());
-  const read: StoredFleet["read"] = (file) => readFileSync(join(dir, file), "utf8");
-  const edit: StoredFleet["edit"] = (file, change) => writeFileSync(join(dir, file), change(read(file)));
-  const ports: Record<string, number> = { mqtt: await freePort(), http: await freePort(), https: await freePort() };
+  const hubPorts = { mqtt: await freePort(), http: await freePort(), https: await freePort() };
+  const fleet = fleetIn(dir, undo, { at: OPENED_AT[release], ...opening, release, httpPort: hubPorts.http });
   for (const file of [...readdirSync(dir).filter((name) => name.endsWith(".yaml")), "fleet/.git/config"]) {
-    edit(file, (text) =>
+    // A ship looks for its hub at a port where nothing listens.
+    const ports: Record<string, number> = file.startsWith("ship.") ? { https: await freePort() } : hubPorts;
+    fleet.edit(file, (text) =>
       text
         .replaceAll(/\/tmp\/skerry-demo-\w+/g, dir)
         .replace(/http:\/\/127\.0\.0\.1:\d+(?=\/fleet\.git)/, git.url)
         .replaceAll(/((mqtt|https?): \{.*port: )\d+/g, (_, start: string, key: string) => start + ports[key])
         .replace(/((mqtt|https):\/\/127\.0\.0\.1:)\d+/, (_, start: string, key: string) => start + ports[key])
         // The signed root has the port of that day. Its pin still counts.
-        .replace(/^join: .*/, `$&\nhub: { url: "mqtts://127.0.0.1:${ports["https"]}" }`),
+        .replace(/^(join: .*)(\nhub: .*)?/, `$1\nhub: { url: "mqtts://127.0.0.1:${ports["https"]}" }`),
     );
   }
-  const hubUrl = `http://127.0.0.1:${ports["http"]}`;
-  const token = release === "0.1.0" ? TOKEN_OF_0_1_0 : read("tokens/ada");
-  writeFileSync(join(dir, "token"), token);
+  writeFileSync(join(dir, "token"), release === "0.1.0" ? TOKEN_OF_0_1_0 : fleet.read("tokens/ada"));
+  return fleet;
+}
+
+/** Runs programs on the fleet in a folder. Commands use the token in its file `token`. */
+export function fleetIn(
+  dir: string,
+  undo: Undo,
+  opening: Opening & { at: string; release: string; httpPort: number },
+): StoredFleet {
+  const { programs = join(TREE, "dist"), isClockStopped = false, at, release, httpPort } = opening;
+  const read: StoredFleet["read"] = (file) => readFileSync(join(dir, file), "utf8");
+  const edit: StoredFleet["edit"] = (file, change) => writeFileSync(join(dir, file), change(read(file)));
+  const hubUrl = `http://127.0.0.1:${httpPort}`;
   const env = {
     SKERRY_TEST_CLOCK: [Date.parse(at), ...(isClockStopped ? [] : [Date.now()])].join(" "),
     GIT_COMMITTER_DATE: at,
@@ -106,7 +122,9 @@ export async function openStoredFleet(
   return {
     dir,
     hubUrl,
-    token,
+    get token() {
+      return read("token");
+    },
     read,
     edit,
     addCluster: async (site) => {
@@ -120,10 +138,10 @@ export async function openStoredFleet(
       if (existsSync(join(dir, objects))) await restoreObjects(cluster, JSON.parse(read(objects)) as ObjectsByPath);
       return cluster;
     },
-    run: (command) => {
+    run: (command, folder = programs) => {
       const [name = "", ...args] = command.split(" ");
       const [file = "", ...first] =
-        name === "git" ? [name] : [process.execPath, PAST_CLOCK, join(programs, `${name}.js`)];
+        name === "git" ? [name] : [process.execPath, PAST_CLOCK, join(folder, `${name}.js`)];
       const options = { cwd: join(dir, "fleet"), env: { ...process.env, ...env } };
       return new Promise((resolve) => {
         execFile(file, [...first, ...args], options, (error, out, err) => {
@@ -136,7 +154,7 @@ export async function openStoredFleet(
       await hub.line(({ msg }) => msg === "ready", 120_000);
       return hub;
     },
-    startAgent: (site) => start("skerry-agent", site),
+    startAgent: (site, folder) => start("skerry-agent", site, folder),
   };
 }
 

@@ -8,6 +8,7 @@ import type { Release, StoredFleet } from "./stored-fleet.ts";
 const RECONNECT_WAIT_MS = 60_000;
 
 const json = (...commands: string[]): string[] => commands.map((command) => `${command} -o json`);
+const csv = (...commands: string[]): string[] => commands.map((command) => `${command} -o csv`);
 const gets = (...paths: string[]): string[] => paths.map((path) => `GET /api/v1/${path}`);
 
 const SINCE_0_1_0 = [
@@ -175,6 +176,34 @@ const USES: Record<Release, { site: string; uses: readonly string[] }> = {
       ...json("skerry fleet resume --reason x", "skerry rollout resume pos --reason x"),
     ],
   },
+  "0.8.0": {
+    site: "s-2",
+    uses: [
+      ...SINCE_0_2_0,
+      ...gets("fleet/export?with=scope", "sites/s-2", "sites/ship", "rollouts/pos/runs/pos-3"),
+      ...[json, csv].flatMap((format) =>
+        format(
+          "skerry site show s-2",
+          "skerry site show ship",
+          "skerry rollout status signage",
+          "skerry bundle show pos@1.2.0",
+          "skerry secret ls",
+          "skerry drive write ../drive ship",
+        ),
+      ),
+      ...csv(
+        ...["fleet status", "fleet events --since 1d", "site ls", "bundle where pos@1.2.0", "join ls", "root show"].map(
+          (command) => `skerry ${command}`,
+        ),
+        ...["ls", "status pos", "history pos", "plan rollouts/pos.yaml"].map((command) => `skerry rollout ${command}`),
+        ...["status", "plan"].map((command) => `skerry-agent ${command} --config ../s-2.yaml`),
+      ),
+      ...json("skerry drive read ../drive-returned"),
+      ...CHANGES_SINCE_0_2_0,
+      ...json("skerry fleet resume --reason x"),
+      ...csv("skerry rollout resume pos --reason x"),
+    ],
+  },
 };
 
 /** Uses a stored fleet as scripts do, and notes what they get. Its clock must stand still. */
@@ -187,6 +216,7 @@ export async function useFleet(fleet: StoredFleet, release: Release, found: Inte
       return found.add(`${subject} > []`, ...(JSON.parse(text) as object[]).flatMap(Object.keys));
     found.add(subject, result);
     if (what.endsWith("openapi.json")) found.addOpenApi(JSON.parse(text) as Json);
+    else if (what.endsWith("-o csv")) found.addCsv(subject, text);
     else for (const value of jsonIn(text)) found.addJson(subject, value);
   };
   const atSite = (command: string) => `skerry-agent ${command} --config ../${site}.yaml`;

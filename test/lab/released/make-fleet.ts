@@ -1,0 +1,271 @@
+/**
+ * `node test/lab/released/make-fleet.ts` runs a fleet on the programs of the last release, and stores
+ * it in `test/golden/released`. It needs PostgreSQL. For the next release, change `RELEASE`, and let
+ * `play` use what that release has added.
+ */
+import { execFileSync } from "node:child_process";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect } from "vitest";
+import type { EventList } from "../../../hub/common/contract/fleet.ts";
+import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import { startFakeRegistry } from "../../cli/build/fake-registry.ts";
+import { PostgresServer, program } from "../../contract/store/postgres-server.ts";
+import { freePort } from "../../support/free-port.ts";
+import { isolateGit } from "../../support/isolate-git.ts";
+import { imageOf, noise } from "../../support/oci-image.ts";
+import { releasedPrograms } from "../../support/released-programs.ts";
+import type { Program } from "../demo/program.ts";
+import { Undo } from "../demo/undo.ts";
+import { startGitServer } from "../git/server.ts";
+import { eventually, FleetStory } from "./fleet-story.ts";
+import { fleetIn } from "./stored-fleet.ts";
+
+const RELEASE = "0.8.0";
+const ARCHIVE = join(import.meta.dirname, `../../golden/released/${RELEASE}.tar.gz`);
+const ONLINE = ["s-1", "s-2", "s-3"];
+const SITES = [...ONLINE, "ship"];
+const IMAGE = imageOf([noise("app", 1_000)], ["amd64", "arm64"]);
+
+if (existsSync(ARCHIVE)) throw new Error(`${ARCHIVE} exists, and a stored fleet is never written again`);
+isolateGit();
+const undo = new Undo();
+// `openStoredFleet` recognizes this path in the configurations.
+const dir = mkdtempSync("/tmp/skerry-demo-");
+const ports = { http: await freePort(), https: await freePort(), mqtt: await freePort(), closed: await freePort() };
+const programs = releasedPrograms(RELEASE, undo);
+const fleet = fleetIn(dir, undo, { programs, at: new Date().toISOString(), release: RELEASE, httpPort: ports.http });
+const story = new FleetStory(fleet);
+const running: Program[] = [];
+const registry = await startFakeRegistry();
+registry.instead = ({ url = "" }, response) => {
+  const blob = IMAGE.blobs.get(url.slice(url.lastIndexOf("/") + 1));
+  if (blob !== undefined) response.end(blob);
+  return blob !== undefined;
+};
+
+try {
+  console.log(`The fleet and its logs are in ${dir}, until it is stored.`);
+  await startHub();
+  await joinSites();
+  await play();
+  await store();
+  rmSync(dir, { recursive: true });
+} finally {
+  await undo.all();
+}
+
+/** `test/golden/released/README.md` describes the result. */
+async function play(): Promise<void> {
+  write("password", "first");
+  writeBundle("pos", "1.0.0");
+  await run("skerry secret set pos PASSWORD --from-file ../password");
+  for (const bundle of ["pos", "signage"]) {
+    await release(bundle, "1.0.0");
+    await story.runs(ONLINE, bundle, "1.0.0 spring");
+  }
+  await visitShip("pos 1.0.0");
+  await run("skerry drive read ../drive");
+  for (const id of ["pos-1", "signage-1"]) await story.runIs(id, "completed");
+
+  await release("pos", "1.1.0");
+  await approve("pos@1.1.0");
+  await story.runs(ONLINE, "pos", "1.1.0 spring");
+  await story.runIs("pos-2", "completed");
+  await visitShip("pos 1.1.0");
+  renameSync(join(dir, "drive"), join(dir, "drive-returned"));
+
+  await run("skerry-agent hold --reason production --config ../s-2.yaml");
+  await release("signage", "1.1.0");
+  await release("pos", "1.2.0", "1h");
+  await approve("pos@1.2.0");
+  await story.runs(["s-1", "s-3"], "pos", "1.2.0 spring");
+  await story.runIs("signage-2", "completed");
+  await writeDrive("pos 1.2.0");
+}
+
+async function approve(version: string): Promise<void> {
+  await eventually(() => run(`skerry-agent approve ${version} --who owner --config ../s-2.yaml`));
+}
+
+async function writeDrive(version: string): Promise<void> {
+  await eventually(async () => expect(await run("skerry drive write ../drive ship")).toContain(version));
+}
+
+async function visitShip(version: string): Promise<void> {
+  await writeDrive(version);
+  expect(await run("skerry-agent adopt ../drive --report --config ../ship.yaml")).toContain(`${version}: committed`);
+}
+
+async function release(bundle: string, version: string, soak = "0s"): Promise<void> {
+  writeBundle(bundle, version);
+  write(
+    `fleet/rollouts/${bundle}.yaml`,
+    `kind: Rollout/v1
+bundle: ${bundle}
+version: ${version}
+sites: {}
+values: { SEASON: spring }
+waves: [{ name: lab, sites: { ring: lab } }, { name: rest, soak: ${soak} }]
+site: { deadline: 2h, offlineAfter: 30s }
+offlineAtMost: 100%
+`,
+  );
+  await run(`skerry release ${bundle} --version ${version} --delegate`);
+}
+
+function writeBundle(bundle: string, version: string): void {
+  const hasSecret = bundle === "pos";
+  write(
+    `fleet/bundles/${bundle}/bundle.yaml`,
+    `kind: BundleSource/v1
+name: ${bundle}
+version: ${version}
+content: { manifests: manifests }
+scope: [{ sites: {} }]
+health: { holdFor: 0s, deadline: 1h }
+imageMirror: { platforms: [linux/amd64, linux/arm64] }
+variables: { SEASON: { default: none, enum: [none, spring, summer], settable: hub } }
+${hasSecret ? "secretVariables: [PASSWORD]\n" : ""}`,
+  );
+  write(
+    `fleet/bundles/${bundle}/manifests/app.yaml`,
+    `{ apiVersion: v1, kind: Namespace, metadata: { name: ${bundle} } }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: app, namespace: ${bundle} }
+spec:
+  selector: { matchLabels: { app: ${bundle} } }
+  template:
+    metadata: { labels: { app: ${bundle} } }
+    spec:
+      containers:
+        - name: app
+          image: ${registry.host}/app:1@${IMAGE.digest}
+          env: [{ name: VERSION, value: "${version}" }, { name: SEASON, value: "\${SEASON}" }]
+`,
+  );
+  if (!hasSecret) return;
+  write(
+    `fleet/bundles/${bundle}/manifests/db.yaml`,
+    `apiVersion: v1
+kind: Secret
+metadata: { name: db, namespace: ${bundle} }
+stringData: { password: "\${PASSWORD}" }
+`,
+  );
+}
+
+async function startHub(): Promise<void> {
+  mkdirSync(join(dir, "fleet"));
+  await run("git init --quiet --bare --initial-branch=main ../served/fleet.git");
+  await run("git -C ../served/fleet.git config http.receivepack true");
+  const git = await startGitServer({ root: join(dir, "served") });
+  undo.add(() => git.stop());
+  await run("git init --quiet --initial-branch=main");
+  await run(`git remote add origin ${git.url}/fleet.git`);
+  await run("git config user.name ada");
+  await run("git config user.email ada@example.com");
+  await run(`skerry init --fleet shops --hub 127.0.0.1:${ports.https} --git ${git.url}/fleet.git`);
+  const made = join(dir, "config/skerry/fleets/shops/hub");
+  cpSync(made, dir, { recursive: true });
+  rmSync(made, { recursive: true });
+  fleet.edit("hub.yaml", (text) =>
+    text
+      .replace("dataDir: data", "dataDir: hub")
+      .replace("poll: 10s", "poll: 1s")
+      .replace("https: {", "https: { host: 127.0.0.1,")
+      .replace(/^http: .*/m, `http: { port: ${ports.http} }\nmqtt: { port: ${ports.mqtt} }`),
+  );
+  const token = await story.run("skerry-hub token create --config ../hub.yaml --name ada --role admin");
+  for (const file of ["token", "tokens/ada"]) write(file, token.trim());
+  running.push(await fleet.startHub());
+}
+
+/** `s-2` has an owner who approves updates. The ship cannot reach the hub, and joins by drive. */
+async function joinSites(): Promise<void> {
+  write("spring.csv", `site,bundles,ring\n${SITES.map((id) => `${id},*,${id === "s-1" ? "lab" : "rest"}\n`).join("")}`);
+  write("spare.csv", "site,bundles,ring\ns-5,*,rest\n");
+  write("clock-is-synced", "");
+  await eventually(() => run("skerry join create spring --from ../spring.csv --each"));
+  for (const id of SITES) {
+    const port = id === "ship" ? ports.closed : ports.https;
+    write(`${id}.join.yaml`, fleet.read(`fleet/joins/spring/${id}.yaml`).replace(`:${ports.https}`, `:${port}`));
+    write(
+      `${id}.yaml`,
+      `join: ${id}.join.yaml
+hub: { url: "mqtts://127.0.0.1:${port}" }
+dataDir: ${id}
+kube: {}
+reconnect: { within: 0s, atMost: 2s }
+poll: 2s
+clock: { syncedFile: ${dir}/clock-is-synced }
+page: { listen: "127.0.0.1:0" }
+${id === "s-2" ? "owner: { approve: true }\n" : ""}`,
+    );
+  }
+  await story.addClusters(SITES);
+  running.push(...SITES.map((id) => fleet.startAgent(id)));
+  await run("skerry drive write ../drive --join joins/spring/ship.yaml");
+  await eventually(async () => {
+    const { out, err } = await fleet.run("skerry-agent adopt ../drive --report --config ../ship.yaml");
+    expect(out + err).toContain("request to join is in");
+  });
+  await run("skerry drive read ../drive");
+  await eventually(async () => {
+    const waiting = await run("skerry site ls --waiting");
+    for (const id of SITES) expect(waiting).toContain(id);
+  });
+  await run("skerry site accept --batch spring --push");
+}
+
+async function store(): Promise<void> {
+  write("events.json", JSON.stringify((await story.get<EventList>("events?limit=1000")).events));
+  write("audit.jsonl", await story.run("skerry audit export"));
+  await run("skerry-hub backup ../backup.db --config ../hub.yaml");
+  // A kill leaves the write-ahead logs.
+  for (const each of running) await each.kill();
+  for (const id of SITES) write(`${id}.cluster.json`, JSON.stringify(await objectsOf(id)));
+  write("postgres.sql", await dumpOfCopy());
+  const leftOut = ["./*.log", "./token", "./password", "./copy*", "*.db-shm", "*.sock", "*.sample"];
+  execFileSync("tar", ["-czf", ARCHIVE, ...leftOut.map((pattern) => `--exclude=${pattern}`), "-C", dir, "."]);
+  // By then, the lease of the killed hub has expired.
+  console.log(`Add to OPENED_AT: "${RELEASE}": "${new Date(Date.now() + 30_000).toISOString().slice(0, 19)}Z"`);
+}
+
+/** Returns the objects that Skerry has created in a cluster, by their paths. */
+async function objectsOf(site: string): Promise<Record<string, JsonObject>> {
+  const namespaces = ["pos", "signage", "skerry-system"];
+  const paths = namespaces.map((name) => `/api/v1/namespaces/${name}`);
+  for (const name of namespaces) {
+    for (const list of [`/api/v1/namespaces/${name}/secrets`, `/apis/apps/v1/namespaces/${name}/deployments`]) {
+      const items = objectsAt(await story.kube(site, "GET", list), "items");
+      paths.push(...items.map((item) => `${list}/${objectAt(item, "metadata")["name"]}`));
+    }
+  }
+  return Object.fromEntries(await Promise.all(paths.map(async (path) => [path, await story.kube(site, "GET", path)])));
+}
+
+/** `migrate` marks its source as moved, so it gets a copy of the hub's data. */
+async function dumpOfCopy(): Promise<string> {
+  const server = await PostgresServer.start();
+  undo.add(() => server.remove());
+  const url = await server.database("skerry");
+  cpSync(join(dir, "hub"), join(dir, "copy"), { recursive: true });
+  write("copy.yaml", fleet.read("hub.yaml").replace("dataDir: hub", "dataDir: copy"));
+  await run(`skerry-hub migrate --config ../copy.yaml --to ${url}`);
+  return execFileSync(program("pg_dump"), ["--no-owner", "--inserts", url], { encoding: "utf8" });
+}
+
+async function run(command: string): Promise<string> {
+  const { code, out, err } = await fleet.run(command);
+  console.log(`$ ${command}\n${out}${err}`);
+  if (code !== 0) throw new Error(`${command} ended with exit code ${code}`);
+  return out;
+}
+
+function write(file: string, text: string): void {
+  mkdirSync(dirname(join(dir, file)), { recursive: true });
+  writeFileSync(join(dir, file), text);
+}
