@@ -18,8 +18,7 @@ install_packages() {
   need bin/zsh zsh
   need bin/fish fish
   need sbin/haproxy haproxy
-  # The backup example uses restic, and rclone serves its repository.
-  need bin/restic restic
+  # rclone serves the repository of the backup example.
   need bin/rclone rclone
   # They play the proxy and the slow line of a shop.
   need lib/squid/security_file_certgen squid-openssl

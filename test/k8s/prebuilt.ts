@@ -19,6 +19,7 @@ export const PREBUILT = {
   vault: "1.21.4",
   conftest: "0.68.0",
   "kyverno-cli": "1.17.1",
+  restic: "0.18.1",
   flux: "2.8.8",
 } as const;
 export type PrebuiltPackage = keyof typeof PREBUILT;

@@ -31,14 +31,21 @@ data:
     if [ -d /volume/data ]; then echo "the volume has its data"; exit; fi
     # This fails if the repository is unreachable or missing, or if the password is wrong. The
     # script never creates a repository, because a mistyped address would then look like a new site.
-    snapshots=$(restic --no-cache snapshots --json)
+    snapshots=$(restic --cache-dir /volume/cache --retry-lock 30m snapshots --json)
     case $snapshots in
       '[]' | null)
         echo "the repository has no snapshot, so this is a new site"
         mkdir /volume/data ;;
       *)
+        # `latest` goes by the time of each snapshot, so one from a clock that was ahead would hide
+        # all later work. Pods write these times in UTC.
+        newest=$(printf %s "$snapshots" | grep -o '"time":"[^"]*' | cut -c 9-27 | sort | tail -n 1)
+        if [ "$(echo "$newest" | tr -d 'T:-')" -gt "$(date -u +%Y%m%d%H%M%S)" ]; then
+          echo "the snapshot of $newest is from the future: correct this machine's clock, or remove it with 'restic forget'"
+          exit 1
+        fi
         rm -rf /volume/restoring
-        restic --no-cache restore latest --target /volume/restoring
+        restic --cache-dir /volume/cache --retry-lock 30m restore latest --target /volume/restoring
         sync
         mv /volume/restoring/volume/data /volume/data
         rm -rf /volume/restoring ;;
@@ -47,7 +54,9 @@ data:
     set -eu
     # An empty volume must not become the newest snapshot.
     [ -d /volume/data ] || { echo "the data has not been restored yet"; exit 1; }
-    restic --no-cache backup --host site --tag "$1" /volume/data
+    # Without its cache, restic downloads all earlier snapshots and indexes each time. The backup
+    # waits for the lock, because `restic forget --prune` may hold it.
+    restic --cache-dir /volume/cache --retry-lock 30m backup --host site --tag "$1" /volume/data
 ---
 apiVersion: batch/v1
 kind: Job

@@ -1,8 +1,8 @@
-import { execFileSync } from "node:child_process";
-import { chmodSync, cpSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { chmodSync, cpSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
+import { prebuilt } from "../../k8s/prebuilt.ts";
 import { CHECKOUT } from "../agent-image.ts";
 import { useShop } from "../shop.ts";
 import { eventually } from "../wait.ts";
@@ -11,6 +11,7 @@ import { eventually } from "../wait.ts";
 
 const shop = useShop();
 const { node, fleet, registry } = shop;
+const RESTIC = join(await prebuilt("restic"), "restic");
 const PORT = 21600;
 const siteKey = ["--key", fleet.key("site")];
 const example = (file: string): string => readFileSync(join(CHECKOUT, "examples/restic-backup", file), "utf8");
@@ -18,9 +19,7 @@ const example = (file: string): string => readFileSync(join(CHECKOUT, "examples/
 let [resticImage, password] = ["", ""];
 
 function addRestic(root: string): void {
-  const libraries = execFileSync("ldd", ["/usr/bin/restic"], { encoding: "utf8" }).match(/\/\S+/g) ?? [];
-  for (const library of libraries) cpSync(realpathSync(library), join(root, library));
-  cpSync("/usr/bin/restic", join(root, "bin/restic"));
+  cpSync(RESTIC, join(root, "bin/restic"));
   // restic keeps its packs there until they are uploaded.
   mkdirSync(join(root, "tmp"));
   chmodSync(join(root, "tmp"), 0o1777);
@@ -39,7 +38,7 @@ async function release(version: string, schema: number): Promise<void> {
 }
 
 const restic = (...args: string[]) =>
-  node.inWan("env", `RESTIC_PASSWORD=${password}`, "restic", "--no-cache", "-r", "backups/s-1", ...args);
+  node.inWan("env", `RESTIC_PASSWORD=${password}`, RESTIC, "--no-cache", "-r", "backups/s-1", ...args);
 const inNotes = (script: string) => node.kubectl("-n", "shop", "exec", "deploy/notes", "--", "sh", "-c", script);
 const block = (rules: string) => node.inWan("nft", rules);
 
