@@ -60,7 +60,11 @@ export function adoptCommand(program: Command): Command {
       (reportTo === "-" ? process.stderr : process.stdout).write(output);
       process.stderr.write(errors);
       const to =
-        reportTo !== undefined ? { file: reportTo } : report && folder !== undefined ? { drive: folder } : null;
+        reportTo !== undefined
+          ? { file: reportTo }
+          : report && folder !== undefined
+            ? { drive: folder, isRefused: code !== 0 }
+            : null;
       process.exitCode = to === null || code === NO_ANSWER ? code : Math.max(code, await writeVisit(place, to));
     });
 }

@@ -1,11 +1,11 @@
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
-import { DRIVE_PATHS, type Visit, visit } from "../../shared/messages/drive.ts";
+import { DRIVE_PATHS, driveAssignmentPath, type Visit, visit } from "../../shared/messages/drive.ts";
 import { adoptInPod, NO_ANSWER, type Outcome } from "../adopt/send-to-pod.ts";
 import { requestVisit } from "../status/client.ts";
 import { hasFailed } from "../status/status.ts";
@@ -22,7 +22,10 @@ const SILENCE_MS = 120_000;
  * Waits until the updates of the site have ended, prints the result, and writes the site's report
  * or the machine's join request. Returns the exit code.
  */
-export async function writeVisit(place: AgentPlace, to: { file: string } | { drive: string }): Promise<number> {
+export async function writeVisit(
+  place: AgentPlace,
+  to: { file: string } | { drive: string; isRefused?: boolean },
+): Promise<number> {
   const isPiped = "file" in to && to.file === "-";
   if (!isPiped) process.stderr.write("waiting until the site has finished its updates\n");
   const { code, output, errors } = await ("dataDir" in place ? askAgent(place.dataDir) : askPod(place.kubeconfig));
@@ -30,6 +33,7 @@ export async function writeVisit(place: AgentPlace, to: { file: string } | { dri
   if (isPiped) process.stdout.write(output);
   if (isPiped || output === "") return code;
   const content = validate(visit, JSON.parse(output), "the answer of the agent");
+  if ("drive" in to && to.isRefused && content.kind === "Report/v1") requireOwnDrive(to.drive, content.site);
   const file = "file" in to ? to.file : join(to.drive, DRIVE_PATHS.reports, fileNameOf(content));
   try {
     mkdirSync(dirname(file), { recursive: true });
@@ -41,6 +45,15 @@ export async function writeVisit(place: AgentPlace, to: { file: string } | { dri
   const what = content.kind === "Report/v1" ? "The site's report" : "The machine's request to join";
   process.stdout.write(`${what} is in ${file}. Bring it to the operator, who runs \`skerry drive read\`.\n`);
   return code;
+}
+
+/** A report names the site's applications and troubles, which another customer must not get. */
+function requireOwnDrive(drive: string, site: string): void {
+  if (!existsSync(join(drive, DRIVE_PATHS.assignments)) || existsSync(join(drive, driveAssignmentPath(site)))) return;
+  throw new AppError("not-found", "the drive is for other sites, so no report was written to it", {
+    where: drive,
+    fix: "use the drive of this site, or `adopt --report-to FILE`",
+  });
 }
 
 function fileNameOf(content: Visit): string {

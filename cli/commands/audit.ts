@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { type AuditHead, findBreak } from "../../hub/common/audit/chain.ts";
 import { type AuditRow, auditRow } from "../../hub/common/audit/entry.ts";
 import { auditChanges } from "../../hub/common/texts/audit-text.ts";
+import { formatLogTime } from "../../hub/common/texts/time-text.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../shared/output/option.ts";
@@ -21,7 +22,7 @@ export function auditCommand(context: CliContext): Command {
       for (const entry of entries) {
         const { at, who, action, target, reason } = entry;
         const what = [action, target].filter(Boolean).join(" ");
-        context.print(`${at}  ${who}  ${what}${reason === null ? "" : `: ${reason}`}`);
+        context.print(`${formatLogTime(at)}  ${who}  ${what}${reason === null ? "" : `: ${reason}`}`);
         context.print(auditChanges(entry).map((line) => `    ${line}`));
       }
     });

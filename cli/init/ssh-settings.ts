@@ -2,6 +2,7 @@
 import { homedir } from "node:os";
 import { parseDocument } from "yaml";
 import * as z from "zod/mini";
+import { formatEd25519, generateEd25519, generateRsaText } from "../../shared/crypto/ssh-private-key.ts";
 import { fingerprint, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { AppError } from "../../shared/errors.ts";
 import { shellLine } from "../../shared/shell-line.ts";
@@ -74,6 +75,12 @@ async function knownKeys(name: string, files: readonly string[], repository: str
   const keys = (marker?: string) =>
     entries.filter((entry) => entry[1]?.trim() === marker).map((entry) => entry.slice(2).join(" "));
   return [...new Set(keys())].filter((key) => isHostKey(key) && !keys("@revoked").includes(key));
+}
+
+/** Azure DevOps takes only RSA keys. On a company's own server, its paths have `/_git/`. */
+export function newDeployKey(git: string): string {
+  const isAzure = /@(?:ssh\.dev\.azure|vs-ssh\.visualstudio)\.com[:/]|\/_git\//.test(git);
+  return isAzure ? generateRsaText("skerry-hub") : formatEd25519(generateEd25519(), "skerry-hub");
 }
 
 const writtenAccess = z.object({

@@ -20,6 +20,7 @@ import { readBytesOrNull, readText, readTextOrEmpty, writeJournaled, writeWhole 
 import { writeRoot } from "../sign/write-root.ts";
 import { siteDraft } from "../sign/write-site-records.ts";
 import { DEPLOY_KEY, type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts";
+import { newDeployKey } from "./ssh-settings.ts";
 
 /**
  * These keys belong to people. They have the same names in the root and in `keys/` of the fleet's
@@ -129,7 +130,7 @@ export async function writeHubConfig(
   const token = await keep(join(folder, "token"), journal, () => `${randomBytes(SECRET_BYTES).toString("hex")}\n`);
   const ownCopy = sharedTokenFile(`https://${setup.hub.host}:${setup.hub.port}`, env);
   if (ownCopy !== null) await writeSecret(ownCopy, token, journal);
-  if (setup.hostKeys !== undefined) await keepKey(join(folder, DEPLOY_KEY), "skerry-hub", journal);
+  if (setup.hostKeys !== undefined) await keep(join(folder, DEPLOY_KEY), journal, () => newDeployKey(setup.git));
   const gitTokenFile = join(folder, "git-token");
   if (gitToken !== null) await writeSecret(gitTokenFile, gitToken, journal);
   const hasGitToken = (await readTextOrEmpty(gitTokenFile)) !== "";

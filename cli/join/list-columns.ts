@@ -26,7 +26,8 @@ export type Field = keyof typeof FIELDS;
 export type Column =
   | { field: Field; label?: never; variable?: never }
   | { field?: never; label: string; variable?: never }
-  | { field?: never; label?: never; variable: [bundle: string, name: string] };
+  | { field?: never; label?: never; variable: [bundle: string, name: string] }
+  | { field?: never; label?: never; variable?: never };
 
 /** Counts how many of the required columns this header has. */
 export function countRequired(header: readonly string[]): number {
@@ -43,7 +44,7 @@ export function columnOf(title: string, header: readonly string[], fleetLabels: 
     if (dnsLabel.safeParse(bundle).success && variableName.safeParse(name).success) return { variable: [bundle, name] };
     return `the column ${title} must name a bundle and a variable, as in value:pos/STORE`;
   }
-  const exact = /^label: ?(.*)$/i.exec(title)?.[1] ?? (fleetLabels.has(title) ? title : undefined);
+  const exact = /^label(?:: ?| )(.*)$/i.exec(title)?.[1] ?? (fleetLabels.has(title) ? title : undefined);
   const meaning = meaningOf(title, header);
   // These columns are never labels, whatever labels the fleet has.
   const isReserved = ["site", "bundles", ...EASILY_MISSPELLED].includes(title.toLowerCase());
@@ -68,10 +69,20 @@ export function columnOf(title: string, header: readonly string[], fleetLabels: 
   return `the column ${title} cannot be a label: write a name such as ${example}, or delete the column`;
 }
 
+/**
+ * Reads a header. In the export of the web UI, only the columns `label NAME` are labels. Its other
+ * columns, such as the state and the version of each bundle, are not read.
+ */
+export function columnsOf(header: readonly string[], fleetLabels: ReadonlySet<string>): (Column | string)[] {
+  const isExport = countRequired(header) === 1 && header.some((title) => /^(?:label [^:]+|offline since)$/.test(title));
+  const isRead = (title: string): boolean => !isExport || /^(?:site$|label[: ])/i.test(title);
+  return header.map((title) => (isRead(title) ? columnOf(title, header, fleetLabels) : {}));
+}
+
 /** Says how a column is read, or returns null if its title already says that. */
 export function describeColumn({ title, field, label }: Column & { title: string }): string | null {
   if (field !== undefined) return simplify(title) === simplify(field) ? null : `${title} is read as ${field}`;
-  return title === label || /^(?:label|value):/i.test(title) ? null : `${title} is read as the label ${label}`;
+  return title === label || /^(?:label[: ]|value:)/i.test(title) ? null : `${title} is read as the label ${label}`;
 }
 
 /** Another spelling counts only if the header does not have the name itself. */

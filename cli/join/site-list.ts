@@ -5,7 +5,7 @@ import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.
 import { parseJsonPointer, validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { combineErrors } from "../build/error-list.ts";
-import { type Column, columnOf, countRequired, describeColumn, type Field, labelValueOf } from "./list-columns.ts";
+import { type Column, columnsOf, countRequired, describeColumn, type Field, labelValueOf } from "./list-columns.ts";
 import { isFormula, readSheet, type SheetRow } from "./spreadsheet.ts";
 import { parseValueCell, withSiteValues } from "./value-cells.ts";
 
@@ -108,7 +108,7 @@ function readTable(
   fleetLabels: ReadonlySet<string>,
 ): { header: SheetRow; columns: (Column | string)[]; body: SheetRow[] } {
   const [header = { cells: [], line: 1, trimmed: [] }, ...body] = readSheet(text, file, countRequired);
-  return { header, columns: header.cells.map((title) => columnOf(title, header.cells, fleetLabels)), body };
+  return { header, columns: columnsOf(header.cells, fleetLabels), body };
 }
 
 function readRows(
@@ -152,7 +152,7 @@ function checkHeader(read: readonly (Column | string)[], where: string, required
     const fix = "write a line such as site,serial,hostname,bundles,groups,region above the sites";
     throw new AppError("schema", `there is no column ${missing}`, { where, fix });
   }
-  const twice = names.filter((name, index) => name !== "" && names.indexOf(name) !== index);
+  const twice = names.filter((name, index) => name && names.indexOf(name) !== index);
   const problems = [
     ...read.filter((column) => typeof column === "string"),
     ...twice.map((name) => `there are two columns ${name}`),
@@ -182,8 +182,8 @@ function rowOf(cells: readonly string[], columns: readonly Column[]): ListedSite
     if (cell === "") continue;
     if (variable !== undefined)
       values = withSiteValues(values ?? {}, { [variable[0]]: { [variable[1]]: parseValueCell(cell) } });
-    else if (field === undefined) labels.push([label, labelValueOf(label, cell)]);
-    else fields[field] = cell;
+    else if (label !== undefined) labels.push([label, labelValueOf(label, cell)]);
+    else if (field !== undefined) fields[field] = cell;
   }
   const { site = "", bundles = "", groups = "", ...optional } = fields;
   return {

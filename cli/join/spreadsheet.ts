@@ -36,8 +36,14 @@ export function readSheet(
     )
     .toSorted((a, b) => b.rating - a.rating);
   if (header === undefined || header.rating === 0) return [];
+  // A spreadsheet may end with a million empty rows, for which the parser would need minutes.
+  const content = new RegExp(`[^\\s${header.delimiter}]`);
+  const last = lines.findLastIndex((line) => content.test(line.replaceAll('""', "")));
   // The title lines are replaced with empty lines, so that the other lines keep their numbers.
-  const table = lines.map((line, index) => (index < header.index ? "\n" : line)).join("");
+  const table = lines
+    .slice(0, last + 1)
+    .map((line, index) => (index < header.index ? "\n" : line))
+    .join("");
   try {
     const rows = parse(table, {
       delimiter: header.delimiter,

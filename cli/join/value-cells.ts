@@ -13,9 +13,9 @@ export function parseValueCell(cell: string): Value {
 /** Quotes each text that a spreadsheet or the reader of the list could change. */
 export function formatValueCell(value: Value): string {
   if (typeof value !== "string") return String(value);
-  if (/^[a-z/](?: ?[!-~])*$/i.test(value) && parseValueCell(value) === value) return value;
+  if (/^[a-z/](?: ?[!-~])*$/i.test(value) && !/;\W/.test(value) && parseValueCell(value) === value) return value;
   const escaped = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return JSON.stringify(value).replaceAll(/[^ -~À-ž]|(?<= ) /g, escaped);
+  return JSON.stringify(value).replaceAll(/[^ -~À-ž]|(?<= ) |;(?=\W)/g, escaped);
 }
 
 /** A variable that `added` does not name keeps its value. */

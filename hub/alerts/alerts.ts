@@ -17,6 +17,8 @@ export interface AlertsOptions {
   stored: AlertState;
   receivers: readonly Receiver[];
   problems(): Promise<Problems>;
+  /** Names the subjects that the hub cannot judge yet. */
+  undecided?(): readonly string[];
   health(): HealthCounts;
   writer: Pick<Writer, "commit">;
   clock: Clock;
@@ -60,8 +62,10 @@ export class Alerts {
     for (const sender of this.senders.values()) sender.sendSoon();
     this.cancel = this.options.clock.after(EVERY_MS, () => {
       const { problems, clock, log } = this.options;
+      // This is read first, because the hub may decide while it looks for problems.
+      const undecided = this.options.undecided?.();
       void problems()
-        .then((found) => this.update((state) => nextAlerts(state, found, clock.now())))
+        .then((found) => this.update((state) => nextAlerts(state, found, clock.now(), undecided)))
         .catch((error: unknown) => log.warn({}, `looking for problems failed: ${formatError(error)}`))
         .then(() => this.start());
     });

@@ -44,9 +44,19 @@ const GROUP_MS: Partial<Record<AlertKind, number>> = {
 const REST = 0.1;
 const REST_AFTER_MS = 10 * 60_000;
 
-/** Returns the alerts for the current problems, or the same object if nothing has changed. */
-export function nextAlerts(state: AlertState, problems: Problems, now: number): AlertState {
-  const alerts = state.alerts.flatMap((alert) => (alert.endedAt === null ? progressOf(alert, problems, now) : [alert]));
+/**
+ * Returns the alerts for the current problems, or the same object if nothing has changed. The hub
+ * cannot judge the `undecided` subjects yet, so their alerts stay open.
+ */
+export function nextAlerts(
+  state: AlertState,
+  problems: Problems,
+  now: number,
+  undecided: readonly string[] = [],
+): AlertState {
+  const alerts = state.alerts.flatMap((alert) =>
+    alert.endedAt === null ? progressOf(alert, problems, now, undecided) : [alert],
+  );
   const pending: Partial<Record<AlertKind, Record<string, number>>> = {};
   for (const kind of ALERT_KINDS) {
     const told = new Set(alerts.flatMap((alert) => (isOpen(alert, kind) ? alert.subjects : [])));
@@ -98,9 +108,10 @@ function isOpen(alert: Alert, kind: AlertKind): boolean {
   return alert.kind === kind && alert.endedAt === null;
 }
 
-function progressOf(alert: Alert, problems: Problems, now: number): Alert[] {
+function progressOf(alert: Alert, problems: Problems, now: number, undecided: readonly string[]): Alert[] {
   // A site that goes offline has not shown that it is no longer stuck.
-  const isUnknown = (subject: string): boolean => alert.kind === "stuck" && problems.offline.has(subject);
+  const isUnknown = (subject: string): boolean =>
+    undecided.includes(subject) || (alert.kind === "stuck" && problems.offline.has(subject));
   const subjects = alert.subjects.filter((subject) => problems[alert.kind]?.has(subject) || isUnknown(subject));
   if (subjects.length === 0) return [{ ...alert, subjects, changedAt: now, endedAt: now }];
   const changedAt = subjects.length === alert.subjects.length ? alert.changedAt : now;

@@ -38,11 +38,19 @@ export function userOf(
       fix: "ask an administrator to let it send only the groups that are assigned to this application",
     });
   }
+  const accountName = `${own}@${new URL(issuer).hostname}`.slice(0, 100);
+  // Entra ID sends no `email` for an account without a mailbox, but a sign-in name of that form.
+  // Nobody has verified it as an address, so it must not look like one in the audit log.
+  const signIn =
+    email === undefined && typeof username === "string" && /^[\w.'#+-]+@[\w.-]+$/.test(username) ? username : null;
   return {
     subject,
-    name: (address ?? `${own}@${new URL(issuer).hostname}`).slice(0, 100),
+    name:
+      address?.slice(0, 100) ??
+      (signIn === null ? accountName : `${signIn.toLowerCase().slice(0, 80)} (by sign-in name)`),
     emails: address === null ? [] : [address],
-    aliases: [email, username, claims["upn"], claims["name"]].flatMap((alias) =>
+    // Earlier runs and approvals have the name of the account, which also outlasts a renaming.
+    aliases: [email, username, claims["upn"], claims["name"], signIn && accountName].flatMap((alias) =>
       typeof alias === "string" ? [alias.trim().toLowerCase()] : [],
     ),
     groups: [groups].flat().filter((group) => typeof group === "string"),

@@ -37,6 +37,9 @@ export async function startAlerts(
       await backupAt();
       return problemsOf(read(), counters.lastRefusals, times);
     },
+    // While a hub waits for its sites after a start, a run does not say what else it waits for.
+    undecided: () =>
+      read().runs.flatMap(({ run, status }) => (status.kind === "quorum" && status.returning ? run.id : [])),
     health: () => {
       const { members, healthOf } = fleetFacts(read());
       return countHealth(Array.from(members.keys(), healthOf));

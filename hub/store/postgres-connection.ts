@@ -1,4 +1,5 @@
 import { hostname } from "node:os";
+import { getCACertificates } from "node:tls";
 import type { Client, Pool, PoolClient, PoolConfig } from "pg";
 import { AppError } from "../../shared/errors.ts";
 import { type Credential } from "../../shared/files/follow-files.ts";
@@ -135,12 +136,17 @@ export async function connectPostgres(access: PostgresAccess, journal: Journal):
  * Returns the options for each way to connect that `sslmode` allows, in the order in which psql
  * tries them.
  */
-async function optionsOf({ url, password, ca }: PostgresAccess): Promise<PoolConfig[]> {
+async function optionsOf({ url, password, ca: given }: PostgresAccess): Promise<PoolConfig[]> {
   const { parse, toClientConfig } = await import("pg-connection-string");
   try {
     const [address = "", search] = url.split("?");
     const parameters = new URLSearchParams(search);
-    const mode = parameters.get("sslmode") ?? process.env["PGSSLMODE"];
+    // As in psql, `system` stands for the usual authorities, and then the name is checked too.
+    const trustsSystem = parameters.get("sslrootcert") === "system";
+    if (trustsSystem) parameters.delete("sslrootcert");
+    const mode = trustsSystem ? "verify-full" : (parameters.get("sslmode") ?? process.env["PGSSLMODE"]);
+    const ca =
+      given ?? (trustsSystem ? [...getCACertificates(), ...getCACertificates("system")].join("\n") : undefined);
     // The parser refuses `verify-ca` if the authority is not in the address.
     if (mode !== undefined) parameters.set("sslmode", ca === undefined ? mode : "require");
     const parsed = toClientConfig(parse(`${address}?${parameters}`, { useLibpqCompat: true }));
@@ -164,7 +170,16 @@ type Tls = NonNullable<PoolConfig["ssl"]>;
 
 /** `parsed` is the TLS setting from the address. With `ca`, the certificate is always verified. */
 function tlsAttempts(mode: string | undefined, parsed: Tls | undefined, ca: string | undefined): Tls[] {
-  if (ca !== undefined) return [{ ca, ...(mode === "verify-ca" && { checkServerIdentity: () => undefined }) }];
+  const { cert, key } = typeof parsed === "object" ? parsed : {};
+  if (ca !== undefined)
+    return [
+      {
+        ca,
+        ...(cert && { cert }),
+        ...(key && { key }),
+        ...(mode === "verify-ca" && { checkServerIdentity: () => undefined }),
+      },
+    ];
   const unverified = { ...(typeof parsed === "object" && parsed), rejectUnauthorized: false };
   if (mode === "allow") return [false, unverified];
   return mode === "prefer" || parsed === undefined ? [unverified, false] : [parsed];
@@ -186,7 +201,8 @@ const FIXES: Readonly<Record<string, string>> = {
   "28P01": "check the user and the password in `store`",
   "28000": "check the user in `store`, and pg_hba.conf of the server",
   "3D000": "create the database: `createdb --owner <user> <database>`",
-  "42501": "make the hub's user the owner of the database",
+  "42501":
+    "make the hub's user the owner of the database; if it is, as on Azure, run `GRANT CREATE ON SCHEMA public TO <user>` there",
   "53100": "free some space on the disk of PostgreSQL",
   "53300": "raise `max_connections` of the server, or end other programs; a hub needs 5",
 };

@@ -1,7 +1,7 @@
 /**
  * Reads private keys that have no passphrase, in OpenSSH's format (PROTOCOL.key) or as PKCS#8 PEM.
  */
-import { createPrivateKey, type JsonWebKey, type KeyObject, randomBytes } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, type JsonWebKey, type KeyObject, randomBytes } from "node:crypto";
 import { AppError } from "../errors.ts";
 import { armor, dearmor } from "./armor.ts";
 import {
@@ -14,7 +14,7 @@ import {
   type SoftwareKey,
 } from "./ssh-public-key.ts";
 import { signBlob, verifyBlob } from "./ssh-signature.ts";
-import { SshReader, sshString, sshUint32 } from "./ssh-wire.ts";
+import { SshReader, sshMpint, sshString, sshUint32 } from "./ssh-wire.ts";
 
 const LABEL = "OPENSSH PRIVATE KEY";
 const MAGIC = "openssh-key-v1\0";
@@ -53,9 +53,20 @@ export function ed25519FromSeed(seed: Uint8Array): PrivateKey {
 export function formatEd25519(key: PrivateKey, comment = ""): string {
   const raw = ed25519ToRaw(key.public);
   const seed = Buffer.from(key.keyObject.export({ format: "jwk" }).d ?? "", "base64url");
+  return formatOpenSsh(key, [key.public.type, raw, Buffer.concat([seed, raw]), comment].map(sshString));
+}
+
+/** Returns the text of a new RSA key without a passphrase, in OpenSSH's format. */
+export function generateRsaText(comment: string): string {
+  const key = withPublicKey(generateKeyPairSync("rsa", { modulusLength: 3072 }).privateKey);
+  const { n, e, d, qi, p, q } = key.keyObject.export({ format: "jwk" });
+  const numbers = [n, e, d, qi, p, q].map((number = "") => sshMpint(Buffer.from(number, "base64url")));
+  return formatOpenSsh(key, [sshString(key.public.type), ...numbers, sshString(comment)]);
+}
+
+function formatOpenSsh(key: PrivateKey, fields: readonly Uint8Array[]): string {
   // The private part starts with two equal numbers, which show that decryption worked. Without a
   // passphrase, their value does not matter.
-  const fields = [key.public.type, raw, Buffer.concat([seed, raw]), comment].map(sshString);
   const secret = Buffer.concat([sshUint32(0), sshUint32(0), ...fields]);
   const head = [...["none", "none", ""].map(sshString), sshUint32(1), sshString(key.public.wire)];
   const padded = Buffer.concat([secret, padding(-secret.length & (BLOCK - 1))]);

@@ -121,7 +121,7 @@ function listWith(value: Value | undefined, before = "") {
   return readSiteList(list.format().text, "sites.csv");
 }
 
-test.each([7, false, "7", "007", "True", "", " a  b ", 'a,"b";c', "=1+1", "a\nb", "Köln 東京 e\u0301", "'1"])(
+test.each([7, false, "7", "007", "True", "", " a  b ", 'a,"b";c', "=1+1", "a;-b", "a\nb", "Köln 東京 e\u0301", "'1"])(
   "the list of sites keeps the value %j",
   (value) => {
     expect(listWith(value)).toMatchObject([{ site: "east", labels: { host: "big" }, values: { till: { V: value } } }]);

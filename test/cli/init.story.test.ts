@@ -4,11 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fleetSetup } from "../../cli/init/fleet-setup.ts";
+import { newDeployKey } from "../../cli/init/ssh-settings.ts";
 import { runSkerry } from "../../cli/program.ts";
 import { readRootChain } from "../../cli/sign/root-chain.ts";
 import { checkAssignKey, checkCertificate, checkCredentials } from "../../hub/admin/doctor-checks.ts";
 import { plainPorts, readConfig } from "../../hub/config.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { readDeployKey } from "../../shared/source/ssh-access.ts";
 import { createRepository } from "../lab/git/repository.ts";
 import { freePort } from "../support/free-port.ts";
 
@@ -287,4 +289,17 @@ test("doctor accepts the keys of a fleet that has no bundle yet", async () => {
   const { text } = await skerry(["doctor"]);
   expect(text).toMatch(/^ok +signing +the key release signs new bundles/m);
   expect(text).not.toMatch(/^wrong +signing/m);
+});
+
+test.each([
+  ["git@ssh.dev.azure.com:v3/acme/shops/fleet", "ssh-rsa"],
+  ["git@git.example.com:acme/shops.git", "ssh-ed25519"],
+])("the deploy key for %s has the type %s", (address, type) => {
+  const file = join(clone, "key");
+  writeFileSync(file, newDeployKey(address), { mode: 0o600 });
+  const { publicKey } = readDeployKey(file);
+  expect([publicKey.split(" ")[0], String(execFileSync("ssh-keygen", ["-yf", file]))]).toEqual([
+    type,
+    `${publicKey} skerry-hub\n`,
+  ]);
 });

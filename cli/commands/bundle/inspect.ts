@@ -1,4 +1,6 @@
 import type { Command } from "commander";
+import { bundleDetails } from "../../../hub/common/contract/bundle.ts";
+import { formatLogTime } from "../../../hub/common/texts/time-text.ts";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
@@ -12,9 +14,10 @@ import { allVersions, listBundles, readHistory, versionOrder } from "../../git/b
 import { openRepository, type Repository } from "../../git/repository.ts";
 import { changesBetween, diffBundles } from "../../inspect/diff-bundles.ts";
 import { findVersion, listVersions, readSigners, type VersionContent } from "../../inspect/versions.ts";
+import { askHub } from "../../release/ask-hub.ts";
 import { openFleet } from "../signing.ts";
 
-/** These commands only read the local repository, and do not fetch. */
+/** These commands read the local repository, and do not fetch. */
 export function addInspectCommands(command: Command, context: CliContext): void {
   command
     .command("ls [name]")
@@ -34,8 +37,14 @@ export function addInspectCommands(command: Command, context: CliContext): void 
             .map(({ name, version, pair, state, digest }) => ({ name, version, order: pair, state, digest })),
         );
       }
+      const reverted = await revertedVersions(context, names);
       const rows = versions.flat().map(({ name, version, pair, state, digest }) => {
-        return [`${name}@${version}`, pair.join("."), `sha256:${digest.slice(0, 12)}`, state];
+        return [
+          `${name}@${version}`,
+          pair.join("."),
+          `sha256:${digest.slice(0, 12)}`,
+          state + (reverted.get(digest) ?? ""),
+        ];
       });
       context.printTable(rows);
     });
@@ -64,6 +73,25 @@ export function addInspectCommands(command: Command, context: CliContext): void 
     });
 }
 
+/** Returns a remark for each reverted digest. Only the hub knows them, if it can be asked. */
+async function revertedVersions(context: CliContext, bundles: readonly string[]): Promise<Map<string, string>> {
+  const answers = await askHub(context, (hub) =>
+    Promise.allSettled(bundles.map((name) => hub.get(bundleDetails, `/api/v1/bundles/${name}`))),
+  );
+  const versions = (answers || []).flatMap((answer) => (answer.status === "fulfilled" ? answer.value.versions : []));
+  return new Map(
+    versions.flatMap(({ published, runs }): [string, string][] => {
+      // A later run of the same rollout may have started the version again.
+      const rollouts = [...Map.groupBy(runs, ({ rollout }) => rollout)].flatMap(([rollout, [newest]]) =>
+        newest?.result === "reverted" || newest?.phase === "reverted" || newest?.phase === "reverting" ? rollout : [],
+      );
+      return published === null || rollouts.length === 0
+        ? []
+        : [[published.digest, `, reverted in ${rollouts.join(", ")}`]];
+    }),
+  );
+}
+
 /** Lists the versions that `floor` and `from` can name. The version itself may be only built. */
 async function publishedWith(repository: Repository, { manifest }: VersionContent): Promise<NumberedVersion[]> {
   const own = { version: manifest.version, pair: versionOrder(manifest) };
@@ -87,7 +115,7 @@ function versionRows(version: VersionContent, root: TrustedRoot, known: readonly
     ["digest", `sha256:${digest}`],
     ["signed by", `${keys.join(", ") || "no key"} (root ${root.document.number} requires ${threshold})`],
     ["commit", `${source.commit} ${source.path} of ${source.repo || "a repository without origin"}`],
-    ["created", manifest.createdAt],
+    ["created", formatLogTime(manifest.createdAt)],
     ...(tools.length > 0 ? [["built with", tools.join(", ")]] : []),
     ["floor", nameOf(manifest.floor)],
     ...(manifest.from === undefined ? [] : [["from", nameOf(manifest.from)]]),

@@ -270,3 +270,13 @@ function requestText(requestDir: string): string {
     return "";
   }
 }
+
+it("writes no report onto a drive for other sites", async () => {
+  mkdirSync(join(folder, "assignments"));
+  writeFileSync(join(folder, "assignments/another.zst"), "");
+  expect(await command([folder, "--report", "--config", site.config])).toEqual({
+    code: 1,
+    out: expect.stringContaining("no report was written"),
+  });
+  expect(existsSync(join(folder, "reports"))).toBe(false);
+});

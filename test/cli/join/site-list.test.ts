@@ -114,3 +114,16 @@ test("placeholders of vendors are no serial numbers", () => {
   expect(placeholders.filter(isRealSerial)).toEqual([]);
   expect(["PF3K0XYZ", "MJ0ABCDE", "10000000abcdef"].filter((serial) => !isRealSerial(serial))).toEqual([]);
 });
+
+test("of the web UI's export, only the labels are read", () => {
+  const csv =
+    "site,name,address,state,offline since,days offline,problems,pos,label region\ns-1,North,,rolled back,,,a b,1.0.0,north\n";
+  const { list, unread } = readLabelList(csv, "sites.csv", new Set(["region", "state"]));
+  expect([...list]).toEqual([["s-1", { region: "north" }]]);
+  expect(unread).toContain("pos");
+});
+
+test("a million empty rows at the end are left out", () => {
+  const csv = `site;region\r\ns-1;north\r\n${";\r\n".repeat(1_000_000)}`;
+  expect([...readLabelList(csv, "sites.csv", new Set()).list]).toEqual([["s-1", { region: "north" }]]);
+});

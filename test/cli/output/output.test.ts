@@ -67,6 +67,7 @@ test("CSV holds every text, and no formula", () => {
       ["s-2", "a, b"],
     ]),
   ).toEqual(["site,note", `s-1,"'=HYPERLINK(""http://evil"")"`, 's-2,"a, b"']);
+  expect(formatCsv([["s-1", "Main St 1;=1+1;x"]])).toEqual([`s-1,"Main St 1;'=1+1;x"`]);
   fc.assert(
     fc.property(rows, (cells) => {
       const text = formatCsv(cells).join("\r\n");

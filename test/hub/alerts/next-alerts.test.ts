@@ -138,3 +138,10 @@ test("a stuck site that goes offline is not said to have recovered, until it rep
   const { messages } = play(50, (minute) => (minute < 20 ? stuck : minute < 40 ? offline : NOTHING));
   expect(messages).toEqual([expect.stringMatching(/s-1 is stuck/), expect.stringMatching(/^40\D.*no longer stuck/)]);
 });
+
+test("the alert for an approval stays open while a hub that has restarted cannot judge the run", () => {
+  const waiting = problems("approval", ["pos-2"]);
+  const open = nextAlerts(NO_ALERTS, waiting, 0);
+  expect(nextAlerts(nextAlerts(open, NOTHING, MINUTE, ["pos-2"]), waiting, 2 * MINUTE)).toBe(open);
+  expect(nextAlerts(open, NOTHING, MINUTE).alerts).toMatchObject([{ endedAt: MINUTE }]);
+});

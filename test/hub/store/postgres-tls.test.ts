@@ -29,19 +29,30 @@ test("sslmode means what it means for psql", NEEDS_POSTGRES, async () => {
   const authority = createAuthority();
   const { key, cert } = authority.issue(["db.test"]);
   const [settings] = await server.sql("SHOW data_directory");
-  const rules = "host postgres all 127.0.0.1/32 trust\nhostssl strict all 127.0.0.1/32 trust\n";
-  for (const [name, text] of Object.entries({ "server.key": key, "server.crt": cert, "pg_hba.conf": rules })) {
+  const rules =
+    "host postgres all 127.0.0.1/32 trust\nhostssl strict all 127.0.0.1/32 trust\nhostssl mutual all 127.0.0.1/32 trust clientcert=verify-ca\n";
+  const mutual = await server.database("mutual");
+  for (const [name, text] of Object.entries({
+    "server.key": key,
+    "server.crt": cert,
+    "ca.crt": authority.ca,
+    "pg_hba.conf": rules,
+  })) {
     const file = join(String(settings?.["data_directory"]), name);
     const { uid = -1, gid = -1 } = serverUser();
     writeFileSync(file, text, { mode: 0o600 });
     chownSync(file, uid, gid);
   }
   await server.end();
-  await server.begin(["ssl=on"]);
+  await server.begin(["ssl=on", "ssl_ca_file=ca.crt"]);
   expect(await ways(open)).toEqual(["tls", "plain", "plain", "tls", "tls"]);
   expect(await ways(strict)).toEqual(["tls", "refused", "tls", "tls", "tls"]);
   expect(await way(open, "verify-ca", authority.ca)).toBe("tls");
   expect(await way(open, "verify-ca", createAuthority("Another").ca)).toBe("refused");
   expect(await way(open, "verify-full", authority.ca)).toBe("refused");
   expect(await way(open, "verify-full")).toBe("refused");
+  expect(await way(open, "require&sslrootcert=system")).toBe("refused");
+  const own = join(String(settings?.["data_directory"]), "server");
+  expect(await way(mutual, "verify-ca", authority.ca)).toBe("refused");
+  expect(await way(mutual, `verify-ca&sslcert=${own}.crt&sslkey=${own}.key`, authority.ca)).toBe("tls");
 });
