@@ -4,7 +4,8 @@ import { type BlockedVersion, type BlockReason, describeBlocked } from "../../sh
 import type { Source } from "../../shared/source/source.ts";
 import type { Adoption, AgentStore } from "../store/store.ts";
 import { type Choice, chooseAdoption, chooseRollback, NOT_NEWER, type SiteBundle } from "./choose-adoption.ts";
-import { type DriveDeps, readDrive, storedManifest } from "./read-drive.ts";
+import { driveChoices } from "./drive-choices.ts";
+import { type DriveDeps, offeredVersion, readDrive, storedManifest } from "./read-drive.ts";
 import type { AdoptAnswer, AdoptRequest } from "./request-files.ts";
 
 /** What the site would do with an adoption. */
@@ -57,13 +58,24 @@ export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<Ado
   const source = deps.openSource(request.folder);
   let results: Result[];
   try {
-    const { offers, refusals, bringsRecord, isOutdated } = await readDrive(source, request.folder, deps);
-    const choices = new Map(
-      offers.map((offer) => [offer.bundle, chooseAdoption(offer, siteBundle(offer.bundle, deps))]),
-    );
+    const { assignment, offers, refusals, bringsRecord } = await readDrive(source, request.folder, deps);
+    const ofDrive =
+      assignment &&
+      driveChoices(assignment, {
+        adoptions: store.adoptions(),
+        lastSet: deps.assignmentNumber(),
+        siteBundle: (bundle) => siteBundle(bundle, deps),
+        verified: (bundle, digest) => offeredVersion(store, bundle, digest),
+      });
+    store.transaction("adopt.keep", () => {
+      for (const [bundle, adoption] of ofDrive?.remembered ?? []) store.saveAdoption(bundle, adoption);
+    });
+    const choices =
+      ofDrive?.choices ??
+      new Map(offers.map((offer) => [offer.bundle, chooseAdoption(offer, siteBundle(offer.bundle, deps))]));
     if (bringsRecord) addNewRecord(choices, id, deps);
     results = await withImages(resultsOf(choices, id, deps), source, deps);
-    if (isOutdated) results.push({ bundle: "", line: OUTDATED });
+    if (ofDrive?.isOutdated) results.push({ bundle: "", line: OUTDATED });
     for (const { bundle, code, words } of refusals)
       results.push({ bundle, line: `refused: ${bundle} ${code}: ${words}`, isFailure: true });
   } catch (error) {
@@ -113,7 +125,14 @@ function resultsOf(choices: ReadonlyMap<string, Choice>, id: string, deps: Adopt
     if (choice.do !== "adopt")
       return choice.do === "refuse" ? refusal(choice.why) : { bundle, line: `${title}: ${choice.why}` };
     const newest = store.versions().findLast((version) => version.bundle === bundle)?.pair;
-    const adoption = { ...choice.adoption, id, against: deps.assignmentNumber(), newest };
+    const lastDrive = store.adoptions().get(bundle)?.lastDrive;
+    const adoption = {
+      ...choice.adoption,
+      ...(lastDrive && { lastDrive }),
+      id,
+      against: deps.assignmentNumber(),
+      newest,
+    };
     const { change, block } = deps.outlookOf(bundle, adoption);
     // An assignment of what the site runs replaces an earlier adoption that has not started.
     if (adoption.writtenAt !== undefined && (change === "none" || change === "record"))

@@ -1,4 +1,5 @@
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import type { DriveAssignment } from "../../shared/messages/drive.ts";
 import { type PathVersion, upgradePath } from "../../shared/verify/upgrade-path.ts";
 import { compareVersions, type NumberedVersion } from "../../shared/version-order.ts";
 import type { Adoption, BundleState, VersionMarks } from "../store/store.ts";
@@ -15,7 +16,7 @@ export interface Offer {
   /** The site has refused these versions, but must not skip one that `from` names. */
   refused?: readonly (NumberedVersion & { words: string })[];
   /** This is set if the hub has chosen the target, and the site has heard nothing newer since. */
-  assigned?: { record: number; back: boolean; writtenAt: string };
+  assigned?: Pick<DriveAssignment["items"][number], "record" | "back" | "backFrom"> & { writtenAt: string };
 }
 
 /** What the site has of one bundle. */
@@ -44,7 +45,7 @@ export function chooseAdoption({ bundle, target, others, refused = [], assigned 
     const phase = `the irreversible phase ${state.passed.phase} of ${state.passed.version} is done`;
     return { do: "refuse", version, why: `${phase}; restore the data, then run \`adopt --back ${bundle}\`` };
   }
-  if (!isRunning && assigned?.back !== true && !isNewer(target, site, assigned !== undefined))
+  if (!isRunning && !mayGoBack(target, assigned, state) && !isNewer(target, site, assigned !== undefined))
     return { do: "nothing", version, why: NOT_NEWER };
   const standIns = assigned === undefined ? refused : standInsAmong([...others, target]);
   const published = [...site.known, ...(state?.committed ? [state.committed] : []), ...standIns];
@@ -67,11 +68,18 @@ export function chooseAdoption({ bundle, target, others, refused = [], assigned 
     digest,
     ...(given && { given }),
     ...(steps.length > 0 && { steps }),
-    record: assigned === undefined ? site.newestRecord : recordFor(assigned, site),
+    record: assigned === undefined ? site.newestRecord : recordFor(target, assigned, site),
     ...(assigned && { writtenAt: assigned.writtenAt }),
     ...(assigned?.back === true && { back: true as const }),
   };
   return { do: "adopt", version, steps: path.steps.map((step) => step.version), adoption };
+}
+
+/** A rollback that the hub only suspects to be needed must not undo a hotfix from another folder. */
+function mayGoBack(target: OfferedVersion, assigned: Offer["assigned"], state: BundleState | null): boolean {
+  if (assigned?.back !== true) return false;
+  if (assigned.backFrom === undefined || state === null || compareVersions(target, state.running) >= 0) return true;
+  return assigned.backFrom.some(({ digest }) => state.running.digest.startsWith(digest));
 }
 
 /** The cluster of a machine that has lost its disk still has the data of its last commit. */
@@ -102,8 +110,15 @@ function isNewer(target: OfferedVersion, { state, marks, lastAdoption }: SiteBun
 }
 
 /** The hub may not know that the site has a newer record, or that it is a new machine. */
-function recordFor({ record, back }: NonNullable<Offer["assigned"]>, site: SiteBundle): number {
-  const wanted = back ? record : Math.max(record, site.state?.running.record ?? 0);
+function recordFor(
+  target: OfferedVersion,
+  { record, back, backFrom }: NonNullable<Offer["assigned"]>,
+  site: SiteBundle,
+): number {
+  const running = site.state?.running;
+  const isGoingDown = running !== undefined && compareVersions(target, running) < 0;
+  const isReverted = isGoingDown || (backFrom?.some((each) => each.record === running?.record) ?? true);
+  const wanted = back && isReverted ? record : Math.max(record, running?.record ?? 0);
   return site.hasRecord(wanted) ? wanted : site.newestRecord;
 }
 

@@ -27,13 +27,13 @@ export interface DriveDeps {
 }
 
 export interface DriveContent {
+  /** This is null for a plain mirror, which has `offers` instead. */
+  assignment: DriveAssignment | null;
   offers: Offer[];
   /** These refusals keep the site from getting something that was meant for it. */
   refusals: Refusal[];
   /** Is true if the drive has no assignment, and has the newest record that the site knows. */
   bringsRecord: boolean;
-  /** Is true if the site has read a newer drive, or has got a newer assignment from the hub. */
-  isOutdated?: boolean;
 }
 
 /** Verifies and stores what a drive has for this site. Throws `AppError`. */
@@ -44,7 +44,8 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
   for (const { bundle, id } of refusalsOf(store, source)) store.deleteRefusal(bundle, id);
   await deps.pullOnce(source, new Map());
   const { root, record } = deps.trust();
-  if (root === null || record === null) return { offers: [], refusals: refusalsOf(store, source), bringsRecord: false };
+  if (root === null || record === null)
+    return { assignment: null, offers: [], refusals: refusalsOf(store, source), bringsRecord: false };
 
   const assignment = await readAssignment(folder, site, root);
   const inMirror = assignment === null ? await newVersionsIn(source, record.bundles, store) : [];
@@ -54,8 +55,7 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
   const onDisk = new Set(store.versions().map(({ digest }) => digest));
   if (![...listed.values()].flat().every((digest) => onDisk.has(digest))) await deps.pullOnce(source, listed);
   if (assignment !== null) store.confirmByDrive(assignment.stored);
-  const isOutdated = assignment !== null && hasNewerThan(assignment, deps);
-  const offers = assignment === null ? newestOf(inMirror, store) : assignedBy(assignment, isOutdated, store);
+  const offers = newestOf(inMirror, store);
 
   const ofDrive = await source.record("", site);
   const recordId = ofDrive && sha256Hex(ofDrive.body);
@@ -68,12 +68,12 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
     const versions = listed.get(bundle) ?? [];
     const position = versions.indexOf(digest ?? id.slice(source.address.length + 1));
     // A mirror lists the newest version first, and older versions matter only as steps.
-    const chosen = assignment === null ? offers.find((offer) => offer.bundle === bundle)?.target : undefined;
+    const chosen = offers.find((offer) => offer.bundle === bundle)?.target;
     return position !== -1 && (chosen === undefined || position < versions.indexOf(chosen.digest));
   });
   for (const { bundle, id } of refusalsOf(store, source))
     if (!refusals.some((kept) => kept.bundle === bundle && kept.id === id)) store.deleteRefusal(bundle, id);
-  return { offers, refusals, bringsRecord: assignment === null && hasOurRecord, isOutdated };
+  return { assignment, offers, refusals, bringsRecord: assignment === null && hasOurRecord };
 }
 
 function refusalsOf(store: AgentStore, { address }: Source): Refusal[] {
@@ -148,35 +148,11 @@ function newestOf(listed: readonly Listed[], store: AgentStore): Offer[] {
   });
 }
 
-function hasNewerThan({ lastSet, writtenAt }: DriveAssignment, { store, assignmentNumber }: DriveDeps): boolean {
-  return (
-    compareVersionOrder(lastSet, assignmentNumber() ?? lastSet) < 0 ||
-    [...store.adoptions().values()].some((earlier) => (earlier.writtenAt ?? "") > writtenAt)
-  );
-}
-
-function assignedBy({ items, writtenAt }: DriveAssignment, isOutdated: boolean, store: AgentStore): Offer[] {
-  return items.flatMap(({ bundle, versions, record, back }) => {
-    const others = versions.flatMap(({ digest, values }) => offeredVersion(store, bundle, digest, { given: values }));
-    const target = others.pop();
-    if (target === undefined || target.digest !== versions.at(-1)?.digest) return [];
-    if (!isOutdated) return [{ bundle, target, others, assigned: { record, back, writtenAt } }];
-    // An outdated drive may still bring a newer version, but no older values.
-    const isRunning = store.bundleState(bundle)?.running.digest === target.digest;
-    return isRunning ? [] : [{ bundle, target, others }];
-  });
-}
-
-function offeredVersion(
-  store: AgentStore,
-  bundle: string,
-  digest: string,
-  values: Pick<OfferedVersion, "given"> = {},
-): OfferedVersion[] {
+export function offeredVersion(store: AgentStore, bundle: string, digest: string): OfferedVersion[] {
   const manifest = storedManifest(store, digest);
   if (manifest?.name !== bundle) return [];
   const { version, epoch, seq, from } = manifest;
-  return [{ digest, version, pair: [epoch, seq], from, ...values }];
+  return [{ digest, version, pair: [epoch, seq], from }];
 }
 
 /** The site has already verified each version on its disk, so the manifest is only parsed here. */

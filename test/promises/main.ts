@@ -15,12 +15,14 @@ import {
   sequencesWithClimbs,
   sequencesWithNewFiles,
 } from "./explore.ts";
-import { exploreMoves, playOneMove } from "./moves/explore.ts";
+import { exploreGame, playGame } from "./explore-game.ts";
+import { MOVES } from "./moves/explore.ts";
 import { PROPERTIES } from "./oracle/properties.ts";
 import { pairsOfFeatures } from "./pairs.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";
 import { formatSequence, type Played, parseSequence, play } from "./play.ts";
 import { RELEASED_SCENES } from "./scenes.ts";
+import { SHIPS } from "./ships/play.ts";
 import { playWithVariants } from "./variants.ts";
 
 /** Further sequences that are listed for each kind of failure. */
@@ -54,12 +56,17 @@ export async function main(args: string[]): Promise<void> {
       play: { type: "string" },
       moves: { type: "string" },
       "play-move": { type: "string" },
+      ships: { type: "string" },
+      "play-ship": { type: "string" },
       reorganized: { type: "boolean", default: false },
     },
   });
   if (values.moves !== undefined)
-    return exploreMoves(Number(values.seed), Number(values.moves), Number(values.length ?? 10));
-  if (values["play-move"] !== undefined) return playOneMove(values["play-move"]);
+    return exploreGame(MOVES, Number(values.seed), Number(values.moves), Number(values.length ?? 10));
+  if (values["play-move"] !== undefined) return playGame(MOVES, values["play-move"]);
+  if (values.ships !== undefined)
+    return exploreGame(SHIPS, Number(values.seed), Number(values.ships), Number(values.length ?? 10));
+  if (values["play-ship"] !== undefined) return playGame(SHIPS, values["play-ship"]);
   rememberWindows();
   leaveOutSignatures();
   if (values.play !== undefined) return playOne(values.play, values.reorganized);

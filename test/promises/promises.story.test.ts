@@ -20,6 +20,10 @@ it("an object that moves to another bundle always has one owner, and is never de
   expect(await promises("--moves", "60")).toBe("60 passed, 0 failed, 0 skipped\n");
 });
 
+it("after a visit, a ship runs what its online twin runs", LONG, async () => {
+  expect(await promises("--ships", "300")).toBe("300 passed, 0 failed, 0 skipped\n");
+});
+
 it("the oracle imports nothing from outside its folder", () => {
   const folder = join(import.meta.dirname, "oracle");
   const imports = readdirSync(folder).flatMap(

@@ -11,6 +11,8 @@
  *  npm run promises -- --play "SCENE, POLICY: ACTION, ACTION"    one sequence, with all that happens
  *  npm run promises -- --moves N [--length N]                    an object moves to another bundle, at one site
  *  npm run promises -- --play-move "ACTION, ACTION"              one such sequence
+ *  npm run promises -- --ships N [--length N]                    a ship that is served by drive, and its online twin
+ *  npm run promises -- --play-ship "ACTION, ACTION"              one such sequence
  *  npm run promises -- --cases                                   sequences with a written result
  *  npm run promises -- --planted                                 the oracle must notice each planted bug
  *

@@ -7,7 +7,9 @@ import {
   type OfferedVersion,
   type SiteBundle,
 } from "../../../agent/adopt/choose-adoption.ts";
+import { driveChoices } from "../../../agent/adopt/drive-choices.ts";
 import type { BundleState, Revision } from "../../../agent/store/store.ts";
+import type { DriveAssignment } from "../../../shared/messages/drive.ts";
 
 const v = (minor: number, from?: number): OfferedVersion => ({
   version: `1.${minor}.0`,
@@ -152,4 +154,61 @@ it.each([
   ["nowhere from the first version", siteAt(1), "1.1.0", "refuse"],
 ])("a person goes back to %s", (_title, site, version, what) => {
   expect(chooseRollback(site)).toMatchObject({ do: what, version });
+});
+
+describe("a drive from a hub that does not know what the site runs", () => {
+  const item = (minor: number, more: object = {}) => ({
+    bundle: "pos",
+    versions: [{ ...v(minor), values: {} }],
+    record: 2,
+    back: false,
+    ...more,
+  });
+  const read = (drive: Partial<DriveAssignment>, site: SiteBundle) => {
+    const { choices, remembered } = driveChoices(
+      { writtenAt: ASSIGNED.writtenAt, lastSet: [1, 0], stored: { report: 0, event: 0 }, items: [], ...drive },
+      {
+        adoptions: new Map(site.lastAdoption ? [["pos", site.lastAdoption]] : []),
+        lastSet: null,
+        siteBundle: () => site,
+        verified: (_bundle, digest) => [v(Number(digest.slice(1)))],
+      },
+    );
+    return { choice: choices.get("pos"), lastAdoption: remembered.get("pos") };
+  };
+  const bundles = [{ bundle: "pos", stopped: ["d2"] }];
+  const rollback = { items: [item(1, { back: true, backFrom: [{ digest: "d2", record: 2 }] })], bundles };
+
+  it("takes back the reverted version, but no hotfix and no password", () => {
+    expect(read(rollback, siteAt(2)).choice).toMatchObject({ adoption: { digest: "d1", back: true } });
+    expect(read(rollback, siteAt(3)).choice).toMatchObject({ do: "nothing" });
+    expect(read(rollback, siteAt(1, { running: { ...revision(1), record: 5 } })).choice).toMatchObject({
+      adoption: { record: 5 },
+    });
+  });
+
+  it("brings a new password to a site that keeps a higher version", () => {
+    const drive = { items: [item(1, { record: 5 })], bundles: [{ bundle: "pos", record: 5, stopped: [] }] };
+    expect(read(drive, siteAt(3)).choice).toMatchObject({ adoption: { digest: "d3", record: 5 } });
+  });
+
+  it("keeps an older drive from installing a reverted version, but not a newer drive", () => {
+    const site = siteAt(1, {}, { lastAdoption: read({ bundles }, siteAt(1)).lastAdoption });
+    const older = "2026-11-01T10:00:00Z";
+    expect(read({ items: [item(2)], writtenAt: older }, site)).toMatchObject({
+      choice: { do: "refuse" },
+      lastAdoption: undefined,
+    });
+    expect(read({ items: [item(3)], writtenAt: older }, site).choice?.do).toBe("adopt");
+    expect(read({ items: [item(2)], writtenAt: "2026-11-03T10:00:00Z" }, site).choice?.do).toBe("adopt");
+  });
+
+  it("withdraws a reverted version that still waits for its owner", () => {
+    const lastAdoption = { digest: "d2", id: "", against: null };
+    expect(read({ bundles }, siteAt(1, {}, { lastAdoption })).lastAdoption).toMatchObject({ digest: "d1" });
+  });
+
+  it("says so if the site stays on a reverted version", () => {
+    expect(read({ bundles }, siteAt(2)).choice).toMatchObject({ why: expect.stringContaining("was reverted") });
+  });
 });

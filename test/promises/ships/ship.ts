@@ -1,0 +1,91 @@
+import { remainingSteps } from "../../../agent/adopt/active-adoption.ts";
+import type { SiteBundle } from "../../../agent/adopt/choose-adoption.ts";
+import { driveChoices } from "../../../agent/adopt/drive-choices.ts";
+import type { Adoption } from "../../../agent/store/store.ts";
+import { assignedByDrive } from "../../../hub/engine/drives.ts";
+import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { type DriveAssignment, driveAssignment } from "../../../shared/messages/drive.ts";
+import { hashValues } from "../../../shared/render/values-hash.ts";
+import { ScenarioSite } from "../../hub/rollout/scenario-site.ts";
+import type { TableSite } from "../../hub/rollout/tables/table-site.ts";
+import { nameOf } from "../../hub/rollout/tables/vocabulary.ts";
+
+export interface Drive {
+  assignment: DriveAssignment;
+  /** A drive has only the site's newest record. */
+  record: number;
+}
+
+/** Carries drives and reports for a site of the rule tables. The agent's code chooses what starts. */
+export class Ship {
+  readonly #site: TableSite;
+  readonly #adoptions = new Map<string, Adoption>();
+  #newestRecord = 1;
+  #reports = { written: 0, read: 0 };
+
+  constructor(site: TableSite) {
+    this.#site = site;
+  }
+
+  writeDrive(): Drive {
+    const offer = this.#site.writeDrive();
+    const head = { writtenAt: formatTimestamp(this.#site.hub.now), lastSet: [1, 0], stored: { report: 0, event: 0 } };
+    const assigned = assignedByDrive(offer === null ? [] : [{ bundle: "pos", ...offer }]);
+    return { assignment: driveAssignment.parse({ ...head, ...assigned }), record: this.#site.state.member.record };
+  }
+
+  adopt({ assignment, record }: Drive): void {
+    const { hub, disk } = this.#site;
+    this.#newestRecord = Math.max(this.#newestRecord, record);
+    const { choices, remembered } = driveChoices(assignment, {
+      adoptions: this.#adoptions,
+      lastSet: null,
+      siteBundle: () => this.#bundle(),
+      verified: (_bundle, digest) => [hub.version(nameOf({ digest, values: "" }))],
+    });
+    for (const [bundle, adoption] of remembered) this.#adoptions.set(bundle, adoption);
+    const choice = choices.get("pos");
+    if (choice?.do !== "adopt") return;
+    const lastDrive = this.#adoptions.get("pos")?.lastDrive;
+    const adoption = { ...choice.adoption, ...(lastDrive && { lastDrive }), id: "", against: null };
+    this.#adoptions.set("pos", adoption);
+    for (const step of remainingSteps(adoption, disk.state)) {
+      const version = hub.version(nameOf({ digest: step.digest, values: hashValues(step.given ?? {}) }));
+      const isDowngrade = disk.marks !== null && compareVersionOrder(version.pair, disk.marks.pair) < 0;
+      if (isDowngrade && !step.back && step.digest !== disk.state?.committed?.digest) return;
+      disk.update({ ...version, record: step.record ?? this.#newestRecord }, "committed");
+    }
+  }
+
+  /** Returns the function that gives this report to the hub, which ignores an overtaken report. */
+  writeReport(): () => void {
+    const [site, number] = [this.#site, ++this.#reports.written];
+    const { disk } = site;
+    const atThatTime = Object.assign(new ScenarioSite(), disk);
+    return () => {
+      if (number < this.#reports.read) return;
+      this.#reports.read = number;
+      site.disk = atThatTime;
+      site.importReport();
+      site.disk = disk;
+    };
+  }
+
+  hasRecord(number: number): boolean {
+    const { running, previous } = this.#site.disk.state ?? {};
+    return [this.#newestRecord, running?.record, previous?.record].includes(number);
+  }
+
+  #bundle(): SiteBundle {
+    const { state, marks } = this.#site.disk;
+    const hasRecord = (number: number) => this.hasRecord(number);
+    return {
+      state,
+      marks,
+      lastAdoption: this.#adoptions.get("pos"),
+      known: [],
+      hasRecord,
+      newestRecord: this.#newestRecord,
+    };
+  }
+}
