@@ -1,7 +1,9 @@
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { MAX_OWNER_ENTRIES, type ReportedOwner } from "../../shared/messages/owner.ts";
+import { storedManifest } from "../adopt/read-drive.ts";
 import type { Approval } from "../hold/approvals.ts";
-import { describeChanges } from "../status/describe-changes.ts";
+import { type DescribedVersion, describeChanges } from "../status/describe-changes.ts";
 import type { WaitingUpdate } from "../status/status.ts";
 import type { AgentStore } from "../store/store.ts";
 import { isSameRevision } from "../target/bundle-state.ts";
@@ -59,11 +61,19 @@ export function upcomingOf(input: BundleInput, store: AgentStore): Upcoming[] {
 function describeUpdate(desired: DesiredState, objects: string, input: BundleInput, store: AgentStore): WaitingUpdate {
   const { bundle, resolver, hold } = input;
   const { trust, owner } = input.toRun;
-  const running = store.bundleState(bundle)?.running;
+  const { running, committed = null } = store.bundleState(bundle) ?? {};
   const [before, after] = [running && resolver.content(running, trust), resolver.content(desired, trust)];
   const objectsOf = (content: typeof before) =>
     content != null && "rendered" in content ? content.rendered.objects : [];
-  const isIrreversible = running?.digest !== desired.digest && after?.manifest.phases?.some(({ noReturn }) => noReturn);
+  const target = after === null ? { version: "", pair: desired.pair } : describedVersion(after.manifest);
+  const others = target.from === undefined ? [] : possibleSteps(desired, input, store);
+  const { hasSteps, ...described } = describeChanges({
+    committed,
+    target,
+    others,
+    before: objectsOf(before),
+    after: objectsOf(after),
+  });
   const dryRun = store.preparations().find((each) => each.bundle === bundle && isSameRevision(each, desired));
   const approval = owner?.approvals.get(bundle);
   const block =
@@ -72,15 +82,30 @@ function describeUpdate(desired: DesiredState, objects: string, input: BundleInp
   return {
     bundle,
     version: desired.onDisk?.version ?? "",
-    changes: [
-      ...describeChanges(objectsOf(before), objectsOf(after)),
-      ...(isIrreversible ? ["It changes stored data in a way that the site cannot undo by itself."] : []),
-    ],
-    dryRun: dryRun === undefined ? null : { problem: dryRun.code === null ? null : dryRun.words },
+    ...described,
+    // The site can try the version only after its steps.
+    dryRun: dryRun === undefined || hasSteps ? null : { problem: dryRun.code === null ? null : dryRun.words },
     waitsFor: block?.waitsFor ?? "rollout",
     message: block?.message ?? null,
     ...(approval?.objects === objects && { approved: { who: approval.who, at: approval.at } }),
   };
+}
+
+/** A drive names its steps. The hub names one step at a time, and only after the approval. */
+function possibleSteps(
+  { origin }: DesiredState,
+  { bundle, toRun }: BundleInput,
+  store: AgentStore,
+): DescribedVersion[] {
+  const versions =
+    origin === "adopted" && toRun.adoption?.steps
+      ? toRun.adoption.steps
+      : store.versions().filter((each) => each.bundle === bundle);
+  return versions.flatMap(({ digest }) => storedManifest(store, digest) ?? []).map(describedVersion);
+}
+
+function describedVersion(manifest: BundleManifest): DescribedVersion {
+  return { ...manifest, pair: [manifest.epoch, manifest.seq] };
 }
 
 export function reportedOwner({ settings, approvals }: OwnerState, upcoming: readonly Upcoming[]): ReportedOwner {

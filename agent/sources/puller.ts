@@ -109,8 +109,10 @@ export class Puller {
     const missing = digests.toSorted().join();
     if (missing === this.lastMissing) return;
     this.lastMissing = missing;
-    const isEverySourceHealthy = this.deps.sources.every((source) => this.healthOf(source).state === "well");
-    if (missing !== "" && isEverySourceHealthy) this.pullNow();
+    // After an outage, a source counts as unreachable until the running round has ended. That round
+    // began before the assignment came, and does not look for these versions.
+    const mayAnswer = this.round !== null || this.deps.sources.some((source) => this.healthOf(source).state === "well");
+    if (missing !== "" && mayAnswer) this.pullNow();
   }
 
   /**

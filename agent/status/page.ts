@@ -3,7 +3,7 @@ import { formatDuration } from "../../shared/format-duration.ts";
 import { runningProblem } from "../../shared/messages/blocked.ts";
 import { describeProblem } from "../../shared/messages/report.ts";
 import { STYLE } from "./page-style.ts";
-import { type BundleStatus, headlineOf, printable, type Status } from "./status.ts";
+import { type BundleStatus, headlineOf, printable, type Status, updateName } from "./status.ts";
 import { bundleRows, type Row, refusalRows, siteRows, timeOf, waitingRows, whyNoVersion } from "./text.ts";
 
 /**
@@ -80,7 +80,16 @@ function siteFacts(status: Status): string {
   // This value tells the script which form the page has, so that it can reload the page when that
   // changes.
   const form = joining !== undefined ? "none" : held === null ? "no" : "yes";
-  const updates = waiting.map((update) => card(update.bundle, update.version, "", waitingRows(update)));
+  const updates = waiting.map((update) =>
+    update.kind === undefined
+      ? card(update.bundle, update.version, "", waitingRows(update))
+      : card(
+          updateName(update).replace(/^./, (first) => first.toUpperCase()),
+          "",
+          "",
+          waitingRows(update),
+        ),
+  );
   return `<div id="facts" data-held="${form}">
 <header>
 <p class="site">${escaped(name ?? site)}${name === undefined ? "" : ` <span class="soft">${escaped(site)}</span>`}</p>

@@ -65,6 +65,8 @@ export interface Status {
 export interface WaitingUpdate {
   bundle: string;
   version: string;
+  /** This is left out for a higher version. With `secrets` and `settings`, the version stays. */
+  kind?: "removal" | "rollback" | "secrets" | "settings";
   /** These sentences say what the update would change. */
   changes: readonly string[];
   /** This is null until the site has tried the version in a dry run. */
@@ -73,6 +75,17 @@ export interface WaitingUpdate {
   waitsFor: OwnerWait | "rollout";
   message: string | null;
   approved?: { who: string; at: string };
+}
+
+/** For example: `pos 1.1.0`, or `the removal of pos`. */
+export function updateName({ bundle, version, kind }: WaitingUpdate): string {
+  if (kind === undefined) return `${bundle} ${version}`;
+  return {
+    removal: `the removal of ${bundle}`,
+    rollback: `the rollback of ${bundle} to ${version}`,
+    secrets: `a new password or other secret for ${bundle}`,
+    settings: `a change of settings for ${bundle}`,
+  }[kind];
 }
 
 export interface ApprovalRequest {
@@ -177,14 +190,14 @@ export function headlineOf({
     updates.find(({ waitsFor }) => waitsFor === "approval") ?? updates.find(({ waitsFor }) => waitsFor === "window");
   if (update !== undefined) {
     const awaited = update.waitsFor === "approval" ? "your approval" : "the next window";
-    return { tone: "held", text: `Healthy, and ${update.bundle} ${update.version} waits for ${awaited}` };
+    return { tone: "held", text: `Healthy, and ${updateName(update)} waits for ${awaited}` };
   }
   const downloading = bundles.find(({ images }) => images?.state === "downloading");
   if (downloading !== undefined) return { tone: "moving", text: `Downloading the images of ${downloading.bundle}` };
   const waiting = bundles.find(({ waitingOn }) => waitingOn !== null);
   if (waiting !== undefined) return { tone: "warn", text: `${waiting.bundle} is waiting` };
   if (updates[0] !== undefined && bundles.length > 0)
-    return { tone: "good", text: `Healthy, and ${updates[0].bundle} ${updates[0].version} is waiting to start` };
+    return { tone: "good", text: `Healthy, and ${updateName(updates[0])} is waiting to start` };
   if (bundles.length === 0) return { tone: "warn", text: "Nothing is installed yet" };
   return { tone: "good", text: "Up to date and healthy" };
 }

@@ -13,6 +13,7 @@ import {
   type JoiningStatus,
   printable,
   type Status,
+  updateName,
   type WaitingUpdate,
 } from "./status.ts";
 
@@ -25,11 +26,7 @@ export function statusText(status: Status): string {
     `${headlineOf(status).text}.`,
     "",
     ...aligned([["site", `${status.site} (fleet ${status.fleet})`], ...siteRows(status), ["time", timeOf(status)]]),
-    ...(status.waiting ?? []).flatMap((update) => [
-      "",
-      `${update.bundle} ${update.version} waits`,
-      ...aligned(waitingRows(update)),
-    ]),
+    ...(status.waiting ?? []).flatMap((update) => ["", `${updateName(update)} waits`, ...aligned(waitingRows(update))]),
     ...bundles.flatMap((bundle) => ["", bundleTitle(bundle), ...aligned(bundleRows(bundle))]),
     ...(refusals.length === 0 ? [] : ["", "refused", ...refusalRows(status).map((row) => `  ${row.join(" ")}`)]),
   ];

@@ -84,8 +84,12 @@ const INTRODUCTIONS: Partial<Record<BlockReason, string>> = {
   content: "it cannot be rendered for this site",
 };
 
+/** Agents report a wait for the owner's approval or window as `held`, although it is no hold. */
+const OF_OWNER = /^the (?:site's owner has not approved|owner's window|clock is not synchronised)/;
+
 /** Describes a block for people. */
 export function describeBlocked({ reason, message }: Explained): string {
+  if (reason === "held" && message !== undefined && OF_OWNER.test(message)) return message;
   return [INTRODUCTIONS[reason], message].filter((part) => part !== undefined).join(": ") || reason;
 }
 

@@ -114,6 +114,21 @@ describe("sources in order", () => {
     expect(complete()).toEqual(["1.0.0", "1.1.0"]);
   });
 
+  it("fetches a step at once that is assigned during the first round after an outage", async () => {
+    for (const seq of [1, 2, 3]) first.publish(v(seq));
+    [first.faults.cut, second.faults.cut] = [true, true];
+    puller.pullNow();
+    await pass(0);
+    first.faults.cut = false;
+    puller.pullNow();
+    const round = pass(0);
+    wanted = new Map([["pos", [v(1).digest]]]);
+    puller.fetchMissing([v(1).digest]);
+    await round;
+    await pass(0);
+    expect(complete()).toContain("1.0.0");
+  });
+
   it("retries with growing delays where all are unreachable, and at once on request", async () => {
     first.faults.cut = true;
     second.faults.cut = true;
