@@ -60,3 +60,4 @@ install_packages() {
 install_packages
 node test/k8s/fill-cache.ts
 node test/node/containerd.ts
+node test/lab/released/build-programs.ts
