@@ -12,6 +12,7 @@ import { explainError } from "./error-details.ts";
 import { EXAMPLES } from "./help/examples.ts";
 import { GUIDES } from "./help/guides.ts";
 import { fromKubectlWords } from "./help/kubectl-words.ts";
+import { ADDED_COLUMNS } from "./output/added-columns.ts";
 import { Progress } from "./output/progress.ts";
 import { formatDetails, formatTable } from "./output/table.ts";
 
@@ -58,7 +59,7 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
     program.hook("preAction", async (_, command) => {
       const { output } = command.opts<{ output?: OutputFormat }>();
       repo = program.opts<{ repo: string }>().repo;
-      format = await dataFormat(output);
+      format = await dataFormat(output, ADDED_COLUMNS[`${command.parent?.name()} ${command.name()}`]);
       if (output === "wide") terminal = undefined;
     });
     for (const { command } of allCommands(program)) {

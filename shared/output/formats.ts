@@ -16,8 +16,12 @@ export const JSON_FORMAT: DataFormat = {
   record: (value) => [plainJson(JSON.stringify(value))],
 };
 
-export async function dataFormat(format: OutputFormat | undefined): Promise<DataFormat> {
-  if (format === "csv") return csvFormat();
+/** In CSV, the fields in `lastColumns` come after all other fields. */
+export async function dataFormat(
+  format: OutputFormat | undefined,
+  lastColumns: readonly string[] = [],
+): Promise<DataFormat> {
+  if (format === "csv") return csvFormat(lastColumns);
   if (format !== "yaml") return JSON_FORMAT;
   const { yamlLines } = await import("./yaml-lines.ts");
   return { data: yamlLines, record: (value) => ["---", ...yamlLines(value)] };
@@ -27,11 +31,13 @@ export async function dataFormat(format: OutputFormat | undefined): Promise<Data
  * Each field becomes a column, and a field that has parts is written as JSON. If a later record has
  * new fields, the header is repeated with their columns at its end.
  */
-function csvFormat(): DataFormat {
+function csvFormat(lastColumns: readonly string[]): DataFormat {
   let columns: string[] = [];
   const lines = (records: readonly Record<string, unknown>[]) => {
     const known = columns.length;
-    columns = [...new Set([...columns, ...records.flatMap(Object.keys)])];
+    const fields = [...new Set(records.flatMap(Object.keys))];
+    fields.sort((a, b) => lastColumns.indexOf(a) - lastColumns.indexOf(b));
+    columns = [...new Set([...columns, ...fields])];
     const rows = records.map((record) => columns.map((name) => cellOf(record[name])));
     return formatCsv(columns.length > known ? [columns, ...rows] : rows);
   };

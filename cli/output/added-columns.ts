@@ -1,0 +1,8 @@
+/**
+ * Scripts may read the columns of `-o csv` by their position. This table lists the fields that each
+ * command has gained since 0.8.0, and their columns follow all others. Add new fields at the end.
+ */
+export const ADDED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
+  "rollout ls": ["bundle", "after"],
+  "site show": ["completeSince"],
+};

@@ -1,0 +1,38 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { ADDED_COLUMNS } from "../../../cli/output/added-columns.ts";
+import { eventView, rolloutView, runView } from "../../../hub/common/contract/fleet.ts";
+import { rolloutDetails } from "../../../hub/common/contract/rollout.ts";
+import { siteDetails } from "../../../hub/common/contract/site.ts";
+import { dataFormat } from "../../../shared/output/formats.ts";
+
+/**
+ * `e2e/released-interface` compares the real headers with those of the releases. This file also
+ * covers the optional fields that no stored fleet shows.
+ */
+
+const RELEASED = readFileSync(join(import.meta.dirname, "../../golden/released/0.8.0-interface.txt"), "utf8");
+
+test.each([
+  ["site show", "GetSiteAnswer", siteDetails],
+  ["fleet events", "Event", eventView],
+  ["rollout ls", "Rollout", rolloutView],
+  ["rollout status", "Run", runView],
+  ["rollout watch", "Run", runView],
+  ["rollout resume", "Run", runView],
+  ["rollout history", "GetRolloutAnswer.runs", rolloutDetails.shape.runs.def.element],
+] as const)("each field that `skerry %s` has gained since 0.8.0 is in ADDED_COLUMNS", (command, name, schema) => {
+  const released = new RegExp(`^OpenAPI ${name}\t(.*)$`, "m").exec(RELEASED)?.[1]?.split(" ") ?? [];
+  const known = new Set([...released, ...(ADDED_COLUMNS[command] ?? [])]);
+  expect(Object.keys(schema.shape).filter((field) => !known.has(field))).toEqual([]);
+});
+
+test("added columns follow all others, also one that only a later row has", async () => {
+  const csv = await dataFormat("csv", ["bundle", "after"]);
+  const rows = [
+    { name: "a", after: "b", bundle: "pos" },
+    { name: "b", bundle: "pos", run: "b-1" },
+  ];
+  expect(csv.data(rows)).toEqual(["name,run,bundle,after", "a,,pos,b", "b,b-1,pos,"]);
+});
