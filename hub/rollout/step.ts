@@ -58,49 +58,64 @@ export interface PreviousStep {
  */
 export function step(input: StepInput, previous?: PreviousStep): Step {
   const { bundle, hub, fleet, reconnecting, now } = input;
-  const evaluator = new SiteEvaluator(fleet, reconnecting, previous?.step);
-  let runs = input.runs.map((run) =>
+  const evaluator = new SiteEvaluator(
+    fleet,
+    reconnecting,
+    previous?.step,
+    previous ? sitesToEvaluate(input, previous) : null,
+  );
+  const runs = input.runs.map((run) =>
     withNewValues(afterRestore(withoutEndedPasses(run, hub.fleetPauses), hub), fleet, previous?.changed, now),
   );
-  let facts = previous?.step.facts;
-  let evaluated = facts;
-  let changed = previous === undefined ? [] : sitesToEvaluate(input, previous);
-  for (;;) {
+  const first = bundleFacts(bundle, runs, hub, now, previous?.step.facts);
+  const { facts, states } = advanceRuns(first, evaluator, input);
+  const { desired, counts, behind, served, steps, unsettled } = evaluator;
+  const tallies = { counts, behind, served, steps, unsettled };
+  const standings = standingsOf(facts, tallies);
+  return { runs: states, desired, facts, ...tallies, standings, wasReconnecting: reconnecting !== null };
+}
+
+/** Changes one run at a time until all runs wait, because each change can concern the others. */
+function advanceRuns(
+  first: BundleFacts,
+  evaluator: SiteEvaluator,
+  input: StepInput,
+): { facts: BundleFacts; states: RunState[] } {
+  const { bundle, hub, fleet, reconnecting, now } = input;
+  let facts = first;
+  let next = nextChange({ facts, fleet, reconnecting }, evaluator);
+  while ("run" in next) {
+    const changed = next.run;
+    const runs = [...facts.runs.values()].map(({ run }) => (run.id === changed.id ? changed : run));
     facts = bundleFacts(bundle, runs, hub, now, facts);
-    const context = { facts, fleet, reconnecting };
-    const states: RunState[] = [];
-    const begun = facts.current.map((seen) => begin(seen, context));
-    let next = [...begun, ...runs.map((run) => followFile(run, context.facts))].find((run) => run !== null);
-    if (next === undefined) {
-      evaluator.evaluate(facts, evaluated !== undefined && isSameForSites(facts, evaluated) ? changed : null);
-      [evaluated, changed] = [facts, []];
-      const idle = facts.current.find(({ run }) => evaluator.served.get(run.rollout)?.size === 0);
-      next = idle ? withEndOfRollout(idle.run, now) : withNeededSteps(facts, evaluator);
-      for (const seen of facts.runs.values()) {
-        const found = transition(seen, evaluator.counts.get(seen.run.id), context);
-        if ("run" in found) next ??= found.run;
-        else states.push({ run: withPhase(seen.run, found.status, now), ...found, blockers: seen.blockers });
-      }
-    }
-    if (next === undefined) {
-      const { desired, counts, behind, served, steps, unsettled } = evaluator;
-      const standings = standingsOf(facts, evaluator);
-      return {
-        runs: states,
-        desired,
-        facts,
-        counts,
-        behind,
-        served,
-        steps,
-        unsettled,
-        standings,
-        wasReconnecting: reconnecting !== null,
-      };
-    }
-    const moved = next;
-    runs = [...facts.runs.values()].map(({ run }) => (run.id === moved.id ? moved : run));
+    next = nextChange({ facts, fleet, reconnecting }, evaluator);
   }
+  return { facts, states: next.states };
+}
+
+/** Returns the first run that changes, or else the states in which all runs wait. */
+function nextChange(context: GateContext, evaluator: SiteEvaluator): { run: Run } | { states: RunState[] } {
+  const { facts } = context;
+  // These changes need no reports, so they come before the costly evaluation of the sites.
+  const started = [
+    ...facts.current.map((seen) => begin(seen, context)),
+    ...[...facts.runs.values()].map(({ run }) => followFile(run, facts)),
+  ].find((run) => run !== null);
+  if (started !== undefined) return { run: started };
+
+  evaluator.evaluate(facts);
+  const idle = facts.current.find(({ run }) => evaluator.served.get(run.rollout)?.size === 0);
+  if (idle !== undefined) return { run: withEndOfRollout(idle.run, facts.now) };
+  const serving = withNeededSteps(facts, evaluator);
+  if (serving !== undefined) return { run: serving };
+
+  const states: RunState[] = [];
+  for (const seen of facts.runs.values()) {
+    const found = transition(seen, evaluator.counts.get(seen.run.id), context);
+    if ("run" in found) return found;
+    states.push({ run: withPhase(seen.run, found.status, facts.now), ...found, blockers: seen.blockers });
+  }
+  return { states };
 }
 
 /** Neither a new version in the repository nor the wait after a start concerns a settled site. */
@@ -133,13 +148,6 @@ function transition(seen: RunFacts, counts: SiteCounts | undefined, context: Gat
   return isFinal(run)
     ? { status: statusAfterEnd(run) ?? finalStatus(run) }
     : passGate(seen, counts as SiteCounts, context);
-}
-
-function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
-  if (facts.fingerprint !== before.fingerprint) return false;
-  return ![...facts.runs.values()].some(({ run, windows }) =>
-    windows.changedSince(before.runs.get(run.id)?.windows ?? null),
-  );
 }
 
 /**

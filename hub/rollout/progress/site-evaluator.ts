@@ -61,9 +61,20 @@ export class SiteEvaluator {
   unsettled: Tallies["unsettled"];
   readonly #fleet: Fleet;
   readonly #mayStart: boolean;
+  /** The tallies are those of these facts, except for the sites that have changed since. */
+  #evaluated: { facts: BundleFacts; changed: Iterable<string> | null } | undefined;
 
-  /** No site starts anything while a hub that has just started waits for its sites. */
-  constructor(fleet: Fleet, reconnecting: ReconnectStatus | null, previous?: Tallies) {
+  /**
+   * No site starts anything while a hub that has just started waits for its sites. `changed` has
+   * the sites that have changed since the `previous` step, or is null if any of them may have.
+   */
+  constructor(
+    fleet: Fleet,
+    reconnecting: ReconnectStatus | null,
+    previous: (Tallies & { facts: BundleFacts }) | undefined,
+    changed: Iterable<string> | null,
+  ) {
+    this.#evaluated = previous && { facts: previous.facts, changed };
     this.#fleet = fleet;
     this.#mayStart = reconnecting === null;
     this.counts = new Map(previous?.counts);
@@ -74,10 +85,13 @@ export class SiteEvaluator {
   }
 
   /**
-   * Evaluates the changed sites and the sites whose deadline has come. If `changed` is null, it
-   * evaluates the whole fleet.
+   * Evaluates the changed sites and the sites whose deadline has come. If the facts that concern
+   * sites have changed, it evaluates the whole fleet.
    */
-  evaluate(facts: BundleFacts, changed: Iterable<string> | null): void {
+  evaluate(facts: BundleFacts): void {
+    const last = this.#evaluated;
+    const changed = last !== undefined && isSameForSites(facts, last.facts) ? last.changed : null;
+    this.#evaluated = { facts, changed: [] };
     const runs = [...facts.runs.values()].filter(
       ({ run }) => run.revert !== undefined || servesOnlyLateSites(run) || !isFinal(run),
     );
@@ -203,6 +217,13 @@ export class SiteEvaluator {
   #countsOf({ id }: Run): SiteCounts {
     return this.counts.get(id) as SiteCounts;
   }
+}
+
+function isSameForSites(facts: BundleFacts, before: BundleFacts): boolean {
+  if (facts.fingerprint !== before.fingerprint) return false;
+  return ![...facts.runs.values()].some(({ run, windows }) =>
+    windows.changedSince(before.runs.get(run.id)?.windows ?? null),
+  );
 }
 
 function isEarlierSuccess({ outcome, since }: SiteProgress, { stage }: Run): boolean {
