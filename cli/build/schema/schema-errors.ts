@@ -14,6 +14,10 @@ export interface SchemaError {
   ofValue?: true;
   /** Is set if only some of the supported Kubernetes releases refuse the object. */
   isWarning?: true;
+  /** This is the path of a required field that the object lacks. */
+  missingField?: string;
+  /** This is the path of the field that the user probably meant with an unknown field. */
+  meantField?: string;
 }
 
 /** Errors within one alternative are ignored, because another alternative may match. */
@@ -28,11 +32,8 @@ export function schemaErrors(errors: readonly ErrorObject[], releases: readonly 
   );
   const translated = relevant.flatMap((error) => translateError(error, releases));
   // A misspelt field gives one error, and is not also reported as missing.
-  return translated.filter(({ path, what }) => {
-    const missing = /^`(.*)` is missing$/.exec(what)?.[1];
-    if (missing === undefined) return true;
-    return !translated.some(({ path: other, fix }) => parentOf(other) === path && fix === didYouMean(missing));
-  });
+  const meant = new Set(translated.flatMap(({ meantField }) => meantField ?? []));
+  return translated.filter(({ missingField }) => missingField === undefined || !meant.has(missingField));
 }
 
 function translateError(error: ErrorObject, releases: readonly string[]): SchemaError[] {
@@ -41,11 +42,14 @@ function translateError(error: ErrorObject, releases: readonly string[]): Schema
     case "additionalProperties": {
       const name = String(params["additionalProperty"]);
       const nearest = closestMatch(name, Object.keys((parentSchema?.["properties"] as object | undefined) ?? {}));
-      const fix = nearest === undefined ? {} : { fix: didYouMean(nearest) };
+      const fix =
+        nearest === undefined
+          ? {}
+          : { fix: `did you mean \`${nearest}\`?`, meantField: `${path}${jsonPointer([nearest])}` };
       return [{ path: `${path}${jsonPointer([name])}`, what: `unknown field \`${name}\``, ...fix }];
     }
     case "required":
-      return [{ path, what: `\`${String(params["missingProperty"])}\` is missing` }];
+      return [missingError(path, [String(params["missingProperty"])])];
     case "type":
       return [typeError(path, schema as string | string[], data as Json)];
     case "format": {
@@ -56,10 +60,7 @@ function translateError(error: ErrorObject, releases: readonly string[]): Schema
       return [{ path, what: `\`${shorten(data)}\` must be ${rule}`, ofValue: true }];
     }
     case "listKeys":
-      return duplicateEntries(data as Json[], schema as ListKeys).map((duplicate) => ({
-        ...duplicate,
-        path: `${path}${duplicate.path}`,
-      }));
+      return duplicateEntries(data as Json[], schema as ListKeys, path);
     case "only": {
       const without = releases.find((release) => release !== schema) ?? "";
       return [{ path, what: `Kubernetes ${without} does not have this field`, isWarning: true }];
@@ -127,30 +128,29 @@ function shorten(value: unknown): string {
 export type ListKeys = Readonly<Record<string, Json>>;
 
 /** Returns errors for duplicate entries, and for entries without any key field. */
-export function duplicateEntries(list: readonly Json[], keys: ListKeys): SchemaError[] {
+export function duplicateEntries(list: readonly Json[], keys: ListKeys, listPath = ""): SchemaError[] {
   const first = new Map<string, number>();
   return list.flatMap((entry, index): SchemaError[] => {
+    const path = `${listPath}/${index}`;
     // kubectl accepts some empty entries, but server-side apply accepts none in such a list.
-    if (entry === null) return [{ path: `/${index}`, what: "this entry of the list is empty", fix: "remove it" }];
+    if (entry === null) return [{ path, what: "this entry of the list is empty", fix: "remove it" }];
     const parts = Object.entries(keys).map(([key, defaultValue]) => [
       key,
       (isJsonObject(entry) ? entry[key] : null) ?? defaultValue,
     ]);
     const named = Object.keys(keys).length === 0 ? [entry] : parts.filter(([, value]) => value !== null);
-    if (named.length === 0) return [{ path: `/${index}`, what: `\`${Object.keys(keys).join("` or `")}\` is missing` }];
+    if (named.length === 0) return [missingError(path, Object.keys(keys))];
     const name = JSON.stringify(named);
     const firstIndex = first.get(name);
     first.set(name, firstIndex ?? index);
     if (firstIndex === undefined) return [];
     const title = named.map((part) => (Array.isArray(part) ? part.join(" ") : JSON.stringify(part))).join(", ");
-    return [{ path: `/${index}`, what: `${title} is a duplicate of entry ${firstIndex}`, fix: "remove one of them" }];
+    return [{ path, what: `${title} is a duplicate of entry ${firstIndex}`, fix: "remove one of them" }];
   });
 }
 
-function didYouMean(name: string): string {
-  return `did you mean \`${name}\`?`;
-}
-
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf("/"));
+/** The object needs at least one of these fields. */
+function missingError(path: string, names: readonly string[]): SchemaError {
+  const what = `\`${names.join("` or `")}\` is missing`;
+  return { path, what, ...(names.length === 1 && { missingField: `${path}${jsonPointer(names)}` }) };
 }
