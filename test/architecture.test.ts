@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { DATA_FILES } from "../agent/failover/data-files.ts";
 import { breaches, type Source, WHY } from "./support/import-rules.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -22,6 +23,17 @@ describe("the tree", () => {
       /\bexpect\s*\.poll\(|\bvi\.wait/.test(readFileSync(join(ROOT, path), "utf8")),
     );
     expect(impatient.map((path) => `${path}: use test/support/wait.ts`)).toEqual([]);
+  });
+
+  it("says of each JSON file of the agent whether it reaches the node that takes over", () => {
+    const table = "agent/failover/data-files.ts";
+    // One is the manifest of a bundle, and the other is a key of the backup's Secret.
+    const elsewhere = ["bundle.json", "marks.json"];
+    const named = tree()
+      .filter(({ path }) => path.startsWith("agent/") && path !== table)
+      .flatMap(({ text }) => text.match(/(?<=")[\w-]+\.json(?=")/g) ?? []);
+    const listed = Object.keys(DATA_FILES).map((file) => basename(file));
+    expect(new Set(named), `update ${table}`).toEqual(new Set([...listed, ...elsewhere]));
   });
 
   it("describes each pattern of a document, so that no message shows a regular expression", () => {

@@ -4,16 +4,14 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
 import { COPY_FOLDER } from "../../shared/kubernetes/agent-failover.ts";
-import { CRASH_FILE } from "../crashes/crash-file.ts";
-import { APPROVALS_FILE } from "../hold/approvals.ts";
 import { holdFiles, movedHoldRequest } from "../hold/hold-files.ts";
 import { blobsOf, type ImageStore, imageStoreIn, nameOf } from "../images/image-store.ts";
-import { HISTORY_FILE } from "../network/history-file.ts";
 import type { Snapshots } from "../store/store.ts";
+import { dataFiles } from "./data-files.ts";
 import type { SiteState } from "./state-secret.ts";
 
-/** These files have the restarts, suspensions, holds, approvals and network settings of people. */
-const FILES = ["repairs.json", "hold.json", "hold-moved.json", APPROVALS_FILE, HISTORY_FILE];
+const DECISIONS = dataFiles("decision");
+const RECORDS = dataFiles("record");
 /** People write the file `hold`, and only its first line counts. */
 const MAX_HOLD_LENGTH = 500;
 
@@ -42,16 +40,16 @@ export class LocalState {
 
   /** The hash changes with the state that may be stored in the cluster later. */
   recordsHash(): string {
-    // Each write replaces the file of crashes, so its inode and time show a change without a read.
-    const crashes = statSync(join(this.dataDir, CRASH_FILE), { throwIfNoEntry: false });
-    const records = [this.images.images(), crashes?.ino, crashes?.mtimeMs];
+    // Each write replaces the file, so its inode and time show a change without a read.
+    const stats = RECORDS.map((name) => statSync(join(this.dataDir, name), { throwIfNoEntry: false }));
+    const records = [this.images.images(), ...stats.flatMap((stat) => [stat?.ino, stat?.mtimeMs])];
     return sha256Hex(this.database.recordsHash() + JSON.stringify(records));
   }
 
   read(): SiteState {
     const images = this.images.images();
     const content = new Set([...this.database.files(), ...images.flatMap(blobsOf).map(hexOf)]);
-    return { tables: this.database.read(), files: this.files(CRASH_FILE), images, content: [...content] };
+    return { tables: this.database.read(), files: this.files(...RECORDS), images, content: [...content] };
   }
 
   /**
@@ -59,7 +57,7 @@ export class LocalState {
    * is killed in between, its next start repeats the replacement.
    */
   replace({ tables, files, images }: SiteState, fromNode: string | null): void {
-    for (const name of [...FILES, CRASH_FILE]) {
+    for (const name of [...DECISIONS, ...RECORDS]) {
       const [file, text] = [join(this.dataDir, name), files[name]];
       if (text === undefined) rmSync(file, { force: true });
       else writeDurably(file, text);
@@ -115,7 +113,7 @@ export class LocalState {
 
   private files(...more: string[]): Record<string, string> {
     const files: Record<string, string> = {};
-    for (const name of [...FILES, "hold", ...more]) {
+    for (const name of [...DECISIONS, "hold", ...more]) {
       const file = join(this.dataDir, name);
       if (existsSync(file)) files[name] = readFileSync(file, "utf8");
     }
