@@ -2,7 +2,7 @@ import type { Rollout } from "../../../shared/documents/rollout.ts";
 import { formatTimestamp, type Labels } from "../../../shared/documents/schema-types.ts";
 import { earliestStart } from "../../../shared/verify/bundle.ts";
 import type { Forecast, ForecastWait } from "../contract/forecast.ts";
-import { minCount } from "./percent.ts";
+import { minCount, quorumSize } from "./percent.ts";
 import type { PlannedWave, Target } from "./plan.ts";
 import { afterFreezes, type FreezeTimes, openingsOf } from "./start-times.ts";
 import { ZONE_LABEL } from "./time-zone.ts";
@@ -83,7 +83,7 @@ function passesAt(wave: CourseWave, opensAt: number, course: Course, openingAt: 
     ...started.map(({ site }) => site.healthySince ?? opensAt),
     ...pacedStarts(waiting, course.pace?.perMinute, openingAt),
   ]).map((time) => time + soakSeconds * 1000);
-  const quorum = Math.max(1, minCount(course.quorum, sites.length));
+  const quorum = quorumSize(course.quorum, sites.length);
   const hasQuorumAt = ascending(starts.map(({ from }) => from))[quorum - 1] as number;
 
   // A site counts from its start on, so each site that starts before the gate passes can delay it.

@@ -11,6 +11,11 @@ export function minCount(percentage: string, of: number): number {
   return Math.ceil((parts(percentage) * of) / WHOLE);
 }
 
+/** Returns how many of the reachable sites a gate must count. No gate passes without any site. */
+export function quorumSize(percentage: string, reachable: number): number {
+  return Math.max(1, minCount(percentage, reachable));
+}
+
 /** Whether `count` is more than this percentage of `of`. */
 export function exceeds(count: number, percentage: string, of: number): boolean {
   return count * WHOLE > parts(percentage) * of;

@@ -2,7 +2,7 @@
 import type { Rollout } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { FleetExport } from "../contract/fleet-export.ts";
-import { minCount } from "./percent.ts";
+import { quorumSize } from "./percent.ts";
 import type { Plan } from "./plan.ts";
 import { openingsOf } from "./start-times.ts";
 
@@ -29,7 +29,7 @@ export function remoteSiteNotes(
     if (connected.length === 0 && sites.length > 0)
       return [`wave ${name} has only sites that are updated by USB drive, so the run will pause there`];
     const free = connected.filter(({ owner }) => owner === undefined).length;
-    const isShort = free < connected.length && free < Math.max(1, minCount(spec.quorum, connected.length));
+    const isShort = free < connected.length && free < quorumSize(spec.quorum, connected.length);
     return isShort ? [`wave ${name} reaches its quorum only if the owners of its sites let the version start`] : [];
   });
   const ofRollout = openingsOf(spec.lane === "emergency" ? [] : spec.windows, []);

@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts";
-import { minCount } from "../../common/waves/percent.ts";
+import { minCount, quorumSize } from "../../common/waves/percent.ts";
 import type { Run } from "../model/run.ts";
 import { NEVER_COUNTED } from "../model/site-progress.ts";
 import type { SiteCounts } from "../progress/site-counts.ts";
@@ -39,7 +39,7 @@ export function readyGate({ spec }: Run, counts: SiteCounts): ReadyVerdict {
       because: { kind: "preparing", ready, of: counted, needed, waitingFor, notReady, ...absent },
     };
   }
-  const quorum = Math.max(1, minCount(spec.quorum, reachable));
+  const quorum = quorumSize(spec.quorum, reachable);
   if (counted >= quorum) return { kind: "pass" };
   return { kind: "wait", because: { kind: "quorum", wave: null, counted, of: reachable, needed: quorum, ...absent } };
 }

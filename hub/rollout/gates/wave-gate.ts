@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { NotCounted, PauseReason, RunStatus } from "../../common/contract/run-status.ts";
-import { exceeds, minCount } from "../../common/waves/percent.ts";
+import { exceeds, minCount, quorumSize } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
 import { isProvenWave } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
@@ -75,7 +75,7 @@ export function quorumOf(sites: WaveSites, rules: GateRules): { counted: number;
   const reachable = available + sites.count(UNAVAILABLE) + sites.excused.length;
   // A retry outside the window must not let a wave pass without the sites that have failed.
   const counted = available + sites.awaitingRetry;
-  return { counted, reachable, quorum: Math.max(1, minCount(rules.quorum, reachable)) };
+  return { counted, reachable, quorum: quorumSize(rules.quorum, reachable) };
 }
 
 /** This reason is no failure of the version, so it never reverts a run. */
