@@ -1,31 +1,11 @@
 import type { Database } from "../../shared/database/sqlite.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { ProcessIdentity } from "../../shared/process/process-identity.ts";
+import { isLeaseTaken, type Lease, type LeaseRequest } from "./lease-rule.ts";
 import { refuseMoved } from "./moved.ts";
 
-/**
- * The lease of an SQLite store. All hubs of such a store run on one machine, so they share its
- * uptime as their clock. A lease ends when it expires, when its process ends, or at a reboot. Time
- * only decides who may take the lease. A write is valid if its epoch is the current epoch.
- */
-interface Lease {
-  epoch: number;
-  holder: string;
-  boot: string;
-  until: number;
-  ms: number;
-}
-
-interface LeaseRequest {
-  machine: ProcessIdentity;
-  holder: string;
-  ms: number;
-  /** Takes the lease even from a running hub. */
-  isForced?: boolean;
-}
-
 /** Returns the new epoch, or null if another process has the lease. */
-export function takeLease(database: Database, request: LeaseRequest): number | null {
+export function takeLease(database: Database, request: LeaseRequest & { ms: number }): number | null {
   // This is checked before the transaction too, so that a standby hub writes nothing.
   if (isTaken(readUsableLease(database), request)) return null;
   return database.transaction("lease.take", () => {
@@ -63,11 +43,13 @@ export function refuseFenced(database: Database, epoch: number): void {
   throw new AppError("fenced", `another hub took over the store: epoch ${current}, process ${holder.split("@")[0]}`);
 }
 
-function isTaken({ holder, boot, until, ms }: Lease, { machine, holder: requester, isForced }: LeaseRequest): boolean {
-  if (isForced === true || holder === requester || boot !== machine.boot || machine.isGone(holder)) return false;
-  const left = until - machine.now();
-  // If more than the lease's full duration is left, the clock has restarted and the lease is stale.
-  return left > 0 && left <= ms;
+/**
+ * All hubs of an SQLite store run on one machine, so they share its uptime as their clock, and a
+ * reboot ends the lease.
+ */
+function isTaken(lease: Lease, request: LeaseRequest): boolean {
+  const { machine } = request;
+  return lease.boot === machine.boot && isLeaseTaken({ ...lease, now: machine.now() }, request);
 }
 
 /** Throws `config` where the fleet was moved to another store. */

@@ -1,8 +1,9 @@
 import { AppError } from "../../shared/errors.ts";
 import { VERSION } from "../../shared/version.ts";
+import { isLeaseTaken, type LeaseRequest } from "./lease-rule.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
 import { addPrimaryKeys } from "./postgres-keys.ts";
-import { isLeaseTaken, type PostgresLease, readLease } from "./postgres-lease.ts";
+import { readLease } from "./postgres-lease.ts";
 import { ORIGIN_TABLE } from "./postgres-origin.ts";
 import { MIGRATIONS, SQLITE_ONLY } from "./schema.ts";
 
@@ -43,7 +44,7 @@ export function inPostgres(migration: string): string {
  */
 export async function migratePostgres(
   postgres: Postgres,
-  lease: PostgresLease,
+  lease: LeaseRequest,
   migrations: readonly string[] = MIGRATIONS,
 ): Promise<void> {
   if ((await knownSchema(postgres.query, migrations.length)) === migrations.length) return;
@@ -76,7 +77,7 @@ export async function knownSchema(query: PostgresQuery, known: number): Promise<
 }
 
 /** An older hub must be fenced off, because it would keep writing in the old format. */
-async function fenceOlderHubs(query: PostgresQuery, lease: PostgresLease): Promise<void> {
+async function fenceOlderHubs(query: PostgresQuery, lease: LeaseRequest): Promise<void> {
   if (isLeaseTaken(await readLease(query, "FOR UPDATE"), lease)) {
     throw new AppError("busy", "an older hub has the lease of this database", { fix: "stop it" });
   }

@@ -7,7 +7,7 @@ import type { Clock, Log } from "../../shared/ports.ts";
 import { lostDecisions } from "../fleet/lost-decisions.ts";
 import { notice } from "./notice.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
-import { type Lease, readUsableLease } from "./postgres-lease.ts";
+import { type PostgresLease, readUsableLease } from "./postgres-lease.ts";
 import { type OriginChange, readOriginChange, writeOrigin } from "./postgres-origin.ts";
 import { LAST_AUDIT } from "./queries.ts";
 import { writeUpdate } from "./write-postgres.ts";
@@ -158,14 +158,14 @@ export class PostgresWitness {
     return this.read(query);
   }
 
-  #canConfirm({ kind }: OriginChange, { epoch, until }: Lease): boolean {
+  #canConfirm({ kind }: OriginChange, { epoch, until }: PostgresLease): boolean {
     if (kind === "first" || epoch === this.#ledEpoch) return true;
     const { goodAt, endedAt = this.#clock.monotonic() } = this.#watch;
     // A leader that has released its lease has decided nothing afterwards.
     return kind === "restarted" && (until === 0 || endedAt - goodAt <= MAX_GAP_MS);
   }
 
-  #waitsForLeader({ ms }: Lease): boolean {
+  #waitsForLeader({ ms }: PostgresLease): boolean {
     const now = this.#clock.monotonic();
     if (this.#waitingSince === null) {
       this.#log.info({}, "the database was restarted or replaced: waiting for the last leader to confirm its content");
@@ -174,7 +174,7 @@ export class PostgresWitness {
     return now - this.#waitingSince < LEASES_TO_CONFIRM * ms;
   }
 
-  async #markRestored(query: PostgresQuery, { epoch, until, ms, now }: Lease, cause: string): Promise<void> {
+  async #markRestored(query: PostgresQuery, { epoch, until, ms, now }: PostgresLease, cause: string): Promise<void> {
     // The database has everything up to the last renewal. A released lease no longer has that time.
     const [event] = await query<{ at: number }>("SELECT at FROM events ORDER BY row DESC LIMIT 1");
     const restored = lostDecisions(cause, until > 0 ? until - ms : (event?.at ?? 0));
