@@ -223,6 +223,12 @@ export const COMMANDS: Sections = {
       "build, sign, publish and roll out a bundle",
       async () => (await import("./commands/release.ts")).releaseCommand,
     ],
+    [
+      "plan",
+      "show what a merge would change at the sites",
+      async () => (await import("./commands/plan.ts")).planCommand,
+    ],
+    ["apply", "sign and publish all that main says", async () => (await import("./commands/apply.ts")).applyCommand],
     ["rollout", "watch, pause, approve or revert a rollout", ROLLOUT],
     ["site", "look at a site, repair it, or accept a new one", SITE],
     ["secret", "give passwords and other secret values to sites", SECRET],

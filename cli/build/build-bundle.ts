@@ -73,10 +73,11 @@ export async function buildBundle(
   path: string,
   root: RootDocument,
   readHistory: ReadHistory,
+  version?: string,
 ): Promise<BuiltBundle> {
   await requireClean(repository, path);
   const folder = { folder: repository.folder, treeish: repository.commit, path };
-  const { built, faults } = await tryBuild(repository, folder, root, readHistory);
+  const { built, faults } = await tryBuild(repository, folder, root, readHistory, version);
   if (built === null) throw combineErrors(faults);
   return { ...built, warnings: [...(await workTreeWarnings(folder)), ...built.warnings] };
 }
@@ -94,24 +95,28 @@ export async function checkBundle(
   return { ...result, warnings: [...ofWorkTree, ...result.warnings] };
 }
 
-interface BuildResult {
+export interface BuildResult {
   /** This is null if there are errors. */
   built: BuiltBundle | null;
   faults: AppError[];
   warnings: string[];
 }
 
-/** Builds any Git tree. The manifest names the commit of `repository`. */
+/**
+ * Builds any Git tree. The manifest names the commit of `repository`. `version` replaces the
+ * version in bundle.yaml.
+ */
 export async function tryBuild(
   repository: Repository,
   folder: BundleFolder,
   root: RootDocument,
   readHistory: ReadHistory,
+  version?: string,
 ): Promise<BuildResult> {
   const errors = new ErrorList();
   const bundle = await errors.attempt(() => readBundle(folder, root), null);
   if (bundle === null) return { built: null, faults: errors.sorted(), warnings: [] };
-  const { source } = bundle;
+  const source = { ...bundle.source, version: version ?? bundle.source.version };
   errors.add(bundle.faults);
   const delegation = await errors.attempt(() => requireDelegation(root, source.name, source.where("/name")), null);
   const pinned = pinImages(bundle.files, await errors.attempt(() => readLock(folder), NO_LOCK));

@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { type OutputOption, outputOption } from "../../shared/output/option.ts";
+import { type CliContext } from "../context.ts";
 import type { HubOptions } from "../hub-client.ts";
 
 /** This file has the options that several commands share. */
@@ -9,6 +10,11 @@ export const collect = (text: string, before: readonly string[] = []): string[] 
 
 export function withHubAddress(command: Command): Command {
   return command.option("--hub <url>", "address of the hub (default: $SKERRY_HUB, or the one in the root)");
+}
+
+/** Lets every part of a command ask the hub that `--hub` names. */
+export function withHub(context: CliContext, { hub }: HubOptions): CliContext {
+  return hub === undefined ? context : { ...context, env: { ...context.env, SKERRY_HUB: hub } };
 }
 
 export interface MessageOption {

@@ -8,8 +8,10 @@ import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { splitImage } from "../build/images/image-name.ts";
 import type { CliContext } from "../context.ts";
+import { allVersions, readHistory } from "../git/bundle-history.ts";
 import { branchHead } from "../git/repository.ts";
 import type { HubOptions } from "../hub-client.ts";
+import { HubClient } from "../hub-client.ts";
 import { mainSizeWarnings } from "../release/main-size.ts";
 import { requireExclusiveRollouts } from "../release/partial-removal.ts";
 import type { ReleasePlan } from "../release/plan-release.ts";
@@ -19,9 +21,9 @@ import { type CommitOptions, openSigningContext, type SigningContext } from "../
 import { differentValueWarnings } from "../secrets/different-values.ts";
 import { readTextOrEmpty } from "../sign/signed-files.ts";
 import { collect, withHubAddress, withMessageOption } from "./options.ts";
-import { parseDuration, watchRollout } from "./rollout/status.ts";
+import { findRun, parseDuration, watchRollout } from "./rollout/status.ts";
 
-interface WatchOptions extends HubOptions {
+export interface WatchOptions extends HubOptions {
   watch?: true;
   for?: number;
 }
@@ -38,13 +40,18 @@ interface ReleaseOptions extends CommitOptions, WatchOptions {
 
 /** Adds the options of commands that sign, commit, publish and push. */
 export function withCommitOptions(command: Command): Command {
-  return withMessageOption(command)
-    .option("--key <file>", "key to sign with; repeat it for several (default: those of `skerry init`)", collect)
-    .option("--branch <name>", "push the commits to this branch for review, instead of main")
+  return withPushOptions(command)
+    .option("--no-publish", "with --branch: publish nothing, and leave that to `skerry apply` after the merge")
     .option("--dry-run", "show what would be signed, and change nothing");
 }
 
-function withWatchOptions(command: Command): Command {
+export function withPushOptions(command: Command): Command {
+  return withMessageOption(command)
+    .option("--key <file>", "key to sign with; repeat it for several (default: those of `skerry init`)", collect)
+    .option("--branch <name>", "push the commits to this branch for review, instead of main");
+}
+
+export function withWatchOptions(command: Command): Command {
   const watch = new Option("--watch", "then follow the run, with the exit codes of `rollout watch`");
   return withHubAddress(
     command
@@ -153,13 +160,40 @@ async function finish(signing: SigningContext, plans: readonly ReleasePlan[], op
   const { context, checkout, dryRun } = signing;
   context.printNotes("warning", await mainSizeWarnings(checkout.repository.folder));
   if (dryRun) return context.print("dry run: nothing was changed");
+  if (!options.watch) return;
+  const watched = plans.flatMap(({ name: bundle, version, rollouts, wentBack }) =>
+    rollouts.filter((rollout) => !wentBack.includes(rollout)).map(({ name }) => ({ name, bundle, version })),
+  );
+  if (!(await watchRollouts(signing, watched, options))) return;
+  for (const { name, version, rollouts, wentBack } of plans) {
+    if (rollouts.length > 0 && wentBack.length === 0) continue;
+    const why = wentBack[0]
+      ? `${wentBack[0].file} names ${wentBack[0].deployed}`
+      : "`rollouts` in bundle.yaml is empty";
+    throw new AppError("not-found", `no run brings ${name} ${version}, because ${why}`);
+  }
+}
+
+/** Sets the exit code. Returns true if each rollout has completed with the published content. */
+export async function watchRollouts(
+  { context, checkout: { repository } }: SigningContext,
+  rollouts: readonly { name: string; bundle: string; version: string }[],
+  options: WatchOptions,
+): Promise<boolean> {
   const end = performance.now() + (options.for ?? Number.POSITIVE_INFINITY);
   // A push may change a file's values or waves and keep its version, which an earlier run has too.
-  const pushed = options.watch ? ((await branchHead(checkout.repository, "main")) ?? undefined) : undefined;
-  for (const { version, rollouts, wentBack } of options.watch ? plans : []) {
-    for (const { name } of rollouts.filter((rollout) => !wentBack.includes(rollout))) {
-      const code = await watchRollout(context, name, { ...options, version, pushed, for: end - performance.now() });
-      if (code !== 0) return;
-    }
+  const pushed = (await branchHead(repository, "main")) ?? undefined;
+  for (const { name, bundle, version } of rollouts) {
+    if ((await watchRollout(context, name, { ...options, version, pushed, for: end - performance.now() })) !== 0)
+      return false;
+    const run = await findRun(new HubClient(context, options), name);
+    const published = allVersions(await readHistory(repository, bundle)).find((each) => each.version === version);
+    // A later push may have started the next run by now.
+    if (run.digest === published?.digest || (run.version !== version && !run.recordsOnly)) continue;
+    throw new AppError("digest", `the run ${run.id} has other content than the published ${bundle} ${version}`, {
+      where: `bundles/${bundle}`,
+      fix: "run `skerry fleet status`, which says if the version is stopped, or if the branch has lost versions",
+    });
   }
+  return true;
 }

@@ -3,6 +3,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "agent bundle": [
     "skerry agent bundle --version 0.3.0 --image registry.example.com/skerry-agent:0.3.0@sha256:0a1b...",
   ],
+  apply: ["skerry apply --watch", "skerry apply --branch release"],
   "audit export": ["skerry audit export > audit.jsonl"],
   "audit ls": ["skerry audit ls", "skerry audit ls -o csv > audit.csv"],
   "audit verify": ["skerry audit verify", "skerry audit verify audit.jsonl --known 812:9f0c..."],
@@ -70,6 +71,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry network set --all --proxy none",
   ],
   "network status": ["skerry network status", "skerry network status -l region=north"],
+  plan: ["skerry plan", "skerry plan --base origin/main --markdown plan.md", "skerry plan --exit-code"],
   publish: ["skerry publish", "skerry publish --to /media/stick"],
   release: [
     "skerry release pos --watch",

@@ -34,13 +34,13 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 
 /** No single `skerry` command matches these kubectl commands, so an error says what to use. */
 const ADVICE: Readonly<Record<string, string>> = {
-  apply: "sites apply only signed bundles: change the files in bundles/NAME, and run `skerry release NAME`",
+  "apply -f": "sites apply only signed bundles: change the files in bundles/NAME, and run `skerry release NAME`",
   delete: "use `skerry bundle remove NAME` for an application, or `skerry site retire SITE` for a site",
   restart: "use `skerry site restart SITE WORKLOAD --reason TEXT`",
   "rollout restart":
     "use `skerry site restart --selector LABELS WORKLOAD --reason TEXT` for Pods, " +
     "or `skerry rollout start NAME --records-only --reason TEXT` for new site records",
-  diff: "use `skerry release NAME --dry-run`, or `skerry bundle diff` for two versions",
+  diff: "use `skerry plan` or `skerry release NAME --dry-run`, or `skerry bundle diff` for two versions",
 };
 
 /**

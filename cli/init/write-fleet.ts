@@ -17,6 +17,7 @@ import { editorSchema, schemaPath } from "../sign/editor-schemas.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { signFiles } from "../sign/sign-file.ts";
 import { readBytesOrNull, readText, readTextOrEmpty, writeJournaled, writeWhole } from "../sign/signed-files.ts";
+import { formatStaleDrafts, STALE_DRAFTS_FILE } from "../sign/stale-drafts.ts";
 import { writeRoot } from "../sign/write-root.ts";
 import { siteDraft } from "../sign/write-site-records.ts";
 import { DEPLOY_KEY, type FleetSetup, hubYaml, rootYaml } from "./fleet-setup.ts";
@@ -38,6 +39,7 @@ export const FLEET_FILES: readonly string[] = [
   ".gitattributes",
   "root.yaml",
   SETTINGS_FILE,
+  STALE_DRAFTS_FILE,
   ...SCHEMAS.map(([kind]) => schemaPath(kind)),
   ...[...KEYS, "hub"].map((name) => `keys/${name}.pub`),
   "keys/hub.crt",
@@ -73,6 +75,8 @@ export async function writeFleet(
     if ((await readBytesOrNull(file)) === null)
       await writeJournaled(file, `${JSON.stringify(editorSchema(kind, schema), null, 2)}\n`, journal);
   }
+  const staleDrafts = join(repository, STALE_DRAFTS_FILE);
+  if ((await readBytesOrNull(staleDrafts)) === null) await writeJournaled(staleDrafts, formatStaleDrafts([]), journal);
   const writePublic = (name: string, key: string) =>
     writeJournaled(join(repository, `keys/${name}.pub`), `${key} ${name}\n`, journal);
   for (const name of KEYS) await writePublic(name, await keepKey(join(secrets, "keys", name), name, journal));

@@ -49,11 +49,14 @@ export function diffBundles(
   {
     notes = new Map(),
     published = [],
-  }: { notes?: ReadonlyMap<string, string>; published?: readonly NumberedVersion[] } = {},
+    hidesSecrets = false,
+  }: { notes?: ReadonlyMap<string, string>; hidesSecrets?: boolean; published?: readonly NumberedVersion[] } = {},
 ): string[] {
-  return changesBetween(before, after, published).flatMap(({ name, action, fields }) => [
+  return changesBetween(before, after, published).flatMap(({ name, action, fields, isSecret }) => [
     `${SIGNS[action]} ${name}${notes.has(name) ? ` (${notes.get(name)})` : ""}`,
-    ...fields.map((field) => `    ${formatDifference(field)}`),
+    ...fields.map(
+      (field) => `    ${hidesSecrets && isSecret ? `${jsonPointer(field.path)} changes` : formatDifference(field)}`,
+    ),
   ]);
 }
 
@@ -74,7 +77,7 @@ export function diffContent(before: BundleVersion, after: BundleVersion): string
   return [...lines, ...unexplained.map(({ path }) => `~ file ${path}`)];
 }
 
-function formatDifference({ path, before, after }: Difference): string {
+export function formatDifference({ path, before, after }: Difference): string {
   const [from, to] = [before, after].map((value) => shortenDigestsIn(formatValue(value, VALUE_MAX_LENGTH)));
   return `${jsonPointer(path)}: ${from} -> ${to}`;
 }

@@ -78,7 +78,7 @@ export async function findVersion(repository: Repository, name: string, version:
  * Returns the names of the authorized keys that signed a version, and how many the root requires.
  */
 export function readSigners(
-  { manifest, document }: VersionContent,
+  { manifest, document }: Pick<VersionContent, "manifest" | "document">,
   root: TrustedRoot,
 ): { keys: string[]; threshold: number } {
   const delegation = delegationFor(root.document, manifest.name);

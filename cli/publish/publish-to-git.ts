@@ -8,6 +8,7 @@ import type { RootChain } from "../sign/root-chain.ts";
 import { prepareBundleBranch } from "./bundle-branch.ts";
 import { prepareTrustBranches } from "./trust-branches.ts";
 import type { LeftOut } from "./trust-documents.ts";
+import { type DocumentFilter } from "./trust-documents.ts";
 
 export interface PublishResult {
   /** Lists the branches that changed. */
@@ -22,11 +23,12 @@ export async function publishToGit(
   roots: RootChain,
   staged: StagedBundle | null,
   journal: Journal,
+  includes?: DocumentFilter,
 ): Promise<PublishResult> {
   const publish = async (mayRestart: boolean): Promise<PublishResult> => {
     await fetchOrigin(repository);
     journal("publish.commit", "before");
-    const { updates, leftOut } = await prepareTrustBranches(repository, roots);
+    const { updates, leftOut } = await prepareTrustBranches(repository, roots, includes);
     const bundle = staged === null ? null : await prepareBundleBranch(repository, staged, roots.chain, mayRestart);
     if (bundle !== null) updates.push(bundle);
     journal("publish.commit", "after");

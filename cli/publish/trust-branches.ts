@@ -3,14 +3,15 @@ import { branchHead, filesAt, findBlobs, type Repository } from "../git/reposito
 import { gitText } from "../git/run-git.ts";
 import { type BranchUpdate, writeBlobs, writeCommit, writeTree } from "../git/write-commit.ts";
 import type { RootChain } from "../sign/root-chain.ts";
-import { compareWithPublished, type LeftOut, readTrustDocuments } from "./trust-documents.ts";
+import { compareWithPublished, type DocumentFilter, type LeftOut, readTrustDocuments } from "./trust-documents.ts";
 
 /** Creates new commits for the branches `trust` and `sites-<h>`. Invalid documents are left out. */
 export async function prepareTrustBranches(
   repository: Repository,
   roots: RootChain,
+  includes?: DocumentFilter,
 ): Promise<{ updates: BranchUpdate[]; leftOut: LeftOut }> {
-  const { branches, leftOut } = await readTrustDocuments(repository.folder, roots);
+  const { branches, leftOut } = await readTrustDocuments(repository.folder, roots, includes);
   const updates = await Promise.all(
     [...branches].map(([branch, documents]) => prepareBranch(repository, branch, documents)),
   );
@@ -18,8 +19,12 @@ export async function prepareTrustBranches(
 }
 
 /** Returns the branches that `skerry publish` would change. */
-export async function unpublishedBranches(repository: Repository, roots: RootChain): Promise<string[]> {
-  const branches = [...(await readTrustDocuments(repository.folder, roots)).branches];
+export async function unpublishedBranches(
+  repository: Repository,
+  roots: RootChain,
+  includes?: DocumentFilter,
+): Promise<string[]> {
+  const branches = [...(await readTrustDocuments(repository.folder, roots, includes)).branches];
   const trees = await Promise.all(branches.map(([branch, documents]) => nextTree(repository, branch, documents)));
   return branches.flatMap(([branch], index) => (trees[index] === null ? [] : [branch]));
 }

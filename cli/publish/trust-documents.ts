@@ -13,6 +13,9 @@ import { readSignedDocument } from "../sign/signed-files.ts";
 /** Each line says what was not published, and why. */
 export type LeftOut = string[];
 
+/** Is asked for the path of each site record, and for `root` in place of the roots and the head. */
+export type DocumentFilter = (path: string) => boolean;
+
 /**
  * Reads all valid roots, site records and the head, grouped by the branch that they are published
  * to.
@@ -20,6 +23,7 @@ export type LeftOut = string[];
 export async function readTrustDocuments(
   folder: string,
   roots: RootChain,
+  includes: DocumentFilter = () => true,
 ): Promise<{ branches: Map<string, TrustDocument[]>; leftOut: LeftOut }> {
   const leftOut: LeftOut = roots.pending === undefined ? [] : [formatError(roots.pending)];
   const isValid = (verify: () => void): boolean => {
@@ -36,9 +40,9 @@ export async function readTrustDocuments(
   const head = await readSignedDocument(join(folder, "head.json"));
   if (head !== null && isValid(() => verifyFleetHead(head, roots.newest, null)))
     trust.push({ path: "head.json", signed: head });
-  const branches = new Map<string, TrustDocument[]>([["trust", trust]]);
+  const branches = new Map<string, TrustDocument[]>(includes("root") ? [["trust", trust]] : []);
   const names = await listFolder(join(folder, "sites"));
-  for (const file of names) {
+  for (const file of names.filter((name) => includes(`sites/${name}`))) {
     const site = /^(.+)\.json$/.exec(file)?.[1];
     const signed = site === undefined ? null : await readSignedDocument(join(folder, "sites", file), names);
     if (site === undefined || signed === null || !isValid(() => verifySiteRecord(signed, site, roots.newest))) continue;

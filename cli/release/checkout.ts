@@ -24,6 +24,8 @@ export interface CheckoutOptions {
    * origin.
    */
   push?: boolean | undefined;
+  /** If this is false, `skerry apply` publishes the result after the branch is merged. */
+  publish?: boolean | undefined;
 }
 
 /**
@@ -38,7 +40,7 @@ export async function openCheckout(context: CliContext, options: CheckoutOptions
   if (branch !== undefined) await requireReviewBranch(folder, branch);
   await context.progress.during("fetching", () => fetchOrigin(repository), { mayPrompt: true });
   const main = await branchHead(repository, MAIN);
-  const checkout = new Checkout(context, repository, main, branch, pushes);
+  const checkout = new Checkout(context, repository, main, { ...options, push: pushes });
   if (dryRun === true || !pushes || main === null) return checkout;
   const current = await gitText(folder, ["branch", "--show-current"]);
   if (branch === undefined && current !== "" && !NAMES_OF_MAIN.has(current)) {
@@ -70,6 +72,8 @@ export class Checkout {
   readonly review: string | undefined;
   readonly #context: CliContext;
   readonly #pushes: boolean;
+  readonly #publishes: boolean;
+  #holdsPushes = false;
   /** Counts this command's commits that origin lacks. */
   #unpushed = 0;
 
@@ -77,14 +81,14 @@ export class Checkout {
     context: CliContext,
     repository: Repository,
     main: string | null,
-    review: string | undefined,
-    pushes: boolean,
+    { branch, push, publish }: CheckoutOptions,
   ) {
-    this.#pushes = pushes;
+    this.#pushes = push !== false;
+    this.#publishes = publish !== false;
     this.#context = context;
     this.repository = repository;
     this.main = main;
-    this.review = review;
+    this.review = branch;
   }
 
   /** Returns the commands with which another person gets the commits. */
@@ -100,6 +104,7 @@ export class Checkout {
     const { review, repository } = this;
     const options = [
       ...(review === undefined ? [] : [shellLine("--branch", review)]),
+      ...(this.#publishes ? [] : ["--no-publish"]),
       ...(repository.commitMessage ? [shellLine("--message", repository.commitMessage)] : []),
     ];
     return [...this.pullCommands, [command, ...options].join(" ")];
@@ -116,12 +121,17 @@ export class Checkout {
   }
 
   /** Commits the changes below these paths, if there are any. `commitFiles` explains `author`. */
-  async commit(paths: readonly string[], subject: string, author?: string): Promise<void> {
+  async commit(
+    paths: readonly string[],
+    subject: string,
+    author?: string,
+    trailers: readonly string[] = [],
+  ): Promise<void> {
     const files = await this.changedFiles(paths);
     if (files.length === 0) return;
     this.#context.journal("publish.commit", "before");
     await this.#switchToReview();
-    const commit = await commitFiles(this.repository, files, `${subject}\n\n${TRAILER}`, author);
+    const commit = await commitFiles(this.repository, files, [subject, "", ...trailers, TRAILER].join("\n"), author);
     this.#context.journal("publish.commit", "after");
     if (commit === null) return;
     this.#unpushed += 1;
@@ -138,6 +148,7 @@ export class Checkout {
     const branch = review ?? MAIN;
     const unpushed = this.#unpushed;
     this.#unpushed = 0;
+    if (this.#holdsPushes) return;
     // An interrupted command may have made the commits.
     await this.#switchToReview();
     const remote = await branchHead(repository, branch);
@@ -159,6 +170,52 @@ export class Checkout {
     // A single-branch clone does not update the remote refs of other branches by itself.
     await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);
     this.#context.print(`pushed ${branch}`);
+  }
+
+  /**
+   * Pushes all commits of `work` to the branch for review at once. If there are none, the branch is
+   * deleted, because merging it would deploy what `main` no longer says.
+   */
+  async replaceReview(work: () => Promise<void>): Promise<void> {
+    const { repository, review } = this;
+    if (review === undefined) return await work();
+    const { folder, commit } = repository;
+    const start = (await gitText(folder, ["branch", "--show-current"])) || commit;
+    this.#holdsPushes = true;
+    await work();
+    this.#holdsPushes = false;
+    const remote = await branchHead(repository, review);
+    if ((await gitText(folder, ["rev-parse", "HEAD"])) !== commit) {
+      await this.push();
+      this.#context.print(`merge the branch ${review} to bring these changes to the sites`);
+    } else if (remote !== null) {
+      await this.#requireReplaceable(remote, `origin/${review}`);
+      const ref = `refs/heads/${review}`;
+      await pushToOrigin(
+        repository,
+        [`--force-with-lease=${ref}:${remote}`, "origin", `:${ref}`],
+        this.#context.journal,
+        {
+          busy: "run this command again",
+          config: `delete the branch ${review} yourself`,
+        },
+      );
+      this.#context.print(`deleted the branch ${review}, which is no longer needed`);
+    }
+    await runGit(folder, ["checkout", "--quiet", start, "--"]);
+  }
+
+  /** Undoes the commits since the last push, and all changes below these paths. */
+  async discard(paths: readonly string[]): Promise<void> {
+    const { folder } = this.repository;
+    await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${this.#unpushed}`]);
+    this.#unpushed = 0;
+    const input = (await this.changedFiles(paths)).join("\0");
+    if (input === "") return;
+    // Git deletes a new file only if the index has it.
+    await runGit(folder, ["update-index", "--add", "--remove", "-z", "--stdin"], { input });
+    const restore = ["restore", "--staged", "--worktree", "--pathspec-from-file=-", "--pathspec-file-nul"];
+    await runGit(folder, restore, { input, env: { GIT_LITERAL_PATHSPECS: "1" } });
   }
 
   /**

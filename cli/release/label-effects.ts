@@ -25,16 +25,18 @@ interface Deployed {
 /** Makes the line for all sites with the same effect. */
 type Effect = (sites: string) => string;
 
+/** With `isDelivered`, the caller renews the objects that the new labels make out of date. */
 export async function labelEffects(
   { context, checkout }: SigningContext,
   changes: readonly RecordChange[],
+  { isDelivered = false } = {},
 ): Promise<string[]> {
   const lines: string[] = [];
   for (const bundle of await listBundles(checkout.repository)) {
     const rollouts = await withoutUnreadable(context, bundle, () => deployedRollouts(checkout, bundle));
     const effects = changes
       .filter(({ next }) => matchesAnyPattern(next.bundles, bundle))
-      .flatMap((change) => effectsAt(change, rollouts).map((effect) => ({ change, effect })));
+      .flatMap((change) => effectsAt(change, rollouts, isDelivered).map((effect) => ({ change, effect })));
     for (const same of Map.groupBy(effects, ({ effect }) => effect("")).values())
       lines.push(same[0]?.effect(nameSites(same.map(({ change }) => change))) ?? "");
   }
@@ -49,7 +51,7 @@ async function deployedRollouts(checkout: Checkout, bundle: string): Promise<Dep
   });
 }
 
-function effectsAt({ published, next }: RecordChange, rollouts: readonly Deployed[]): Effect[] {
+function effectsAt({ published, next }: RecordChange, rollouts: readonly Deployed[], isDelivered: boolean): Effect[] {
   const [before, after] = [reaching(rollouts, published), reaching(rollouts, next)];
   if (after.removal !== undefined)
     return before.removal === undefined ? [removalEffect(after.removal, before.application)] : [];
@@ -61,6 +63,7 @@ function effectsAt({ published, next }: RecordChange, rollouts: readonly Deploye
     );
   }
   if (after.application.length === 0) return before.application.map(leftBehind);
+  if (isDelivered) return after.application.filter((each) => !before.application.includes(each)).map(entered);
   return after.application
     .filter(
       (each) => before.application.includes(each) && rendersDifferently(each.manifest, published.labels, next.labels),
@@ -94,6 +97,10 @@ function removalEffect({ name, sites: selector, manifest: removal }: Deployed, r
   const command = shellLine("skerry", "bundle", "remove", bundle, "--selector", formatSelector(selector));
   return (sites) =>
     `the rollout ${name} removes ${bundle} from ${sites}, unless ${bundle} ${newer} has arrived there, which is newer than the removal; to remove that too, run \`${command}\``;
+}
+
+function entered({ name, manifest }: Deployed): Effect {
+  return (sites) => `the rollout ${name}, with ${manifest.name} ${manifest.version}, now reaches ${sites}`;
 }
 
 function leftBehind({ name, manifest: { name: bundle, version } }: Deployed): Effect {

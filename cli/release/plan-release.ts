@@ -5,15 +5,15 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { refuseFutureEpoch } from "../../shared/verify/bundle.ts";
-import { type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
-import { gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
+import { type BuildResult, type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
+import { type BundleSource, gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { workTreeWarnings } from "../build/checks/work-tree.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { positionInHistory, requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
-import { allVersions, readSignedHistory } from "../git/bundle-history.ts";
+import { allVersions, readSignedHistory, type SignedHistory } from "../git/bundle-history.ts";
 import { filesAt, type Repository, readCommittedText, readTexts } from "../git/repository.ts";
 import { findVersion, readSigners, type VersionContent } from "../inspect/versions.ts";
 import type { RootChain } from "../sign/root-chain.ts";
@@ -24,6 +24,7 @@ import { editYaml, withVersion } from "./edit-yaml.ts";
 import { AGENT_BUNDLE, agentDelegation, firstDelegation, namespacesOf, withDelegation } from "./extend-root.ts";
 import { firstBundleYaml, secretVariablesLine } from "./first-files.ts";
 import { isHalfSigned } from "./half-signed.ts";
+import { refuseLostVersions } from "./lost-versions.ts";
 import { openPartialRemoval } from "./partial-removal.ts";
 import { repairLines } from "./repair-keys.ts";
 import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
@@ -37,6 +38,8 @@ export interface ReleaseRequest {
   /** Names the bundle's folder in `bundles/`. */
   folder: string;
   images: readonly string[];
+  /** An image that the lock lacks gets its digest from here, before a registry is asked. */
+  digests?: ReadonlyMap<string, string>;
   /** Each entry is `NAME:VERSION` for a chart from a repository. */
   charts?: readonly string[] | undefined;
   /** Each entry is `[REPOSITORY:]VALUE` for content from another Git repository. */
@@ -55,7 +58,6 @@ export interface ReleaseRequest {
 export interface ReleasePlan {
   name: string;
   version: string;
-  /** The draft's bundle.yaml already has the chosen version. */
   draft: Draft;
   /** Holds the version's content. Its number and source commit are not final. */
   built: BuiltBundle;
@@ -82,6 +84,18 @@ export interface ReleasePlan {
   summary: string | undefined;
 }
 
+/** Holds a folder's content before a version is chosen for it. */
+export interface BuiltRelease extends Omit<ReleasePlan, keyof VersionChoice | "floor" | "isPublished"> {
+  source: BundleSource;
+  history: SignedHistory;
+  /** Lists the version names that are published or reserved, newest first. */
+  taken: string[];
+  /** For a removal from some sites, this is the version that these sites run. */
+  replaces: string | null | undefined;
+}
+
+type VersionChoice = Pick<ReleasePlan, "version" | "before" | "outdated" | "wentBack">;
+
 /** Builds and checks everything that a release needs, without changing any file. */
 export async function planRelease(
   context: CliContext,
@@ -89,88 +103,157 @@ export async function planRelease(
   roots: RootChain,
   request: ReleaseRequest,
 ): Promise<ReleasePlan> {
-  const { printNotes } = context;
+  const release = await buildRelease(context, checkout, roots, request);
+  const choice = await chooseForRelease(checkout, roots, release, request.version);
+  return await withVersionInSource(releaseAs(release, choice));
+}
+
+/** Locks the sources of a folder in a draft, and builds it under the root that it needs. */
+export async function buildRelease(
+  context: CliContext,
+  checkout: Checkout,
+  roots: RootChain,
+  request: ReleaseRequest,
+): Promise<BuiltRelease> {
   const { repository } = checkout;
-  const opened = await openBundle(context, repository, request.folder);
-  if (!request.remove) printNotes("warning", await workTreeWarnings(opened));
-  const { selector } = request;
-  const partial = selector === undefined ? null : await openPartialRemoval(checkout, roots, opened, selector);
-  const file = `${(partial?.draft ?? opened).path}/bundle.yaml`;
   const errors = new ErrorList();
-  const current = roots.newest.document;
-  const draft = request.remove
-    ? (partial?.draft ?? (await asRemoval(opened)))
-    : await updateSources(context, checkout, current, opened, request, errors);
-  const text = (await readCommittedText(draft, file)) ?? "";
-  const source = readBundleSource(text, file);
+  const { draft, partial } = await draftRelease(context, checkout, roots, request, errors);
+  const file = `${draft.path}/bundle.yaml`;
+  const source = readBundleSource((await readCommittedText(draft, file)) ?? "", file);
   const { name } = source;
   const rollouts = partial ? [partial.rollout] : await rolloutsToRelease(checkout, source);
-  const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
-  const buildUnder = async (base: RootDocument, newDelegation: Delegation | null) => {
-    const root = newDelegation === null ? base : withDelegation(base, newDelegation, context.now);
-    return { root, newDelegation, ...(await tryBuild(repository, draft, root, history)) };
-  };
-  const namespaces = delegationFor(current, name) === undefined ? namespacesOf((await readBundle(draft)).files) : null;
-  const isNewAgent = name === AGENT_BUNDLE && namespaces?.includes(AGENT_NAMESPACE) === true;
-  const widen = (needed: Delegation) => widerRights(context, needed, current, repository, request);
-  const ofAgent = isNewAgent && request.delegate ? await widen(agentDelegation(current)) : null;
-  const first = await buildUnder(
-    ofAgent?.root ?? current,
-    ofAgent?.delegation ?? (namespaces ? firstDelegation(current, name, namespaces) : null),
-  );
-  const missing = first.faults.find((fault) => fault instanceof MissingRights);
-  const wider = request.delegate && ofAgent === null && missing !== undefined ? await widen(missing.needed) : null;
-  const { root, newDelegation, built, faults, warnings } =
-    wider === null ? first : await buildUnder(wider.root, wider.delegation);
-  const isLocked = errors.sorted().length === 0;
-  if (built === null || !isLocked) {
-    printNotes("warning", warnings);
-    errors.add(faults.filter((fault) => isLocked || !(fault instanceof MissingDigest)));
-    throw combineErrors(errors.sorted());
-  }
-  const delegation = requireDelegation(root, name, file);
-  refuseFutureEpoch(built.manifest, delegation, file);
-  const { signed, all } = await readSignedHistory(repository, name, roots.chain);
-  const published = signed.versions.map(({ manifest }) => manifest.version);
+  const { signed: history, all } = await readSignedHistory(repository, name, roots.chain);
+  const published = history.versions.map(({ manifest }) => manifest.version);
+  const taken = [...new Set([...published, ...[...allVersions(all), ...history.reserved].map((each) => each.version)])];
+  // `skerry apply` leaves `version` in bundle.yaml as it is, so the folder may have later versions.
+  const version = taken.includes(source.version) ? lastVersionOf(history, draft.path) : undefined;
+  const historyOf = async (bundle: string): Promise<SignedHistory> =>
+    bundle === name ? history : (await readSignedHistory(repository, bundle, roots.chain)).signed;
+  const build = (root: RootDocument): Promise<BuildResult> => tryBuild(repository, draft, root, historyOf, version);
+  const { result, ...rights } = await buildWithRights(context, roots.newest.document, { name, draft }, request, build);
+  const built = requireBuilt(context, result, errors);
+  refuseFutureEpoch(built.manifest, requireDelegation(rights.root, name, file), file);
   if (request.remove && published.length === 0) {
     throw new AppError("not-found", `no version of ${name} is published, so no site has it`, {
       fix: `delete the folder ${draft.path}`,
     });
   }
-  const taken = [...new Set([...published, ...[...allVersions(all), ...signed.reserved].map((each) => each.version)])];
+  await refuseLostVersions(
+    context,
+    checkout,
+    { ...source, version: request.version ?? source.version },
+    rollouts,
+    taken,
+  );
+  const { summary, replaces } = partial ?? {};
+  const delegates = request.delegate === true;
+  return { name, draft, source, built, ...rights, delegates, rollouts, history, taken, summary, replaces };
+}
+
+/** Returns the version that was last published from this folder. */
+export function lastVersionOf({ versions }: SignedHistory, path: string): string | undefined {
+  return versions.find(({ manifest }) => manifest.source.path === path)?.manifest.version;
+}
+
+async function draftRelease(
+  context: CliContext,
+  checkout: Checkout,
+  roots: RootChain,
+  request: ReleaseRequest,
+  errors: ErrorList,
+): Promise<{ draft: Draft; partial?: Awaited<ReturnType<typeof openPartialRemoval>> }> {
+  const opened = await openBundle(context, checkout.repository, request.folder);
+  if (request.selector !== undefined) {
+    const partial = await openPartialRemoval(checkout, roots, opened, request.selector);
+    return { draft: partial.draft, partial };
+  }
+  if (request.remove) return { draft: await asRemoval(opened) };
+  context.printNotes("warning", await workTreeWarnings(opened));
+  return { draft: await updateSources(context, checkout, roots.newest.document, opened, request, errors) };
+}
+
+/** A new bundle gets a first delegation, and `--delegate` widens one that is too narrow. */
+async function buildWithRights(
+  context: CliContext,
+  current: RootDocument,
+  { name, draft }: Pick<ReleasePlan, "name" | "draft">,
+  request: ReleaseRequest,
+  build: (root: RootDocument) => Promise<BuildResult>,
+): Promise<Pick<ReleasePlan, "root" | "newDelegation" | "secondKey"> & { result: BuildResult }> {
+  const buildUnder = async (base: RootDocument, newDelegation: Delegation | null, secondKey?: string) => {
+    const root = newDelegation === null ? base : withDelegation(base, newDelegation, context.now);
+    return { root, newDelegation, secondKey, result: await build(root) };
+  };
+  const buildWider = async (needed: Delegation) => {
+    const wider = await widerRights(context, needed, current, draft, request);
+    return wider && (await buildUnder(wider.root, wider.delegation, wider.secondKey));
+  };
+  const namespaces = delegationFor(current, name) === undefined ? namespacesOf((await readBundle(draft)).files) : null;
+  const isNewAgent = name === AGENT_BUNDLE && namespaces?.includes(AGENT_NAMESPACE) === true;
+  const ofAgent = isNewAgent && request.delegate ? await buildWider(agentDelegation(current)) : null;
+  if (ofAgent !== null) return ofAgent;
+  const first = await buildUnder(current, namespaces && firstDelegation(current, name, namespaces));
+  const missing = first.result.faults.find((fault) => fault instanceof MissingRights);
+  return (request.delegate && missing !== undefined ? await buildWider(missing.needed) : null) ?? first;
+}
+
+/** Throws the errors of the build together with `errors`, which come from locking its images. */
+function requireBuilt(context: CliContext, { built, faults, warnings }: BuildResult, errors: ErrorList): BuiltBundle {
+  const isLocked = errors.sorted().length === 0;
+  if (built !== null && isLocked) return built;
+  context.printNotes("warning", warnings);
+  errors.add(faults.filter((fault) => isLocked || !(fault instanceof MissingDigest)));
+  throw combineErrors(errors.sorted());
+}
+
+/** `wanted` is the value of `--version`. */
+async function chooseForRelease(
+  checkout: Checkout,
+  roots: RootChain,
+  { name, built, rollouts, history, taken, replaces }: BuiltRelease,
+  wanted: string | undefined,
+): Promise<VersionChoice> {
+  const published = history.versions.map(({ manifest }) => manifest.version);
+  const deployed = rollouts.flatMap((rollout) => rollout.deployed ?? []);
   // Content that is already deployed needs no release, even if a newer version exists.
-  const preferred = [request.version, ...rollouts.map(({ deployed }) => deployed), partial?.replaces, published[0]];
+  const preferred = [wanted, ...deployed, replaces, published[0]];
   const known = [...new Set(preferred)].filter((each): each is string => published.includes(each ?? ""));
-  const contents = await Promise.all(known.map((each) => findVersion(repository, name, each)));
-  const reusable = contents.flatMap((content): BundleManifest[] => {
-    const { keys, threshold } = readSigners(content, roots.newest);
-    return keys.length >= threshold ? [content.manifest] : [];
-  });
-  const inFiles = rollouts.flatMap(({ deployed }) => deployed ?? []);
-  const version = chooseVersion(built.manifest, { taken, reusable, deployed: inFiles }, request.version);
-  const isPublished = published.includes(version);
-  const behind = rollouts.filter(({ deployed }) => deployed !== version);
+  const contents = await Promise.all(known.map((each) => findVersion(checkout.repository, name, each)));
+  const reusable = contents.filter((content) => isStillSigned(content, roots)).map(({ manifest }) => manifest);
+  const version = chooseVersion(built.manifest, { taken, reusable, deployed }, wanted);
+  const behind = rollouts.filter((rollout) => rollout.deployed !== version);
   const wentBack: RolloutOfBundle[] = [];
-  for (const rollout of isPublished && request.version === undefined ? behind : []) {
+  for (const rollout of published.includes(version) && wanted === undefined ? behind : []) {
     if (await hasNamed(checkout, rollout.file, version)) wentBack.push(rollout);
   }
+  const before = contents.find(({ manifest }) => manifest.version !== version) ?? null;
+  return { version, before, outdated: behind.filter((rollout) => !wentBack.includes(rollout)), wentBack };
+}
+
+/** Returns false if the newest root has removed a signer of the version, or asks for more. */
+export function isStillSigned(version: Pick<VersionContent, "manifest" | "document">, { newest }: RootChain): boolean {
+  const { keys, threshold } = readSigners(version, newest);
+  return keys.length >= threshold;
+}
+
+export function releaseAs(release: BuiltRelease, choice: VersionChoice): ReleasePlan {
+  const { name, root, source, history } = release;
+  const { version } = choice;
+  const delegation = requireDelegation(root, name, source.where("/name"));
   return {
-    name,
-    version,
-    draft: await withFile(draft, file, withVersion(text, version)),
-    built,
-    floor: positionInHistory({ ...source, version }, delegation, signed).floor,
-    isPublished,
-    before: contents.find(({ manifest }) => manifest.version !== version) ?? null,
-    root,
-    newDelegation,
-    delegates: request.delegate === true,
-    secondKey: (ofAgent ?? wider)?.secondKey,
-    rollouts,
-    outdated: behind.filter((rollout) => !wentBack.includes(rollout)),
-    wentBack,
-    summary: partial?.summary,
+    ...release,
+    ...choice,
+    floor: positionInHistory({ ...source, version }, delegation, history).floor,
+    isPublished: history.versions.some(({ manifest }) => manifest.version === version),
   };
+}
+
+/** Writes the chosen version into the draft's bundle.yaml. */
+export async function withVersionInSource(plan: ReleasePlan): Promise<ReleasePlan> {
+  const { draft, version } = plan;
+  const file = `${draft.path}/bundle.yaml`;
+  const text = (await readCommittedText(draft, file)) ?? "";
+  return { ...plan, draft: await withFile(draft, file, withVersion(text, version)) };
 }
 
 /**
@@ -181,7 +264,7 @@ async function updateSources(
   checkout: Checkout,
   root: RootDocument,
   opened: Draft,
-  { charts = [], refs = [], images }: ReleaseRequest,
+  { charts = [], refs = [], images, digests }: ReleaseRequest,
   errors: ErrorList,
 ): Promise<Draft> {
   const named = await setRefs(await setChartVersions(opened, charts), refs);
@@ -198,7 +281,7 @@ async function updateSources(
   context.print(locked.charts);
   context.printNotes("warning", locked.warnings);
   if (locked.commits.length > 0) context.printNotes("warning", fixedTagWarnings(source, images));
-  return await errors.attempt(() => updateImages(draft, images, context), draft);
+  return await errors.attempt(() => updateImages(draft, images, context, digests), draft);
 }
 
 /** Opens the folder as it is in the work tree, and adds a bundle.yaml if it has none. */
@@ -243,7 +326,7 @@ async function widerRights(
   { path }: CliContext,
   needed: Delegation,
   root: RootDocument,
-  { folder }: Repository,
+  { folder }: Draft,
   { secondKey }: ReleaseRequest,
 ): Promise<{ root: RootDocument; delegation: Delegation; secondKey?: string } | null> {
   if (secondKey === undefined || needed.threshold < 2)

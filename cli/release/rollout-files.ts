@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { parseDocument } from "yaml";
+import { isMap, parseDocument } from "yaml";
 import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -9,6 +9,9 @@ import { findBlobs } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import type { Checkout } from "./checkout.ts";
+
+/** A bundle's branch keeps at most this many versions, so older edits do not matter. */
+const SEARCHED_EDITS = 100;
 
 export interface RolloutOfBundle {
   name: string;
@@ -22,6 +25,8 @@ export interface RolloutOfBundle {
    * This is the version that the hub reads on origin's `main`, or null if the file is not there.
    */
   deployed: string | null;
+  /** This is the version in `text`. */
+  written?: string;
   sites: LabelSelector;
 }
 
@@ -39,7 +44,14 @@ export async function rolloutsOf({ repository, main }: Checkout, bundle: string)
     const { spec } = openRolloutFile(Buffer.from(text), file);
     const [pushed = null] = main === null ? [] : await findBlobs(folder, [`${main}:${file}`]);
     const deployed = pushed === null ? null : valueIn(String(pushed), "version");
-    rollouts.push({ name: entry.slice(0, -".yaml".length), file, text, deployed, sites: spec.sites });
+    rollouts.push({
+      name: entry.slice(0, -".yaml".length),
+      file,
+      text,
+      deployed,
+      written: spec.version,
+      sites: spec.sites,
+    });
   }
   return rollouts;
 }
@@ -97,6 +109,35 @@ export async function withoutPartialRemovals(
     if (!isRemoval || valueIn(text, "name") === name) kept.push(rollout);
   }
   return kept;
+}
+
+/** Describes a time during which a rollout file named one version. */
+export interface NamedVersion {
+  version: string;
+  /** This commit wrote the version into the file. */
+  commit: string;
+  /** These are the last `values` that the file had with the version. */
+  values: unknown;
+}
+
+/** Returns the versions that a file has named up to the current commit, newest first. */
+export async function namedVersions(folder: string, file: string): Promise<NamedVersion[]> {
+  const list = await gitText(folder, ["rev-list", "--first-parent", `-${SEARCHED_EDITS}`, "HEAD", "--", file]);
+  const commits = list.split("\n").filter((commit) => commit !== "");
+  const texts = await findBlobs(
+    folder,
+    commits.map((commit) => `${commit}:${file}`),
+  );
+  const named: NamedVersion[] = [];
+  for (const [index, commit] of commits.entries()) {
+    const document = parseDocument(String(texts[index] ?? ""), { schema: "failsafe" });
+    const [version, values] = [document.get("version"), document.get("values")];
+    if (typeof version !== "string") continue;
+    const later = named.at(-1);
+    if (later?.version === version) later.commit = commit;
+    else named.push({ version, commit, values: isMap(values) ? values.toJSON() : {} });
+  }
+  return named;
 }
 
 /** Returns true if the file on `main` has ever named this version. */

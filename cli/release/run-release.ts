@@ -1,52 +1,44 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
-import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
-import { listFolder } from "../../shared/files/list-folder.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
-import { isInScope } from "../../shared/verify/bundle.ts";
 import { buildBundle } from "../build/build-bundle.ts";
-import { lineEndingWarnings } from "../build/checks/work-tree.ts";
-import { commitChanges } from "../build/content/locked-git.ts";
-import { requireDelegation } from "../build/history-position.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
-import { allVersions, readHistory, readSignedHistory } from "../git/bundle-history.ts";
+import { readSignedHistory } from "../git/bundle-history.ts";
 import { lastChange, type Repository } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
-import { verifyImageSignatures } from "../images/verify-signatures.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
-import { diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
 import { findVersion } from "../inspect/versions.ts";
-import { enforcePolicies } from "../policies/enforce-policies.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
-import { readSiteRecords } from "../sign/write-site-records.ts";
-import { isHubOlderThan } from "./ask-hub.ts";
-import { checkImages } from "./check-images.ts";
 import type { Checkout } from "./checkout.ts";
 import { requireReviewedContent, requireUnchangedFiles } from "./committed-content.ts";
 import { saveDraft } from "./draft.ts";
-import { editYaml, withVersion } from "./edit-yaml.ts";
-import { printNextRoot, rootPaths, signNextRoot } from "./extend-root.ts";
-import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml, shortSoakWarnings } from "./first-files.ts";
+import { signNextRoot } from "./extend-root.ts";
+import { type FleetOfNewRollout } from "./first-files.ts";
 import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
-import { diffNotes } from "./moves/diff-notes.ts";
-import { type CompareValues, confirmMoves, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
-import { buildToSign, collectSignatures, compareWithWaiting } from "./next-signer.ts";
-import { type MissingSigners, missingSigners, type SigningRule, waitsForSigner } from "./own-keys.ts";
+import { type CompareValues, confirmMoves } from "./moves/review-moves.ts";
+import { buildToSign, collectSignatures } from "./next-signer.ts";
+import { type MissingSigners, missingSigners, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
-import { printCommit } from "./print-commit.ts";
-import { warnOfLostEffects } from "./release-warnings.ts";
+import {
+  bundleRule,
+  checkContent,
+  nextRollout,
+  printRelease,
+  type ReleaseReview,
+  reviewRelease,
+  rootFilesOf,
+} from "./review-release.ts";
 import type { RolloutOfBundle } from "./rollout-files.ts";
 import { keyPath } from "./second-key.ts";
 import type { SigningContext } from "./signing-context.ts";
+import { warnOfEarlyDocuments } from "./signing-context.ts";
 import { mayFetch } from "./update-repositories.ts";
 import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./waiting-version.ts";
 
@@ -60,74 +52,137 @@ export async function release(
   mirror: MirrorOptions,
   compareValues?: CompareValues,
 ): Promise<ReleasePlan> {
-  const { context, checkout, keys } = signing;
+  const { context, checkout } = signing;
   const roots = await readRootChain(checkout.repository.folder);
   const planning = () => planRelease(context, checkout, roots, request);
   const mayPrompt = await mayFetch(checkout.repository.folder, `bundles/${request.folder}`);
   const plan = await context.progress.during(`building bundles/${request.folder}`, planning, { mayPrompt });
-  const { name, version, root, draft, newDelegation } = plan;
-  await enforcePolicies(context, checkout.repository, plan.built);
-  await verifyImageSignatures(context, draft, plan.built.manifest);
+  await checkContent(signing, plan);
   const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
-  for (const { file, deployed } of plan.wentBack) {
-    const went = isHigherVersion(deployed ?? "", version) ? "moved on" : "went back";
-    context.print(`${file} ${went} from ${version} to ${deployed}; add --version ${version} to roll it out again`);
-  }
-  if (plan.isPublished && !signing.dryRun) {
-    const { repository } = checkout;
-    const published = await findVersion(repository, name, version);
-    await publishImagesOf(context, repository.folder, published.manifest, mirror);
-    await copyToFolder(signing, roots, { ...published, file: "" }, mirror);
-  }
+  await noteUntouchedFiles(signing, plan, toSign);
+  if (plan.isPublished && !signing.dryRun) await copyPublished(signing, roots, plan, mirror);
   if (plan.isPublished && toSign.length === 0) {
-    context.print(`${name}@${version}: nothing is new`);
-    // Some settings, such as `cosign`, are not part of a version, but other clones need them too.
-    const uncommitted = await checkout.changedFiles([`${draft.path}/bundle.yaml`]);
-    context.printNotes(
-      "warning",
-      uncommitted.map((file) => `${file} has changes that need no new version; commit and push them yourself`),
-    );
+    context.print(`${plan.name}@${plan.version}: nothing is new`);
     return plan;
   }
-  if (plan.summary !== undefined) context.print(plan.summary);
-  const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, CRASHES_SINCE));
-  const fleet = { sites: await countSites(signing, plan), hasOldHub };
-  if (newDelegation !== null) await printNextRoot(signing, roots, root, newDelegation);
-  const threshold = newDelegation?.threshold ?? 0;
-  const hasVersions = plan.isPublished || plan.before !== null;
-  if (hasVersions && threshold > (delegationFor(roots.newest.document, name)?.threshold ?? threshold)) {
-    const note = `sites keep the version of ${name} that they run, but accept no other with fewer than ${threshold} signatures`;
-    context.printNotes("warning", [note]);
-  }
-  await warnOfLostEffects(signing, plan);
-  await checkImages(signing, plan, mirror);
-  const review = await reviewMoves(signing, plan, compareValues);
-  await printPlan(signing, plan, review);
-  if (!plan.isPublished) await compareWithWaiting(signing, plan, bundleRule(root, name));
-  await printRollouts(signing, plan, toSign, fleet);
+  const review = await reviewRelease(signing, plan, toSign, mirror, compareValues);
+  await printRelease(signing, roots, plan, review);
   if (signing.dryRun) return plan;
   await confirmMoves(signing, plan, review);
-  if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
-  else if (!plan.isPublished) await keys.require(bundleRule(root, name), `${name}@${version}`);
+  const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;
+  if (signing.publishes === "nothing") await proposeRelease(signing, plan, review, order);
+  else await signRelease(signing, plan, review, order);
+  if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${plan.version}`);
+  return plan;
+}
+
+interface ReleaseOrder {
+  /** The next signer runs this command. */
+  command: string;
+  verb: "Release" | "Remove" | "Restore";
+  mirror: MirrorOptions;
+  /** The commit of the rollout files ends with these lines. */
+  trailers?: readonly string[];
+}
+
+/** Commits the sources, signs and publishes the version, and pushes the changed rollout files. */
+export async function signRelease(
+  signing: SigningContext,
+  plan: ReleasePlan,
+  { toSign, fleet }: Pick<ReleaseReview, "toSign" | "fleet">,
+  order: ReleaseOrder,
+): Promise<void> {
+  const { checkout, keys } = signing;
+  const { name, version } = plan;
+  const { command, verb, mirror, trailers } = order;
+  if (plan.newDelegation === null && !plan.isPublished)
+    await keys.require(bundleRule(plan.root, name), `${name}@${version}`);
   await requireRolloutsForOthers(signing, plan);
-  const command = commandOf(request);
   const author = await authorOfChange(checkout, plan);
+  await commitSources(signing, plan, order, author);
+  if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
+  const unsigned = await writeRollouts(signing, plan, toSign, fleet);
+  const subject = `${verb === "Restore" ? "Roll back to" : "Roll out"} ${name} ${version}`;
+  await checkout.commit(
+    [...(await filesOfRollouts(checkout, toSign)), signaturesPath(name)],
+    subject,
+    author,
+    trailers,
+  );
+  await checkout.push();
+  if (unsigned !== null) throw waitsForSigner(unsigned.file, unsigned.missing, checkout.continuation(command));
+}
+
+/** Pushes the files and the root for review. After the merge, `skerry apply` signs the version. */
+async function proposeRelease(
+  signing: SigningContext,
+  plan: ReleasePlan,
+  { toSign, fleet }: ReleaseReview,
+  order: ReleaseOrder,
+): Promise<void> {
+  const { checkout } = signing;
+  await commitSources(signing, plan, order);
+  await writeRollouts(signing, plan, toSign, fleet);
+  await checkout.commit(await filesOfRollouts(checkout, toSign), `Propose ${plan.name} ${plan.version}`);
+  await checkout.push();
+}
+
+/** Commits the bundle's folder, and the root that it needs. */
+async function commitSources(
+  signing: SigningContext,
+  plan: ReleasePlan,
+  { command, verb }: ReleaseOrder,
+  author?: string,
+): Promise<void> {
+  const { context, checkout, keys } = signing;
+  const { name, version, root, draft, newDelegation } = plan;
+  if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
   await saveDraft(draft, context.journal);
-  await checkout.commit([draft.path], `${request.remove ? "Remove" : "Release"} ${name} ${version}`, author);
+  await checkout.commit([draft.path], `${verb} ${name} ${version}`, author);
   await requireUnchangedFiles(signing, plan);
   if (newDelegation !== null)
     await signNextRoot(signing, root, newDelegation, withRights(command, plan), plan.secondKey);
   // An interrupted release may have left its root uncommitted.
   else await checkout.commit(rootFilesOf(plan), `Delegate ${name} in root ${root.number}`);
-  if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
-  const unsigned = await writeRollouts(signing, plan, toSign, fleet);
-  const files = (await listFolder(join(draft.folder, "rollouts"))).map((file) => `rollouts/${file}`);
-  const paths = files.filter((file) => toSign.some((rollout) => file.startsWith(`rollouts/${rollout.name}.`)));
-  await checkout.commit([...paths, signaturesPath(name)], `Roll out ${name} ${version}`, author);
-  await checkout.push();
-  if (unsigned !== null) throw waitsForSigner(unsigned.file, unsigned.missing, checkout.continuation(command));
-  if (checkout.review !== undefined) context.print(`merge the branch ${checkout.review} to roll out ${version}`);
-  return plan;
+}
+
+/** Returns the changed rollout files, with their authorizations and signatures. */
+async function filesOfRollouts(checkout: Checkout, rollouts: readonly RolloutOfBundle[]): Promise<string[]> {
+  const files = await checkout.changedFiles(["rollouts"]);
+  return files.filter((file) => rollouts.some(({ name }) => file.startsWith(`rollouts/${name}.`)));
+}
+
+/** Names the edits of people that the release neither changes nor commits. */
+async function noteUntouchedFiles(
+  { context, checkout }: SigningContext,
+  { version, draft, rollouts, wentBack, isPublished }: ReleasePlan,
+  toSign: readonly RolloutOfBundle[],
+): Promise<void> {
+  for (const { file, deployed } of wentBack) {
+    const went = isHigherVersion(deployed ?? "", version) ? "moved on" : "went back";
+    context.print(`${file} ${went} from ${version} to ${deployed}; add --version ${version} to roll it out again`);
+  }
+  const paths = rollouts.filter((rollout) => !toSign.includes(rollout)).map(({ file }) => file);
+  // Some settings, such as `cosign`, are not part of a version, but other clones need them too.
+  if (isPublished && toSign.length === 0) paths.push(draft.path);
+  const uncommitted = paths.length === 0 ? [] : await checkout.changedFiles(paths);
+  context.printNotes(
+    "warning",
+    uncommitted.map((file) => `${file} has changes that need no new version; commit and push them yourself`),
+  );
+}
+
+/** An interrupted release may have published the version, but not copied it or its images. */
+async function copyPublished(
+  signing: SigningContext,
+  roots: RootChain,
+  { name, version }: ReleasePlan,
+  mirror: MirrorOptions,
+): Promise<void> {
+  const { repository } = signing.checkout;
+  const published = await findVersion(repository, name, version);
+  await publishImagesOf(signing.context, repository.folder, published.manifest, mirror);
+  await copyToFolder(signing, roots, { ...published, file: "" }, mirror);
 }
 
 /** Returns the command with which the next signer, or the same person, continues the release. */
@@ -136,67 +191,10 @@ function commandOf({ folder, selector }: ReleaseRequest): string {
   return shellLine("skerry", "bundle", "remove", folder, "--selector", selector);
 }
 
-/** Only a release that can sign a root commits the root's files. */
-function rootFilesOf({ root, name, newDelegation, before, delegates }: ReleasePlan): string[] {
-  return newDelegation !== null || before === null || delegates ? rootPaths(delegationFor(root, name)) : [];
-}
-
 /** Returns the command with which the next signer arrives at the same root. */
 function withRights(command: string, { delegates, secondKey }: ReleasePlan): string {
   if (!delegates) return command;
   return `${command} --delegate${secondKey === undefined ? "" : ` --second-key ${keyPath(secondKey)}`}`;
-}
-
-async function printPlan(
-  { context, checkout }: SigningContext,
-  plan: ReleasePlan,
-  { moves }: MoveReview,
-): Promise<void> {
-  const { name, version, built, before } = plan;
-  const { manifest } = built;
-  context.printNotes("warning", built.warnings);
-  context.printNotes("warning", await lineEndingWarnings(plan.draft, before?.manifest.source.commit));
-  const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
-  context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
-  if (before !== null && before.manifest.epoch !== manifest.epoch) {
-    context.print(`  epoch of the delegation: ${before.manifest.epoch} -> ${manifest.epoch}`);
-  }
-  for (const line of commitChanges(before?.manifest.source.inputs ?? {}, manifest.source.inputs))
-    context.print(`  ${line}`);
-  // The version's place in the history is not final here, so the diff leaves it out.
-  const { epoch, seq, prev, floor } = manifest;
-  const base = { manifest: { ...(before ?? built).manifest, epoch, seq, prev, floor }, files: before?.files ?? [] };
-  const published = manifest.from === undefined ? [] : allVersions(await readHistory(checkout.repository, name));
-  const lines = diffBundles(base, built, { notes: diffNotes(before, built, moves), published });
-  context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
-  if (manifest.remove !== true) return;
-  const isHandedOver = moves.some(({ stage }) => stage === "handed-over");
-  context.print(
-    `  ${isHandedOver ? "the sites delete only the objects that are not marked to stay" : removalEffect([base], built)}`,
-  );
-}
-
-/** Anyone who can push can change a rollout file, so its signers are shown the whole file. */
-async function printRollouts(
-  signing: SigningContext,
-  plan: ReleasePlan,
-  toSign: readonly RolloutOfBundle[],
-  fleet: FleetOfNewRollout,
-) {
-  const { context } = signing;
-  const { version, draft } = plan;
-  await printCommit(signing, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
-  for (const { file, deployed, text, firstText } of plan.outdated) {
-    context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
-    if (text === null && firstText === undefined) context.printNotes("warning", shortSoakWarnings(file, fleet));
-  }
-  for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
-    const lines = nextRollout(plan, rollout, fleet).trimEnd().split(/\r?\n/);
-    context.print(
-      `sign ${rollout.file}:`,
-      lines.map((line) => `  ${line}`),
-    );
-  }
 }
 
 /**
@@ -216,26 +214,6 @@ async function requireRolloutsForOthers({ checkout, keys }: SigningContext, plan
 }
 
 /**
- * Counts the sites of a first rollout. Throws if the fleet has sites but no record lists the
- * bundle, because the hub would refuse the rollout.
- */
-async function countSites(
-  { checkout, context }: SigningContext,
-  { name, draft, outdated, built }: ReleasePlan,
-): Promise<number> {
-  if (outdated.every(({ deployed, firstText }) => deployed !== null || firstText !== undefined)) return 0;
-  const records = await readSiteRecords(checkout.repository.folder);
-  const listing = records.filter((record) => matchesAnyPattern(record.bundles, name));
-  const count = listing.filter((record) => isInScope(built.manifest, record)).length;
-  if (count < listing.length)
-    context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
-  if (listing.length > 0 || records.length === 0) return count;
-  throw new AppError("record", `no site record lists the bundle ${name}`, {
-    fix: `run \`skerry bundle add ${shellLine(draft.path.slice("bundles/".length))}\` first; --selector chooses the sites`,
-  });
-}
-
-/**
  * The author of a rollout's commit cannot approve the rollout, so a pipeline keeps the person as
  * author.
  */
@@ -243,10 +221,6 @@ async function authorOfChange({ repository }: Checkout, { before, draft }: Relea
   const range = before === null ? "HEAD" : `${before.manifest.source.commit}..HEAD`;
   const log = ["-c", "log.showSignature=false", "log", "-1", "--no-merges", "--format=%an <%ae>"];
   return (await gitTextOrNull(repository.folder, [...log, range, "--", draft.path])) || undefined;
-}
-
-function bundleRule(root: RootDocument, name: string): SigningRule {
-  return { root, role: requireDelegation(root, name, `root/${root.number}.json`), namespace: BUNDLE_NAMESPACE };
 }
 
 async function publishVersion(signing: SigningContext, plan: ReleasePlan, command: string, mirror: MirrorOptions) {
@@ -260,7 +234,7 @@ async function publishVersion(signing: SigningContext, plan: ReleasePlan, comman
   const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
   const rule = bundleRule(roots.newest.document, name);
   const waiting = await readWaitingVersion(folder, name, rule);
-  const build = (at: Repository) => buildBundle(at, draft.path, roots.newest.document, history);
+  const build = (at: Repository) => buildBundle(at, draft.path, roots.newest.document, history, version);
   const built = await buildToSign(repository, waiting, build);
   await requireReviewedContent(signing, plan, built);
   const file = await stageBundle(folder, built, journal);
@@ -282,11 +256,16 @@ async function publishVersion(signing: SigningContext, plan: ReleasePlan, comman
   await publishImagesOf(context, folder, staged.manifest, mirror);
   // Roots and site records are published with the version, so the hub has them before it reads the
   // rollout.
-  const publish = () => publishToGit(repository, roots, staged, journal);
-  const { leftOut, warnings = [] } = await context.progress.during("publishing", publish, { mayPrompt: true });
+  const publish = () => publishToGit(repository, roots, staged, journal, () => signing.publishes === "all");
+  const {
+    branches,
+    leftOut,
+    warnings = [],
+  } = await context.progress.during("publishing", publish, { mayPrompt: true });
   context.print(`published ${name}@${version} sha256:${built.digest}`);
   context.printNotes("left out", leftOut);
   context.printNotes("warning", warnings);
+  warnOfEarlyDocuments(signing, branches);
   await copyToFolder(signing, roots, staged, mirror);
 }
 
@@ -306,17 +285,6 @@ async function copyToFolder(
   );
   if (branches.length > 0) context.print(`published to ${to}: ${branches.join(", ")}`);
   context.printNotes("warning", warnings);
-}
-
-function nextRollout(
-  { name, version, built }: ReleasePlan,
-  { text, firstText }: RolloutOfBundle,
-  fleet: FleetOfNewRollout,
-): string {
-  const next = withVersion(text ?? firstText ?? firstRolloutYaml(name, version, fleet), version);
-  // A removal has no variables, and the hub refuses values for variables that do not exist.
-  const dropsValues = built.manifest.remove === true && /^values:/m.test(next);
-  return dropsValues ? editYaml(next, (yaml) => yaml.delete("values")) : next;
 }
 
 /** Returns a file that other people must sign too, or null if there is none. */

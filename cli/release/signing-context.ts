@@ -1,3 +1,4 @@
+import { AppError } from "../../shared/errors.ts";
 import type { CliContext } from "../context.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import { type Checkout, type CheckoutOptions, openCheckout } from "./checkout.ts";
@@ -10,6 +11,8 @@ export interface SigningContext {
   checkout: Checkout;
   keys: OwnKeys;
   dryRun: boolean;
+  /** With `versions`, the caller publishes roots and site records itself. */
+  publishes: "all" | "versions" | "nothing";
 }
 
 export interface CommitOptions extends CheckoutOptions {
@@ -18,11 +21,22 @@ export interface CommitOptions extends CheckoutOptions {
 }
 
 export async function openSigningContext(context: CliContext, options: CommitOptions): Promise<SigningContext> {
+  if (options.publish === false && options.branch === undefined) {
+    throw new AppError("usage", "--no-publish needs a branch for review", { fix: "add --branch NAME" });
+  }
   const keys = new OwnKeys(context, options.key, options.secondKey);
   const dryRun = options.dryRun === true;
   const checkout = await openCheckout(context, options);
   await requirePinnedRoot(checkout.repository.folder, dryRun);
   // A dry run may be behind origin, as on a branch that waits for its review.
   if (!dryRun) await readNewestRoots(checkout.repository.folder);
-  return { context, keys, checkout, dryRun };
+  return { context, keys, checkout, dryRun, publishes: options.publish === false ? "nothing" : "all" };
+}
+
+/** `branches` are the branches that the command has published. */
+export function warnOfEarlyDocuments({ context, checkout }: SigningContext, branches: readonly string[]): void {
+  if (checkout.review === undefined || branches.every((branch) => branch.startsWith("bundles/"))) return;
+  context.printNotes("warning", [
+    `the signed roots and site records are in effect now, even if ${checkout.review} is never merged; with --no-publish, \`skerry apply\` publishes them after the merge`,
+  ]);
 }

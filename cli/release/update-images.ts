@@ -27,6 +27,7 @@ export async function updateImages(
   start: Draft,
   named: readonly string[],
   { env, printNotes }: Pick<CliContext, "env" | "printNotes">,
+  digests: ReadonlyMap<string, string> = new Map(),
 ): Promise<Draft> {
   let draft = start;
   let bundle = await readBundle(draft);
@@ -42,7 +43,7 @@ export async function updateImages(
       bundle = await readBundle(draft);
     }
   }
-  return withLock(draft, bundle, named, env);
+  return withLock(draft, bundle, named, env, digests);
 }
 
 /** A `tag` that an earlier `--image` wrote would silently hide the image of a new commit. */
@@ -153,14 +154,23 @@ async function replaceInBundleYaml(draft: Draft, bundle: ParsedBundle, image: st
   return withFile(draft, file, text);
 }
 
-async function withLock(draft: Draft, { files }: ParsedBundle, named: readonly string[], env: Env): Promise<Draft> {
+async function withLock(
+  draft: Draft,
+  { files }: ParsedBundle,
+  named: readonly string[],
+  env: Env,
+  digests: ReadonlyMap<string, string>,
+): Promise<Draft> {
   const lock = await readLock(draft);
   const unpinned = unpinnedImages(files);
   const isAsked = (image: string) =>
     named.some((other) => isSameRepository(other, image) && splitImage(other).tag === splitImage(image).tag);
   const missing = unpinned.filter(({ image }) => lock.images[image] === undefined || isAsked(image));
   if (missing.length === 0) return draft;
-  const kept = Object.entries(lock.images).filter(([image]) => unpinned.some((used) => used.image === image));
-  const resolved = await resolveAll(new Map(missing.map(({ image, where }) => [image, where])), env);
+  const kept = [...digests, ...Object.entries(lock.images)].filter(([image]) =>
+    unpinned.some((used) => used.image === image),
+  );
+  const unknown = missing.filter(({ image }) => !digests.has(image));
+  const resolved = await resolveAll(new Map(unknown.map(({ image, where }) => [image, where])), env);
   return withFile(draft, lock.file, formatLock({ ...lock, images: { ...Object.fromEntries(kept), ...resolved } }));
 }

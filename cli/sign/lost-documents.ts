@@ -18,7 +18,7 @@ import {
 } from "./newer-in-history.ts";
 import { type RootChain, readRootChain } from "./root-chain.ts";
 
-const RECORD_BRANCHES = [..."0123456789abcdef"].map((digit) => `refs/remotes/origin/${recordBranch(digit)}`);
+export const RECORD_BRANCHES = [..."0123456789abcdef"].map((digit) => `refs/remotes/origin/${recordBranch(digit)}`);
 
 /**
  * Reads the roots for a command that signs. Throws `rollback` if the history has a later root,

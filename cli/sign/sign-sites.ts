@@ -13,7 +13,15 @@ import type { CliContext } from "../context.ts";
 import { schemaComment } from "./editor-schemas.ts";
 import { roleKeys, signFiles } from "./sign-file.ts";
 import { readSignedDocument, readTextOrEmpty, writeInGroups, writeJournaled } from "./signed-files.ts";
-import { draftRecord, readSiteRecord, type SecretsOfDraft, type SiteDraft, writeRecord } from "./write-site-records.ts";
+import {
+  differingKeys,
+  draftRecord,
+  readSiteRecord,
+  type SecretsOfDraft,
+  type SiteDraft,
+  siteDraft,
+  writeRecord,
+} from "./write-site-records.ts";
 
 export interface RecordSecrets {
   groupKeys: ReadonlyMap<string, AgeIdentity>;
@@ -97,6 +105,9 @@ export function updateDraft(present: string, draft: SiteDraft): string {
   const document: Document = parseDocument(present, { compat: "yaml-1.1" });
   document.contents ??= document.createNode({});
   const before = document.toJS() as Readonly<Record<string, unknown>>;
+  const { data: written } = siteDraft.safeParse(before);
+  // Formatting the file again would make a revert of the person's edit conflict.
+  if (written !== undefined && differingKeys(written, draft).length === 0) return present;
   const after: Readonly<Record<string, unknown>> = draft;
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
     if (after[key] === undefined) document.delete(key);

@@ -31,6 +31,17 @@ export async function writeRolloutAuthorization(
   trusted: TrustedRoot,
   journal: Journal,
 ): Promise<string> {
+  const { file, content } = await draftAuthorization(repository, name, trusted);
+  if (content !== null) await writeUnsigned(file, content, journal);
+  return file;
+}
+
+/** `content` is null if the present authorization is for the rollout file as it is now. */
+export async function draftAuthorization(
+  repository: string,
+  name: string,
+  trusted: TrustedRoot,
+): Promise<{ file: string; content: string | null }> {
   const root = trusted.document;
   if (!nameSchema.safeParse(name).success) {
     throw new AppError("usage", `${name} is not the name of a rollout`, { fix: "write NAME for rollouts/NAME.yaml" });
@@ -53,10 +64,9 @@ export async function writeRolloutAuthorization(
     verify: (document) =>
       requireThreshold(document, ROLLOUT_AUTHORIZATION_NAMESPACE, roleSigners(trusted, "move"), where),
   });
-  if (present?.sha256 === sha256 && present.number === highest) return file;
+  if (present?.sha256 === sha256 && present.number === highest) return { file, content: null };
   const next: RolloutAuthorization = { fleet: root.fleet, name, number: highest + 1, sha256 };
-  await writeUnsigned(file, canonicalJson(next), journal);
-  return file;
+  return { file, content: canonicalJson(next) };
 }
 
 async function readAuthorization(file: string, where: string): Promise<RolloutAuthorization | null> {

@@ -39,6 +39,16 @@ function withoutComments(lines: string[]): string[] {
   return lines.map((line) => line.trim().split(/\s+/).slice(0, 2).join(" "));
 }
 
+/** Returns the keys in which two drafts differ. A missing key equals an empty one. */
+export function differingKeys(a: SiteDraft, b: SiteDraft): (keyof SiteDraft)[] {
+  const complete = (draft: SiteDraft): SiteDraft => {
+    return { values: {}, floors: {}, retired: false, ...draft, groups: draft.groups?.toSorted() ?? [] };
+  };
+  const [first, second] = [complete(a), complete(b)];
+  const keys = Object.keys({ ...first, ...second }) as (keyof SiteDraft)[];
+  return keys.filter((key) => !equalJson(first[key] ?? null, second[key] ?? null));
+}
+
 export type SecretsOfDraft = (draft: SiteDraft) => Promise<SiteSecrets>;
 
 export interface RecordOptions {

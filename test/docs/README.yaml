@@ -27,6 +27,7 @@ pages:
   brokers: The configuration of RabbitMQ, EMQX and other brokers, and what happens when one fails.
   scale: What a hub needs for tens of thousands of sites.
   release-rules: What `skerry release` signs, writes and refuses.
+  plan-rules: What `skerry apply` signs after a merge, and when it rolls back.
   operation-rules: The rules and limits of lists, logs, repairs, actions and the web UI.
   monitoring-rules: Every metric and alert, the health of the hub, and the facts of machines.
   site-messages: What the remarks and events of a site mean.

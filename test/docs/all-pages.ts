@@ -57,6 +57,7 @@ function indexPage(): string {
     { name: "brokers", of: "MQTT brokers" },
     { name: "scale", of: "Large fleets" },
     { name: "release-rules", of: "The rules of releases" },
+    { name: "plan-rules", of: "The rules of plan and apply" },
     { name: "operation-rules", of: "The rules of daily operation" },
     { name: "monitoring-rules", of: "Metrics, alerts and health" },
     { name: "site-messages", of: "Messages about a site" },

@@ -232,6 +232,10 @@ exitCodes:
     "0": The run is completed.
     "1": The run is paused, was stopped, or went back.
     "3": The run goes on, or has not started.
+  "`skerry plan`, `skerry apply`":
+    "0": There is no error. A step may wait for a person.
+    "1": A file has an error, or a step has failed.
+    "3": With `--exit-code` or `--watch`, a part of `main` has not reached the sites yet.
   "`skerry-agent status`":
     "0": An agent runs here.
     "3": No agent runs here. The output comes from its database.

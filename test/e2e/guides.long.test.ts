@@ -41,7 +41,7 @@ async function shellOf(stage: Stage, name: string, role: string): Promise<(lines
   const env = { ...process.env, PATH, SKERRY_HUB: stage.hub.url, SKERRY_TOKEN: stdout.trim() };
   // The guides use the keys of `skerry init`, which has not made this fleet.
   const withKeys = (lines: string): string =>
-    lines.replace("skerry release", "$& --key ../keys/pos").replace("skerry site sign", "$& --key ../keys/site");
+    lines.replace("skerry release", "$& --key ../keys/pos").replace("skerry apply", "$& --key ../keys/site");
   return async (lines) => (await run("sh", ["-ec", withKeys(lines)], { env, cwd: stage.fleet.dir })).stdout;
 }
 
@@ -85,9 +85,8 @@ test("a value in a site record changes only that site", async () => {
   const stage = await runningFleet();
   const operator = await shellOf(stage, "operator", "operator");
   await stage.fleet.git("branch", "--set-upstream-to", "origin/main");
+  await operator("skerry apply");
   appendFileSync(join(stage.fleet.dir, "sites/s-2.yaml"), blockOf(page, "values: { pos"));
-  await operator(blockOf(page, "skerry site sign").replaceAll("s-17", "s-2"));
-  await waitFor(async () => expect(await operator("skerry site show s-2")).toMatch(/^site record +2\b/m));
-  await operator(blockOf(page, "skerry site redeploy").replace("s-17", "s-2"));
+  await operator(blockOf(page, "git commit"));
   await waitFor(async () => expect(await greetings(stage)).toEqual(["hello", "welcome", "hello"]));
 });

@@ -43,7 +43,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   cli: (
     "bundle-version.ts chart-commands.ts error-details.ts relative-path.ts system-authorities.ts help run-process.ts output context.ts private-folder.ts " +
     "git sign login hub-client.ts build sops policies repositories images inspect publish join release doctor init " +
-    "secrets import completion commands command-list.ts program.ts"
+    "secrets apply import completion commands command-list.ts program.ts"
   ).split(" "),
   hub: (
     "tls broker fleet joins preview rollout crashes audit people store sending repository " +

@@ -52,12 +52,13 @@ export function bundleCommand(context: CliContext): Command {
   command
     .command("build <folder>")
     .description("build bundles/<name> of the current commit into .skerry/<name>/<version>/")
-    .action(async (folder: string) => {
+    .option("--version <version>", "build this version instead of the one in bundle.yaml")
+    .action(async (folder: string, { version }: { version?: string }) => {
       const { repository, newest, chain } = await openFleet(context);
       const path = await pathInRepository(repository.folder, context.path(folder));
       if (await isIncomplete(repository)) await fetchOrigin(repository);
       const history = historyReader(context, repository, chain);
-      const build = () => buildBundle(repository, path, newest.document, history);
+      const build = () => buildBundle(repository, path, newest.document, history, version);
       const fresh = await context.progress.during(`building ${path}`, build);
       const built = await asSignedBefore(context, repository, chain, fresh);
       context.printNotes("warning", built.warnings);

@@ -1,0 +1,57 @@
+import { AppError } from "../../shared/errors.ts";
+import { HubClient } from "../hub-client.ts";
+import { type SigningContext } from "../release/signing-context.ts";
+import { readNewestRoots } from "../sign/lost-documents.ts";
+import { readRootChain } from "../sign/root-chain.ts";
+import { compareBundle } from "./bundle-releases.ts";
+import { attempt, type Comparison, type Receiver } from "./comparison.ts";
+import { deliverRecords } from "./deliver-records.ts";
+import { readFolders, readRolloutFiles } from "./fleet-files.ts";
+import { compareRollouts, noteDeletions } from "./rollout-edits.ts";
+import { RunPreview } from "./run-preview.ts";
+import { compareRecords, compareRoots } from "./signed-documents.ts";
+import { compareDrafts } from "./site-drafts.ts";
+
+/**
+ * Compares the files that people edit with what is published. Documents come before versions, so
+ * that no site gets a version before the root and the record that allow it.
+ */
+export async function compareFleet(
+  signing: SigningContext,
+  receiver: Receiver,
+  change: Pick<Comparison, "base" | "changed">,
+): Promise<void> {
+  const { folder } = signing.checkout.repository;
+  const roots = (await attempt(receiver, ["root"], () => readNewestRoots(folder))) ?? (await readRootChain(folder));
+  const client = new HubClient(signing.context, {});
+  try {
+    const comparison = { ...receiver, ...change, signing, roots, hub: await readHub(client, receiver) };
+    const rollouts = await readRolloutFiles(comparison);
+    const folders = await readFolders(comparison, rollouts);
+    await attempt(receiver, ["root", "head.json"], () => compareRoots(comparison));
+    const records = await compareRecords(comparison);
+    await attempt(receiver, ["sealed", "sites"], () => compareDrafts(comparison, records, folders));
+    const runs = new RunPreview(comparison, records);
+    for (const each of folders) await compareBundle(comparison, each, runs);
+    await compareRollouts(comparison, rollouts, folders, runs);
+    await noteDeletions(comparison, folders, runs);
+    await attempt(receiver, [], () => deliverRecords(comparison, records, rollouts, runs));
+  } finally {
+    await client.close();
+  }
+}
+
+async function readHub(client: HubClient, { notice }: Receiver): Promise<Comparison["hub"]> {
+  try {
+    if (!(await client.isInUse())) throw new AppError("usage", "run `skerry login`, or set SKERRY_TOKEN");
+    return { client, ...(await client.rollouts({ last: 1 })) };
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    notice(
+      "not checked",
+      [],
+      `only the hub knows what the sites run, their floors, freezes and stopped versions; ${error.message}`,
+    );
+    return null;
+  }
+}

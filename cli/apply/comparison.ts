@@ -1,0 +1,99 @@
+/** This file has the types of the comparison that `skerry plan` and `skerry apply` share. */
+
+import { type RolloutList } from "../../hub/common/contract/fleet.ts";
+import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import { ErrorList } from "../build/error-list.ts";
+import { explainError } from "../error-details.ts";
+import { HubClient } from "../hub-client.ts";
+import { type SigningRule } from "../release/own-keys.ts";
+import { type SigningContext } from "../release/signing-context.ts";
+import { type RootChain } from "../sign/root-chain.ts";
+
+/** Describes something that changes at the sites, and what `skerry apply` does for it. */
+export interface Step {
+  title: string;
+  /** Says which sites are concerned, and when. These lines are never left out. */
+  effects: readonly string[];
+  changes?: readonly string[];
+  /** The step comes from these files and folders, and writes no others. */
+  paths: readonly string[];
+  isRollback?: boolean;
+  keys?: readonly NeededKey[];
+  /** This is left out if the merge alone is enough, because the hub reads the file. */
+  take?: () => Promise<void>;
+}
+
+export interface NeededKey {
+  /** This is a text such as `the key for sites (ada or bob)`. */
+  name: string;
+  /** Is true for the one key that every pipeline has. */
+  isUsual?: boolean;
+  isHeld(): Promise<boolean>;
+}
+
+/**
+ * `waiting` means that `main` differs from what runs until a person acts. `paths` are the files and
+ * folders whose change can cause the notice.
+ */
+export interface Notice {
+  kind: "error" | "waiting" | "warning" | "not checked";
+  paths: readonly string[];
+  text: string;
+}
+
+/** `plan` collects what the comparison finds, and `apply` acts on it at once. */
+export interface Receiver {
+  /** Returns false if the step was not taken, so that no later step relies on it. */
+  step(step: Step): Promise<boolean>;
+  notice(kind: Notice["kind"], paths: readonly string[], text: string): void;
+}
+
+export interface Comparison extends Receiver {
+  signing: SigningContext;
+  roots: RootChain;
+  /** This is the commit of `main` from which the checkout has branched off. */
+  base: string;
+  /** These files of the work tree differ from `base`. */
+  changed: ReadonlySet<string>;
+  /** This is null if the hub cannot be asked. */
+  hub: ({ client: HubClient } & RolloutList) | null;
+}
+
+export function touches(changed: ReadonlySet<string>, paths: readonly string[]): boolean {
+  const folders = paths.filter((path) => !/\.(?:yaml|json)$/.test(path));
+  return (
+    paths.some((path) => changed.has(path)) ||
+    folders.some((folder) => [...changed].some((file) => file.startsWith(`${folder}/`)))
+  );
+}
+
+/** Reports the errors of `work` and returns null, so that one broken file holds up nothing else. */
+export async function attempt<T>(
+  { notice }: Pick<Receiver, "notice">,
+  paths: readonly string[],
+  work: () => T | Promise<T>,
+): Promise<T | null> {
+  const errors = new ErrorList();
+  const result = await errors.attempt<T | null>(work, null);
+  for (const error of errors.sorted()) notice("error", paths, explainError(error));
+  return result;
+}
+
+/** A step needs all of its signatures at once, so that nothing is left half signed. */
+export function keysOfRule({ keys }: SigningContext, purpose: string, rule: SigningRule): NeededKey {
+  const { keys: names, threshold } = rule.role;
+  return {
+    name:
+      threshold === 1
+        ? `the key for ${purpose} (${names.join(" or ")})`
+        : `${threshold} keys for ${purpose} (of ${names.join(", ")})`,
+    isUsual: threshold === 1 && rule.namespace === BUNDLE_NAMESPACE,
+    isHeld: async () => (await keys.filesFor(rule)).length >= threshold,
+  };
+}
+
+/** Returns a text such as `s-1, s-2 and 798 more`. */
+export function someOf(names: readonly string[]): string {
+  return listFirst(names, 5);
+}

@@ -1,0 +1,140 @@
+import { join } from "node:path";
+import { type FleetExport } from "../../hub/common/contract/fleet-export.ts";
+import { withLocation } from "../../hub/common/repository/open-rollout-file.ts";
+import { forecastSentence } from "../../hub/common/texts/forecast-text.ts";
+import { formatCount } from "../../hub/common/texts/labels.ts";
+import { createPlan } from "../../hub/common/waves/create-plan.ts";
+import { checkHubValues } from "../../hub/common/waves/hub-values.ts";
+import type { Plan, Target } from "../../hub/common/waves/plan.ts";
+import { planForecast, plannedTarget } from "../../hub/common/waves/plan-forecast.ts";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { AppError, messageOf } from "../../shared/errors.ts";
+import { explainError } from "../error-details.ts";
+import { type PublishedVersion, versionOrder } from "../git/bundle-history.ts";
+import { withExclusiveSites } from "../inspect/exclusive-sites.ts";
+import { withVersion } from "../release/edit-yaml.ts";
+import { type Comparison, someOf } from "./comparison.ts";
+import { type OpenRollout } from "./fleet-files.ts";
+import { type RecordState } from "./signed-documents.ts";
+
+/** This is a version that is published, or is about to be. */
+export type PreviewedVersion = Pick<PublishedVersion, "manifest" | "digest">;
+
+/** Plans runs with the hub's own rules. Without a hub, it knows only the site records. */
+export class RunPreview {
+  /** These rollouts get a new run from the steps so far. */
+  readonly starting = new Set<string>();
+  readonly #comparison: Comparison;
+  readonly #records: ReadonlyMap<string, RecordState>;
+  #fleet: Promise<FleetExport> | undefined;
+
+  constructor(comparison: Comparison, records: ReadonlyMap<string, RecordState>) {
+    this.#comparison = comparison;
+    this.#records = records;
+  }
+
+  /** Returns the fleet with the labels that the sites have after the steps so far. */
+  fleet(): Promise<FleetExport> {
+    this.#fleet ??= this.#readFleet();
+    return this.#fleet;
+  }
+
+  async #readFleet(): Promise<FleetExport> {
+    const { hub, roots, signing, notice } = this.#comparison;
+    const known = await hub?.client
+      .fleet()
+      .catch((error: unknown) => void notice("not checked", [], `what the sites run: ${messageOf(error)}`));
+    const sites = new Map(known?.sites.map((site) => [site.id, site]));
+    for (const [id, { record }] of this.#records) {
+      const { labels, bundles, floors, retired } = record;
+      if (retired === true) sites.delete(id);
+      else sites.set(id, { runs: [], ...sites.get(id), id, labels, bundles, floors });
+    }
+    return {
+      kind: "FleetExport/v1",
+      fleet: roots.newest.document.fleet,
+      at: formatTimestamp(signing.context.now),
+      timing: known?.timing ?? { isPaused: false, suspectsClock: false, freezes: [], completed: [] },
+      versions: [],
+      sites: [...sites.values()],
+    };
+  }
+
+  async #plan(
+    { file, text, spec: written }: OpenRollout,
+    { manifest, digest }: PreviewedVersion,
+  ): Promise<{ plan: Plan; target: Target }> {
+    const fleet = await this.fleet();
+    const { name: bundle, version, floor, scope, createdAt, variables = {} } = manifest;
+    const spec = {
+      ...written,
+      version,
+      ...(manifest.remove === true && version !== written.version && { values: {} }),
+    };
+    checkHubValues(spec, variables);
+    const versions = [{ bundle, version, digest, pair: versionOrder(manifest), floor, scope, createdAt }];
+    const target = plannedTarget(spec, { ...fleet, versions });
+    const all = fleet.sites.map(({ runs, ...site }) => ({ ...site, site: { report: { body: { items: runs } } } }));
+    const members = await withExclusiveSites(
+      all,
+      join(this.#comparison.signing.checkout.repository.folder, file),
+      spec,
+    );
+    return { target, plan: createPlan(spec, target, members, sha256Hex(withVersion(text, version))) };
+  }
+
+  /** Returns true if the floor of a selected site forbids this version. */
+  async isBelowFloor(rollout: OpenRollout, version: PreviewedVersion): Promise<boolean> {
+    try {
+      return (await this.#plan(rollout, version)).plan.left.some(({ code }) => code === "floor");
+    } catch (error) {
+      if (error instanceof AppError) return error.code === "floor";
+      throw error;
+    }
+  }
+
+  /**
+   * Says how many sites get the version, and when. If the hub would refuse the file, that is an
+   * error of the file, and of `paths` if the version is the cause.
+   */
+  async describe(
+    rollout: OpenRollout,
+    version: PreviewedVersion,
+    paths: readonly string[],
+    isRollback = false,
+  ): Promise<string> {
+    const { name, file, where } = rollout;
+    this.starting.add(name);
+    if ((await this.fleet()).sites.length === 0) return `${name}: the fleet has no site yet`;
+    try {
+      const { plan, target } = await this.#plan(rollout, version);
+      const count = formatCount(plan.waves.flatMap(({ sites }) => sites).length, "site");
+      const left = [...Map.groupBy(plan.left, ({ why }) => why)].map(
+        ([why, same]) => `; leaves out ${someOf(same.map(({ site }) => site))} (${why})`,
+      );
+      const when = isRollback ? `, back to ${target.version} at once` : await this.#schedule(rollout, target, plan);
+      return `${name}: ${count}${when}${left.join("")}`;
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      this.#comparison.notice(
+        "error",
+        error.code === "schema" ? [file] : [file, ...paths],
+        explainError(withLocation(error, where)),
+      );
+      return `${name}: the hub starts no run`;
+    }
+  }
+
+  async #schedule({ name, spec }: OpenRollout, target: Target, plan: Plan): Promise<string> {
+    const fleet = await this.fleet();
+    const { now } = this.#comparison.signing.context;
+    const forecast = planForecast(spec, target, plan, fleet, now);
+    // The forecast of a rollout that waits for this one begins here.
+    if (forecast.end !== null) fleet.timing?.completed.push({ rollout: name, digest: target.digest, at: forecast.end });
+    const waves = plan.waves.length > 1 ? ` in ${plan.waves.length} waves` : "";
+    const after = (spec.after ?? []).map(({ rollout }) => `, after ${rollout}`).join("");
+    const time = forecastSentence({ forecast }, now);
+    return time === null ? `${waves}${after || ", at once"}` : `${waves}${after}. ${time.slice(0, -1)}`;
+  }
+}

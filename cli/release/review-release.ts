@@ -1,0 +1,185 @@
+/** This file checks a planned release and shows it, before anything is written or signed. */
+
+import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
+import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
+import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { shellLine } from "../../shared/shell-line.ts";
+import { isInScope } from "../../shared/verify/bundle.ts";
+import { lineEndingWarnings } from "../build/checks/work-tree.ts";
+import { commitChanges } from "../build/content/locked-git.ts";
+import { requireDelegation } from "../build/history-position.ts";
+import { allVersions, readHistory } from "../git/bundle-history.ts";
+import { verifyImageSignatures } from "../images/verify-signatures.ts";
+import { type MirrorOptions } from "../images/version-images.ts";
+import { diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
+import { enforcePolicies } from "../policies/enforce-policies.ts";
+import { type RootChain } from "../sign/root-chain.ts";
+import { readSiteRecords } from "../sign/write-site-records.ts";
+import { isHubOlderThan } from "./ask-hub.ts";
+import { checkImages } from "./check-images.ts";
+import { editYaml, withVersion } from "./edit-yaml.ts";
+import { printNextRoot, rootPaths } from "./extend-root.ts";
+import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml, shortSoakWarnings } from "./first-files.ts";
+import { rolloutRule } from "./half-signed.ts";
+import { diffNotes } from "./moves/diff-notes.ts";
+import { type CompareValues, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
+import { compareWithWaiting } from "./next-signer.ts";
+import { type SigningRule } from "./own-keys.ts";
+import { type ReleasePlan } from "./plan-release.ts";
+import { printCommit } from "./print-commit.ts";
+import { warnOfLostEffects } from "./release-warnings.ts";
+import type { RolloutOfBundle } from "./rollout-files.ts";
+import type { SigningContext } from "./signing-context.ts";
+import { takenBackWarnings } from "./taken-back.ts";
+
+export interface ReleaseReview extends MoveReview {
+  /** These rollout files get the version, or a further signature. */
+  toSign: readonly RolloutOfBundle[];
+  fleet: FleetOfNewRollout;
+}
+
+/** Throws if the content breaks a policy of the fleet, or if an image lacks its signature. */
+export async function checkContent(
+  { context, checkout }: SigningContext,
+  { built, draft }: Pick<ReleasePlan, "built" | "draft">,
+): Promise<void> {
+  await enforcePolicies(context, checkout.repository, built);
+  await verifyImageSignatures(context, draft, built.manifest);
+}
+
+/** Warns of what the release would do at the sites. Throws if the version cannot reach them. */
+export async function reviewRelease(
+  signing: SigningContext,
+  plan: ReleasePlan,
+  toSign: readonly RolloutOfBundle[],
+  mirror: MirrorOptions,
+  compareValues?: CompareValues,
+): Promise<ReleaseReview> {
+  const { context } = signing;
+  const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, CRASHES_SINCE));
+  const fleet = { sites: await countSites(signing, plan), hasOldHub };
+  await warnOfLostEffects(signing, plan);
+  context.printNotes("warning", await takenBackWarnings(signing, plan));
+  await checkImages(signing, plan, mirror);
+  const moves = await reviewMoves(signing, plan, compareValues);
+  context.printNotes("warning", plan.built.warnings);
+  context.printNotes("warning", await lineEndingWarnings(plan.draft, plan.before?.manifest.source.commit));
+  return { ...moves, toSign, fleet };
+}
+
+/**
+ * Counts the sites of a first rollout. Throws if the fleet has sites but no record lists the
+ * bundle, because the hub would refuse the rollout.
+ */
+async function countSites(
+  { checkout, context }: SigningContext,
+  { name, draft, outdated, built }: ReleasePlan,
+): Promise<number> {
+  if (outdated.every(({ deployed, firstText }) => deployed !== null || firstText !== undefined)) return 0;
+  const records = await readSiteRecords(checkout.repository.folder);
+  const listing = records.filter((record) => matchesAnyPattern(record.bundles, name));
+  const count = listing.filter((record) => isInScope(built.manifest, record)).length;
+  if (count < listing.length)
+    context.print(`the scope includes ${count} of ${listing.length} sites: a rollout leaves out the others`);
+  if (listing.length > 0 || records.length === 0) return count;
+  throw new AppError("record", `no site record lists the bundle ${name}`, {
+    fix: `run \`skerry bundle add ${shellLine(draft.path.slice("bundles/".length))}\` first; --selector chooses the sites`,
+  });
+}
+
+export async function printRelease(
+  signing: SigningContext,
+  roots: RootChain,
+  plan: ReleasePlan,
+  review: ReleaseReview,
+): Promise<void> {
+  if (plan.summary !== undefined) signing.context.print(plan.summary);
+  await printDelegation(signing, roots, plan);
+  await printVersion(signing, plan, review);
+  if (!plan.isPublished) await compareWithWaiting(signing, plan, bundleRule(plan.root, plan.name));
+  await printRollouts(signing, plan, review);
+}
+
+async function printDelegation(signing: SigningContext, roots: RootChain, plan: ReleasePlan): Promise<void> {
+  const { name, root, newDelegation } = plan;
+  if (newDelegation === null) return;
+  await printNextRoot(signing, roots, root, newDelegation);
+  const { threshold } = newDelegation;
+  const hasVersions = plan.isPublished || plan.before !== null;
+  if (hasVersions && threshold > (delegationFor(roots.newest.document, name)?.threshold ?? threshold)) {
+    const note = `sites keep the version of ${name} that they run, but accept no other with fewer than ${threshold} signatures`;
+    signing.context.printNotes("warning", [note]);
+  }
+}
+
+async function printVersion(
+  { context, checkout }: SigningContext,
+  plan: ReleasePlan,
+  { moves }: MoveReview,
+): Promise<void> {
+  const { name, version, built, before } = plan;
+  const { manifest } = built;
+  const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
+  context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
+  if (before !== null && before.manifest.epoch !== manifest.epoch) {
+    context.print(`  epoch of the delegation: ${before.manifest.epoch} -> ${manifest.epoch}`);
+  }
+  for (const line of commitChanges(before?.manifest.source.inputs ?? {}, manifest.source.inputs))
+    context.print(`  ${line}`);
+  // The version's place in the history is not final here, so the diff leaves it out.
+  const { epoch, seq, prev, floor } = manifest;
+  const base = { manifest: { ...(before ?? built).manifest, epoch, seq, prev, floor }, files: before?.files ?? [] };
+  const published = manifest.from === undefined ? [] : allVersions(await readHistory(checkout.repository, name));
+  const lines = diffBundles(base, built, { notes: diffNotes(before, built, moves), published });
+  context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
+  if (manifest.remove !== true) return;
+  const isHandedOver = moves.some(({ stage }) => stage === "handed-over");
+  context.print(
+    `  ${isHandedOver ? "the sites delete only the objects that are not marked to stay" : removalEffect([base], built)}`,
+  );
+}
+
+/** Anyone who can push can change a rollout file, so its signers are shown the whole file. */
+async function printRollouts(
+  signing: SigningContext,
+  plan: ReleasePlan,
+  { toSign, fleet }: ReleaseReview,
+): Promise<void> {
+  const { context } = signing;
+  const { version, draft } = plan;
+  await printCommit(signing, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
+  for (const { file, deployed, written, text, firstText } of plan.outdated) {
+    context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
+    if (deployed !== null && written !== deployed && written !== version)
+      context.printNotes("warning", [`${version} replaces the version ${written} that you have written into ${file}`]);
+    if (text === null && firstText === undefined) context.printNotes("warning", shortSoakWarnings(file, fleet));
+  }
+  for (const rollout of rolloutRule(plan.root) === null ? [] : toSign) {
+    const lines = nextRollout(plan, rollout, fleet).trimEnd().split(/\r?\n/);
+    context.print(
+      `sign ${rollout.file}:`,
+      lines.map((line) => `  ${line}`),
+    );
+  }
+}
+
+/** Only a release that can sign a root commits the root's files. */
+export function rootFilesOf({ root, name, newDelegation, before, delegates }: ReleasePlan): string[] {
+  return newDelegation !== null || before === null || delegates ? rootPaths(delegationFor(root, name)) : [];
+}
+
+export function bundleRule(root: RootDocument, name: string): SigningRule {
+  return { root, role: requireDelegation(root, name, `root/${root.number}.json`), namespace: BUNDLE_NAMESPACE };
+}
+
+export function nextRollout(
+  { name, version, built }: ReleasePlan,
+  { text, firstText }: RolloutOfBundle,
+  fleet: FleetOfNewRollout,
+): string {
+  const next = withVersion(text ?? firstText ?? firstRolloutYaml(name, version, fleet), version);
+  // A removal has no variables, and the hub refuses values for variables that do not exist.
+  const dropsValues = built.manifest.remove === true && /^values:/m.test(next);
+  return dropsValues ? editYaml(next, (yaml) => yaml.delete("values")) : next;
+}

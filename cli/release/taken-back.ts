@@ -1,0 +1,64 @@
+import { jsonPointer } from "../../shared/documents/validate.ts";
+import { listFirst } from "../../shared/list-first.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
+import { type CliContext } from "../context.ts";
+import { readHistory } from "../git/bundle-history.ts";
+import { type BundleVersion, changesBetween } from "../inspect/diff-bundles.ts";
+import type { VersionContent } from "../inspect/versions.ts";
+import { findVersion } from "../inspect/versions.ts";
+import { askHub } from "./ask-hub.ts";
+import { hasSameContent } from "./choose-version.ts";
+import { type ReleasePlan } from "./plan-release.ts";
+import { namedVersions } from "./rollout-files.ts";
+import { type SigningContext } from "./signing-context.ts";
+
+/**
+ * Warns if a release brings back what people have taken back, by a rollout file or at the hub. It
+ * is no error, because the release may also have the fix, such as more memory for the same image.
+ */
+export async function takenBackWarnings({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<string[]> {
+  const { name, version } = plan;
+  const { repository } = checkout;
+  const warnings = new Set<string>();
+  for (const rollout of plan.outdated) {
+    const named = (await namedVersions(repository.folder, rollout.file)).map((each) => each.version);
+    const [present, previous] = named[0] === version ? named.slice(1) : named;
+    if (present === undefined || previous === undefined) continue;
+    const hasSteppedBack = isHigherVersion(previous, present);
+    if (!hasSteppedBack && !(await isStopped(context, rollout.name))) continue;
+    const { versions } = await readHistory(repository, name);
+    const pair = hasSteppedBack ? [present, previous] : [previous, present];
+    const kept = pair.filter((each) => versions.some(({ manifest }) => manifest.version === each));
+    const [good, bad] = await Promise.all(kept.map((each) => findVersion(repository, name, each)));
+    for (const warning of good && bad ? warningsOf(plan, good, bad) : []) warnings.add(warning);
+  }
+  return [...warnings];
+}
+
+function isStopped(context: CliContext, rollout: string): Promise<boolean> {
+  return askHub(context, async (hub) =>
+    (await hub.rollouts({ rollout, last: 1 })).rollouts.some((each) => each.name === rollout && each.isStopped),
+  );
+}
+
+function warningsOf({ name, version, built, draft }: ReleasePlan, good: VersionContent, bad: VersionContent): string[] {
+  const takenBack = `${bad.manifest.version}, which was taken back`;
+  if (hasSameContent(built.manifest, bad.manifest)) return [`${name} ${version} has the content of ${takenBack}`];
+  const present = changedFields(good, built);
+  const kept = [...changedFields(good, bad)].flatMap(([field, value]) => (present.get(field) === value ? field : []));
+  if (kept.length === 0) return [];
+  return [
+    `${name} ${version} still has a change of ${takenBack}: ${listFirst(kept, 3)}. Unless this version has the fix, revert that change in ${draft.path} first`,
+  ];
+}
+
+/** Maps the name of each changed field, or of a new or deleted object, to what it has become. */
+function changedFields(before: BundleVersion, after: BundleVersion): Map<string, string> {
+  return new Map(
+    changesBetween(before, after).flatMap(({ name, action, fields }): [string, string][] =>
+      action === "change"
+        ? fields.map((field) => [`${name} ${jsonPointer(field.path)}`, JSON.stringify(field.after ?? null)])
+        : [[name, action]],
+    ),
+  );
+}
