@@ -9,16 +9,22 @@ interface Wanted {
   since?: string | undefined;
   until?: string | undefined;
   isNew(event: EventView): boolean;
+  /** Is called if the hub has deleted some of the wanted events. */
+  onIncomplete?: (completeSince: string) => void;
 }
 
 /** Returns the events oldest first. */
-export async function readEvents(hub: HubClient, { site, since, until, isNew }: Wanted): Promise<EventView[]> {
+export async function readEvents(
+  hub: HubClient,
+  { site, since, until, isNew, onIncomplete }: Wanted,
+): Promise<EventView[]> {
   const found: EventView[] = [];
   try {
     for (let before: number | undefined; ; ) {
-      const { events, next } = await hub.events({ site, since, until, before });
+      const { events, next, completeSince } = await hub.events({ site, since, until, before });
       const news = events.filter(isNew);
       found.push(...news);
+      if (next === null && completeSince !== undefined) onIncomplete?.(completeSince);
       if (news.length < events.length || next === null) return found.toReversed();
       before = next;
     }

@@ -3,9 +3,12 @@ import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { SiteRow } from "../../hub/common/contract/site.ts";
 import { detailOf, siteRowOf } from "../../hub/common/findings/causes.ts";
 import { STATE_LABELS, shownState, worstFirst } from "../../hub/common/findings/site-state.ts";
+import { failuresOfBrokenSite, ownFindings } from "../../hub/common/findings/status/entries.ts";
+import { type UsualVersions, unusualBundles } from "../../hub/common/findings/status/unusual-bundles.ts";
 import { CONNECTION, versionName } from "../../hub/common/texts/labels.ts";
 import { formatTime, type ReaderNow, withLocalTimes } from "../../hub/common/texts/time-text.ts";
 import { formatCsv } from "../../shared/format-csv.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import type { OutputFormat } from "../../shared/output/formats.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { CliContext } from "../context.ts";
@@ -13,10 +16,19 @@ import { CSV_FACTS, factColumns, WIDE_FACTS } from "../output/fact-columns.ts";
 import type { Cell } from "../output/table.ts";
 import { toned } from "../output/tone.ts";
 
-export function printSites(context: CliContext, sites: readonly SiteRow[], format: OutputFormat | undefined): void {
+/** With `usual`, the table has only the versions that differ from these. */
+export function printSites(
+  context: CliContext,
+  sites: readonly SiteRow[],
+  format: OutputFormat | undefined,
+  usual?: UsualVersions,
+): void {
   if (format === "csv") context.print(formatCsv(csvRows(sites)));
   else if (format === "json" || format === "yaml") context.printData(sites);
-  else context.printTable(withNames((format === "wide" ? wideRows : rowsOf)(sites, context.now), sites));
+  else
+    context.printTable(
+      withNames(format === "wide" ? wideRows(sites, context.now) : rowsOf(sites, context.now, usual), sites),
+    );
 }
 
 /** Inserts the display names as the second column if any site has one. */
@@ -26,9 +38,24 @@ function withNames(rows: Cell[][], sites: readonly SiteRow[]): Cell[][] {
   return rows.map((row, index) => row.toSpliced(1, 0, names[index] ?? ""));
 }
 
-function rowsOf(sites: readonly SiteRow[], now: number): Cell[][] {
-  const rows = sites.map((site): Cell[] => [site.id, stateCell(site), bundlesOf(site), detailsOf(site, now) || "-"]);
-  return [["SITE", "STATE", "BUNDLES", "DETAILS"], ...rows];
+function rowsOf(sites: readonly SiteRow[], now: number, usual: UsualVersions | undefined): Cell[][] {
+  const rows = sites.map((site): Cell[] => [
+    site.id,
+    stateCell(site),
+    ...(usual ? differences(site, now, usual) : [bundlesOf(site), detailsOf(site, now) || "-"]),
+  ]);
+  return [["SITE", "STATE", usual ? "DIFFERS FROM THE FLEET" : "BUNDLES", "DETAILS"], ...rows];
+}
+
+/** Nearly every site waits for some wave, so only its findings are worth the space. */
+function differences(site: SiteRow, now: number, usual: UsualVersions): Cell[] {
+  const unusual = unusualBundles(site, usual).map(bundleText);
+  const broken = failuresOfBrokenSite(site);
+  const details = worstFirst(ownFindings(site))
+    .filter((finding) => isWorthALine(finding) && !broken.includes(finding))
+    .map((finding) => detailOf(finding, now));
+  if (broken.length > 0) details.unshift(`${broken.length} bundles are not healthy`);
+  return [listFirst(unusual, 1) || "-", details.join("; ") || "-"];
 }
 
 export function stateCell(site: SiteView): Cell {

@@ -2,6 +2,9 @@ import * as z from "zod/mini";
 import { duration, textPattern } from "../../shared/documents/schema-types.ts";
 import { credentialConflict, credentialKeys, webAddress } from "../../shared/http/credential-files.ts";
 
+/** The status uses this limit too, even if the hub sends no alerts. */
+export const DEFAULT_OFFLINE = "1h";
+
 const path = z.string().check(z.minLength(1));
 const { user, passwordFile, caFile } = credentialKeys;
 const mailAddress = textPattern("must be a mail address", /^[^\s<>@,;]+@[^\s<>@,;]+$/);
@@ -14,7 +17,7 @@ export const alertsConfig = z
   .strictObject({
     /** Alerts link to the web UI at this address. */
     page: z.optional(webAddress),
-    offline: z._default(duration, "1h"),
+    offline: z._default(duration, DEFAULT_OFFLINE),
     stuck: z._default(duration, "2h"),
     backup: z._default(duration, "7d"),
     certificate: z._default(duration, "14d"),

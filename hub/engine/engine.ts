@@ -21,7 +21,15 @@ import { isFinal, type Run } from "../rollout/model/run.ts";
 import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
 import { connectionOf } from "../rollout/status/connection.ts";
 import { notice } from "../store/notice.ts";
-import type { Batch, CommitStatus, ExpiredRows, Notice, Store, Writer } from "../store/store.ts";
+import {
+  type Batch,
+  type CommitStatus,
+  EVENT_DAYS,
+  type ExpiredRows,
+  type Notice,
+  type Store,
+  type Writer,
+} from "../store/store.ts";
 import type { HubPort, SitePreview, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, operationAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";
@@ -165,6 +173,13 @@ export class Engine implements HubPort, BusEvents {
   readonly connectionChanges: HubPort["connectionChanges"] = (site) =>
     this.options.store.connections({ site, limit: MAX_CONNECTION_CHANGES });
   readonly objects: HubPort["objects"] = (site) => this.publisher.questions.objects(this.siteAsShown(site));
+
+  async eventsCompleteSince(site?: string): Promise<number | null> {
+    const { store, clock, retentionMs = Number.POSITIVE_INFINITY } = this.options;
+    const cutAt = await store.eventsCutAt(site);
+    // A site may have had no event for a long time before its oldest stored one.
+    return cutAt === null ? null : Math.min(cutAt, clock.now() - Math.min(retentionMs, EVENT_DAYS * 86_400_000));
+  }
 
   readonly logs: HubPort["logs"] = async (command) => {
     await this.queue.run(() => this.commit("logs", { audit: [logAuditEntry(command, this.options.clock.now())] }));
@@ -591,11 +606,12 @@ interface EngineOptions {
   state: EngineState;
   repository: PolledRepository;
   /** Returns the part of a snapshot that describes only this moment and is never stored. */
-  observe?(): Pick<Snapshot, "connected" | "dependencies" | "upkeep" | "lostHistory" | "isDatabaseGone">;
+  observe?(): Pick<Snapshot, "connected" | "dependencies" | "upkeep" | "trouble" | "lostHistory" | "isDatabaseGone">;
   assignKey: PrivateKey;
   /** Says how long an assignment set is valid. */
   lifetimeMs: number;
   pollMs: number;
+  retentionMs?: number | undefined;
   clock: Clock;
   random: Random;
   journal: Journal;

@@ -1,4 +1,6 @@
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
+import type { FleetView } from "../common/contract/fleet.ts";
+import type { StatusWithMap } from "../common/contract/status.ts";
 import { covers, type Grant, isLimited } from "../common/grants/grant.ts";
 import { limitedHub, limitedJoins } from "../views/limited/limited-hub.ts";
 import type { ApiOptions } from "./options.ts";
@@ -6,7 +8,7 @@ import type { FleetStream } from "./stream/fleet-stream.ts";
 
 /** This is the fleet as one caller may see and change it. */
 export interface SeenFleet extends Pick<ApiOptions, "hub" | "joins" | "connections"> {
-  stream: FleetStream;
+  streams: Streams;
   /**
    * This is the mirror's folder. It is null for people with a limited role, because the mirror has
    * all bundles and sites.
@@ -19,23 +21,24 @@ export interface SeenFleet extends Pick<ApiOptions, "hub" | "joins" | "connectio
   mirrorFor(bundle: string): string | null;
 }
 
+type Streams = { fleet: FleetStream<FleetView>; status: FleetStream<StatusWithMap> };
 type Whole = Pick<ApiOptions, "hub" | "joins" | "connections" | "mirror">;
 
 /** Unused views are dropped once more than this many limited views are cached. */
 const MAX_VIEWS = 100;
 
-/** People with the same limits share a view of the fleet and its stream. */
+/** People with the same limits share a view of the fleet and its streams. */
 export class FleetAccess {
   readonly whole: SeenFleet;
   /** Holds the open streams of all ports. */
   readonly streams = new Set<{ sender: string }>();
-  private readonly openStream: (seen: Omit<Whole, "mirror">) => FleetStream;
+  private readonly openStreams: (seen: Omit<Whole, "mirror">) => Streams;
   private readonly limited = new Map<string, SeenFleet>();
 
-  constructor(whole: Whole, openStream: (seen: Omit<Whole, "mirror">) => FleetStream) {
-    this.openStream = openStream;
+  constructor(whole: Whole, openStreams: (seen: Omit<Whole, "mirror">) => Streams) {
+    this.openStreams = openStreams;
     const { hub, joins, connections, mirror } = whole;
-    this.whole = { hub, joins, connections, mirror, mirrorFor: () => mirror, stream: openStream(whole) };
+    this.whole = { hub, joins, connections, mirror, mirrorFor: () => mirror, streams: openStreams(whole) };
   }
 
   for(grants: readonly Grant[]): SeenFleet {
@@ -45,17 +48,18 @@ export class FleetAccess {
     // The view moves to the end of the map, so the least recently used view is dropped first.
     this.limited.delete(key);
     this.limited.set(key, seen);
-    for (const [old, { stream }] of this.limited) {
+    for (const [old, { streams }] of this.limited) {
       if (this.limited.size <= MAX_VIEWS) break;
-      if (stream.size > 0 || old === key) continue;
-      stream.stop();
+      if (streams.fleet.size + streams.status.size > 0 || old === key) continue;
+      for (const stream of Object.values(streams)) stream.stop();
       this.limited.delete(old);
     }
     return seen;
   }
 
   stop(): void {
-    for (const { stream } of [this.whole, ...this.limited.values()]) stream.stop();
+    for (const { streams } of [this.whole, ...this.limited.values()])
+      for (const stream of Object.values(streams)) stream.stop();
   }
 
   private limit(grants: readonly Grant[]): SeenFleet {
@@ -67,6 +71,6 @@ export class FleetAccess {
     };
     const mirrorFor = (bundle: string) =>
       grants.some((grant) => covers(grant, { bundle, labels: null })) ? mirror : null;
-    return { ...seen, mirror: grants.every(isLimited) ? null : mirror, mirrorFor, stream: this.openStream(seen) };
+    return { ...seen, mirror: grants.every(isLimited) ? null : mirror, mirrorFor, streams: this.openStreams(seen) };
   }
 }

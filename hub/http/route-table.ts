@@ -11,6 +11,7 @@ import { joinBatchView, joinList, newJoinBatch } from "../common/contract/joins.
 import { logList, logRequest } from "../common/contract/logs.ts";
 import { auditList, peopleList } from "../common/contract/people.ts";
 import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../common/contract/repair.ts";
+import { statusView } from "../common/contract/status.ts";
 import {
   fleetVerbAnswer,
   fleetVerbRequest,
@@ -47,6 +48,12 @@ export const API_ROUTES: readonly ApiRoute[] = [
   ...ROLLOUT_ROUTES,
   ...BUNDLE_ROUTES,
   ...EVENT_ROUTES,
+  {
+    name: "getStatus",
+    path: "/api/v1/status",
+    summary: "What needs a person, and the stages of each bundle, without lists of sites",
+    answer: statusView,
+  },
   { name: "getFleet", path: "/api/v1/fleet", summary: "All sites, rollouts and current runs", answer: fleetView },
   {
     name: "exportFleet",
@@ -78,6 +85,12 @@ export const API_ROUTES: readonly ApiRoute[] = [
     name: "streamChanges",
     path: "/api/v1/changes",
     summary: "The whole fleet once as an event `fleet`, then `change` events with what differs",
+    answer: "events",
+  },
+  {
+    name: "streamStatus",
+    path: "/api/v1/status/changes",
+    summary: "The same events with only the status, and the labels and state of each site",
     answer: "events",
   },
   { name: "getMe", path: "/api/v1/me", summary: "Who is signed in, and their roles", answer: meView },

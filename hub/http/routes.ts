@@ -7,6 +7,8 @@ import type { RevertView } from "../common/contract/fleet.ts";
 import { jobsOfReturn } from "../rollout/model/purpose.ts";
 import { exportFleet, exportUpgrades } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
+import { otherRunsOfVersion } from "../views/other-rollouts.ts";
+import { currentStatus } from "../views/status-view.ts";
 import { json } from "./api-route.ts";
 import { meView, seenBy, signedInCaller } from "./auth/auth.ts";
 import { addBrokerAuthRoutes } from "./auth/broker-auth-routes.ts";
@@ -102,6 +104,10 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     await options.refresh?.();
     return json(context, currentFleet(seenBy(context)));
   });
+  app.get("/api/v1/status", async (context) => {
+    await options.refresh?.();
+    return json(context, currentStatus(seenBy(context)).status);
+  });
   app.get("/api/v1/fleet/export", (context) => {
     const snapshot = seenBy(context).hub.read();
     const asks = (name: string): boolean => context.req.query(name) === "true";
@@ -129,15 +135,17 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
       jobs: jobsOfReturn(found.run),
     };
     const view: RevertView = { ...counts, left: left.map(({ site, why }) => ({ site, why })), jobs: [...jobs] };
-    return json(context, view);
+    const others = otherRunsOfVersion(found.run, seenBy(context).hub);
+    return json(context, { ...view, ...(others.length > 0 && { others }) });
   });
   addSiteRoutes(app);
-  addRolloutRoutes(app);
+  addRolloutRoutes(app, hub);
   addBundleRoutes(app, hub);
   addEventRoutes(app);
   addDocumentRoute(app);
-  app.get("/api/v1/stream", (context) => streamFleet(context, access, "views"));
-  app.get("/api/v1/changes", (context) => streamFleet(context, access, "changes"));
+  app.get("/api/v1/stream", (context) => streamFleet(context, access, "fleet", "views"));
+  app.get("/api/v1/changes", (context) => streamFleet(context, access, "fleet", "changes"));
+  app.get("/api/v1/status/changes", (context) => streamFleet(context, access, "status", "changes"));
   const hook = new GitHook({ secret: options.hookSecret, now: options.clock.now, onPush: () => hub.pollRepository() });
   app.post(GIT_HOOK_PATH, limitBody(HOOK_MAX_BYTES), (context) => hook.handle(context));
   app.get("/api/v1/me", (context) => {
@@ -175,7 +183,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   return app;
 }
 
-function streamFleet(context: Context, access: FleetAccess, format: StreamFormat): Response {
+function streamFleet(context: Context, access: FleetAccess, of: "fleet" | "status", format: StreamFormat): Response {
   const slot = { sender: senderOf(context) };
   const fix = "close pages that are not in use";
   if ([...access.streams].filter(({ sender }) => sender === slot.sender).length >= MAX_STREAMS_PER_SENDER) {
@@ -186,7 +194,7 @@ function streamFleet(context: Context, access: FleetAccess, format: StreamFormat
   context.header("cache-control", "no-store");
   // A HEAD response has no body, so nothing would ever end the stream.
   if (context.req.method === "HEAD") return context.body(null);
-  const listener = seenBy(context).stream.listen(format);
+  const listener = seenBy(context).streams[of].listen(format);
   access.streams.add(slot);
   const close = () => {
     if (access.streams.delete(slot)) listener.close();

@@ -3,8 +3,10 @@ import { getRequestListener } from "@hono/node-server";
 import type { Hono } from "hono";
 import type { Log } from "../../shared/ports.ts";
 import { type ListenAddress, listen } from "../tls/listen.ts";
+import { fleetChange } from "../views/fleet-change.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { SiteViews } from "../views/site-views.ts";
+import { currentStatus, statusChange } from "../views/status-view.ts";
 import { FleetAccess } from "./fleet-access.ts";
 import { keepProxyConnections } from "./keep-alive.ts";
 import type { ApiOptions } from "./options.ts";
@@ -26,19 +28,20 @@ export interface Api {
 export async function apiServer(options: ApiOptions): Promise<Api> {
   const { host, port, https, clock, log } = options;
   const pages = staticFiles(options.assets);
-  const access = new FleetAccess(
-    options,
-    (seen) =>
-      new FleetStream({
+  const access = new FleetAccess(options, (seen) => {
+    const shared = { subscribe: (onChange: () => void) => seen.hub.subscribe(onChange), clock, log };
+    return {
+      fleet: new FleetStream({
+        ...shared,
         openView: () => {
           const sites = new SiteViews();
           return () => currentFleet(seen, (member, context) => sites.viewOf(member, context));
         },
-        subscribe: (onChange) => seen.hub.subscribe(onChange),
-        clock,
-        log,
+        changeOf: fleetChange,
       }),
-  );
+      status: new FleetStream({ ...shared, openView: () => () => currentStatus(seen), changeOf: statusChange }),
+    };
+  });
   const plain = createServer({ requireHostHeader: false }, listenerOf(apiRoutes(options, pages, access)));
   const secure = https && secureServer(https, listenerOf(apiRoutes({ ...options, ...https }, pages, access)));
   const stop = async () => {

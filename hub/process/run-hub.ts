@@ -5,6 +5,7 @@ import { followFile } from "../../shared/files/follow-files.ts";
 import { processIdentity } from "../../shared/process/process-identity.ts";
 import { doctorToken } from "../admin/local-hub.ts";
 import type { Alerts } from "../alerts/alerts.ts";
+import { DEFAULT_OFFLINE } from "../alerts/config.ts";
 import { certificateAlertMs, type HubConfig, plainPorts, readAssignKey, readToken, retentionOf } from "../config.ts";
 import { Engine } from "../engine/engine.ts";
 import { EngineState } from "../engine/engine-state.ts";
@@ -40,6 +41,7 @@ import { servedMirror } from "./served-mirror.ts";
 import { startAlerts } from "./start-alerts.ts";
 import { type StatusSender, startStatusSender } from "./start-status-sender.ts";
 import { trackTokens } from "./track-tokens.ts";
+import { TroubleWatch } from "./trouble-watch.ts";
 
 export interface RunningHub {
   /** The address of the API and the web UI. If `http` has no port, this is the address with TLS. */
@@ -147,6 +149,15 @@ export async function runHub(
       if (read !== null) await history.follow(read);
       return read;
     };
+    const trouble = new TroubleWatch({
+      stored: stored.trouble,
+      members: [...state.members.values()],
+      offlineMs: durationMs(config.alerts?.offline ?? DEFAULT_OFFLINE),
+      read: () => engine.read(),
+      writer,
+      clock,
+      log,
+    });
     const engine: Engine = new Engine({
       fleet: config.fleet,
       store,
@@ -159,10 +170,12 @@ export async function runHub(
         ...(isDatabaseGone() && { isDatabaseGone: true }),
         dependencies: dependencyStates(dependencyFacts(), clock.now()),
         upkeep: health.upkeep(),
+        trouble: trouble.current,
       }),
       assignKey,
       lifetimeMs: durationMs(config.assignmentsExpire),
       pollMs: durationMs(config.poll),
+      retentionMs,
       clock,
       random,
       journal,
@@ -277,6 +290,8 @@ export async function runHub(
     }
     if (broker?.url.startsWith("mqtt:") && !isPrivateHost(new URL(broker.url).hostname))
       log.warn({}, `broker.url has no TLS: use mqtts://, else others can read the hub's password`);
+    trouble.start();
+    cleanups.push(() => trouble.stop());
     checkPins();
     engine.start(leaderLease.fence(bus));
     return { url: api.url, httpsUrl: api.httpsUrl, mqttUrl: bus.url, lost: leaderLease.lost, isLeading, metrics, stop };

@@ -55,8 +55,8 @@ export interface RepositoryState {
   refusals: ReadonlyMap<string, AppError>;
 }
 
-/** Git does not verify the author. */
-export type MainCommit = Pick<VersionRef, "id" | "author">;
+/** Git does not verify the author. On `main`, `version` is the first line of the message. */
+export type MainCommit = Pick<VersionRef, "id" | "author"> & Partial<Pick<VersionRef, "version">>;
 
 export interface AcceptedHead {
   head: VerifiedFleetHead;

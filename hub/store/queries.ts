@@ -5,9 +5,10 @@ import type { AuditHead } from "../common/audit/chain.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import { withStoredBlockCodes } from "../fleet/blocked.ts";
-import { type FleetPause, type Freeze } from "../fleet/pause-entry.ts";
+import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Site } from "../fleet/site.ts";
+import type { TroubleTimes } from "../fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
@@ -34,7 +35,10 @@ import type { Value } from "./table.ts";
 /** Reads rows. The SQL is valid in both databases, with `?` for each value. */
 export type Query = <Row>(sql: string, ...values: Value[]) => Row[] | Promise<Row[]>;
 
-type Reads = Pick<Store, "load" | "run" | "findPerson" | "listPeople" | "audit" | "diff" | "events" | "connections">;
+type Reads = Pick<
+  Store,
+  "load" | "run" | "findPerson" | "listPeople" | "audit" | "diff" | "events" | "eventsCutAt" | "connections"
+>;
 
 interface Body {
   body: string;
@@ -60,6 +64,7 @@ export function readsOver(all: Query): Reads {
       statuses: await documents<CommitStatus>("SELECT body FROM statuses ORDER BY rollout"),
       crashes: await documents<BundleCrashes>("SELECT body FROM crashes ORDER BY bundle"),
       alerts: (await documents<AlertState>("SELECT body FROM alerts"))[0] ?? { alerts: [], pending: {} },
+      trouble: (await documents<TroubleTimes>("SELECT body FROM trouble"))[0],
       rollouts: await documents<SeenRollout>("SELECT body FROM rollouts ORDER BY name"),
       roots: (await all<SignedDocumentRow>("SELECT body, signatures FROM roots ORDER BY number")).map(signedRow),
       records: await loadRecords(all),
@@ -88,6 +93,15 @@ export function readsOver(all: Query): Reads {
         ...(site === undefined ? [before, limit] : [before, site, limit]),
       );
       return rows.map(({ body, ...row }) => ({ ...row, event: parseRow(body) as HubEvent }));
+    },
+    eventsCutAt: async (site) => {
+      // Each site numbers its events from 1, so this needs one lookup in the index for each site.
+      const [row] = await all<{ at: number | null }>(
+        `SELECT max((SELECT CASE WHEN number > 1 THEN at END FROM events WHERE site = known.id ORDER BY number LIMIT 1)) AS at
+         FROM (SELECT id FROM sites UNION ALL SELECT '') AS known${site === undefined ? "" : " WHERE known.id = ?"}`,
+        ...(site === undefined ? [] : [site]),
+      );
+      return row?.at ?? null;
     },
     connections: async ({ site, limit }) => {
       const rows = await all<{ at: number; online: number }>(

@@ -232,6 +232,14 @@ CREATE TABLE IF NOT EXISTS crashes (
  */
 const DELETED_FILES = "UPDATE meta SET unconverted = 2 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
 
+/** These are all changes of 0.9.0. The table `trouble` holds a `TroubleTimes` in a single row. */
+const VERSION_0_9 = `
+CREATE TABLE IF NOT EXISTS trouble (
+  only INTEGER PRIMARY KEY,
+  body TEXT NOT NULL
+) STRICT;
+`;
+
 /** The index is the number in the column `unconverted`. */
 export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0"] as const;
 
@@ -252,4 +260,5 @@ export const MIGRATIONS: readonly string[] = [
   SITE_ROWS,
   CRASHES,
   DELETED_FILES,
+  VERSION_0_9,
 ];

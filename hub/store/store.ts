@@ -11,6 +11,7 @@ import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Assigned, Site } from "../fleet/site.ts";
+import type { TroubleTimes } from "../fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
@@ -56,6 +57,11 @@ export interface Store {
   diff(run: string, hash: string): Promise<Diff | null>;
   /** Returns the newest events first. `before` is a row number for paging. */
   events(query: { site?: string; before?: number; limit: number }): Promise<StoredEvent[]>;
+  /**
+   * Returns the time of a site's oldest stored event, or null if no event before it is missing.
+   * Without a site, it returns the latest such time of all sites and the hub.
+   */
+  eventsCutAt(site?: string): Promise<number | null>;
   /** Returns a site's most recent connects and disconnects, oldest first. */
   connections(query: { site: string; limit: number }): Promise<ConnectionChange[]>;
   /** Returns when `skerry-hub backup` last copied the store, in ms, or null if it never has. */
@@ -124,6 +130,7 @@ export interface StoredState {
   statuses: CommitStatus[];
   crashes: BundleCrashes[];
   alerts: AlertState;
+  trouble?: TroubleTimes | undefined;
   /** The roots, oldest first. */
   roots: SignedDocument[];
   records: StoredRecord[];
@@ -160,6 +167,7 @@ export interface Batch extends ExpiredRows {
   statuses?: readonly CommitStatus[];
   crashes?: readonly BundleCrashes[];
   alerts?: AlertState;
+  trouble?: TroubleTimes | undefined;
   root?: { number: number; document: SignedDocument };
   records?: readonly StoredRecord[];
   /** Events of the hub itself. */
@@ -229,6 +237,9 @@ export interface HubEvent extends SiteEvent {
   /** The hub adds this to the event with which a site begins an update. */
   origin?: ChangeOrigin;
 }
+
+/** Events are kept for this many days, unless the retention is shorter. */
+export const EVENT_DAYS = 90;
 
 export interface StoredEvent {
   row: number;

@@ -3,6 +3,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import { chainRows } from "../common/audit/chain.ts";
 import { runToRow } from "./run-row.ts";
 import { STORED_BEFORE } from "./schema.ts";
+import { EVENT_DAYS } from "./store.ts";
 import { assignedToRow, progressToRow } from "./stored-names.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
@@ -128,6 +129,11 @@ export const TABLES = {
     key: ["only"],
     changes: ({ alerts }) => ({ rows: alerts && [{ only: 1, body: JSON.stringify(alerts) }] }),
   }),
+  trouble: table({
+    columns: { only: "integer", body: "text" },
+    key: ["only"],
+    changes: ({ trouble }) => ({ rows: trouble && [{ only: 1, body: JSON.stringify(trouble) }] }),
+  }),
   diffs: table({
     columns: { run: "text", hash: "text", body: "text" },
     key: ["run", "hash"],
@@ -142,7 +148,7 @@ export const TABLES = {
   events: table({
     columns: { site: "text", number: "integer", at: "integer", body: "text" },
     key: ["site", "number"],
-    log: { days: 90, newest: 100 },
+    log: { days: EVENT_DAYS, newest: 100 },
     changes: ({ events = [], notices = [], expiredLogs }, { lastNotice }) => {
       const numbered = notices.map(({ at, event }, index) => ({
         site: "",

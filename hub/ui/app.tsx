@@ -1,3 +1,4 @@
+import { effect } from "@preact/signals";
 import { render } from "preact";
 import type { FleetView } from "../common/contract/fleet.ts";
 import { BundlePage } from "./bundles/bundle-page.tsx";
@@ -14,7 +15,7 @@ import { RolloutsPage } from "./rollouts/rollouts-page.tsx";
 import { SitePage } from "./site/site-page.tsx";
 import { SearchBox } from "./sites/search-box.tsx";
 import { SitesPage } from "./sites/sites-page.tsx";
-import { connect, connection, fleetView } from "./state/hub-stream.ts";
+import { connect, connection, fleetStatus, fleetView, loadWholeFleet } from "./state/hub-stream.ts";
 import { watchJoins } from "./state/joining.ts";
 import { loadMe } from "./state/person.ts";
 import { path, startRouter } from "./state/router.ts";
@@ -38,18 +39,19 @@ function App() {
 
 function Content() {
   const state = connection.value;
-  const fleet = fleetView.value;
   if (state.kind === "refused") {
     return state.status === 401 ? <SignedOut /> : <Notice title="No access">Ask who runs this hub for a role.</Notice>;
   }
+  const [page] = path.value;
+  const [status, fleet] = [fleetStatus.value, fleetView.value];
+  if (status === null) return <Loading what="the fleet" />;
+  if (page === undefined) return <FleetPage status={status} />;
   return fleet === null ? <Loading what="the fleet" /> : <Page fleet={fleet} />;
 }
 
 function Page({ fleet }: { fleet: FleetView }) {
   const [page, name, id] = path.value;
   switch (page) {
-    case undefined:
-      return <FleetPage fleet={fleet} />;
     case "rollouts":
       return name === undefined ? <RolloutsPage fleet={fleet} /> : <RolloutPage fleet={fleet} name={name} id={id} />;
     case "sites":
@@ -72,6 +74,9 @@ function Page({ fleet }: { fleet: FleetView }) {
   }
 }
 
+effect(() => {
+  if (path.value.length > 0) loadWholeFleet();
+});
 // Connecting first lets the hub prepare its response while the browser draws the empty page.
 connect();
 const root = document.getElementById("app");

@@ -17,15 +17,19 @@ import { type OpensAt, windowOpenings } from "./window-openings.ts";
 /** Describes a rollout in which at least one site is behind. */
 export interface LaggingRollout extends Standing, KnownVersions {
   opensAt: OpensAt;
+  connected: Snapshot["connected"];
 }
 
 /** The list is usually empty, and the views then do no work for any site. */
-export function laggingRollouts({ standings = [], runs, now }: Snapshot, known: KnownVersions): LaggingRollout[] {
+export function laggingRollouts(
+  { standings = [], runs, now, connected }: Snapshot,
+  known: KnownVersions,
+): LaggingRollout[] {
   return standings
     .filter(({ behind }) => behind.size > 0)
     .map((standing) => {
       const run = runs.findLast((seen) => seen.run.rollout === standing.rollout && !keepsVersions(seen.run))?.run;
-      return { ...standing, ...known, opensAt: windowOpenings(run?.spec.windows, now) };
+      return { ...standing, ...known, connected, opensAt: windowOpenings(run?.spec.windows, now) };
     });
 }
 
@@ -71,7 +75,8 @@ export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding 
   const { rollout, bundle, candidate } = lagging;
   const wanted = wantedVersion(member, behind.reason, lagging);
   const isMoving = behind.reason === "updating" || behind.reason === "rolling-back" || behind.reason === "step";
-  const reason = isMoving && member.site.presence === "offline" ? "offline" : behind.reason;
+  const isOffline = member.site.presence === "offline" || lagging.connected?.has(member.id) === false;
+  const reason = isMoving && isOffline ? "offline" : behind.reason;
   const mayHaveFailed = wanted !== undefined && (reason === "failed" || reason === "not-ready");
   const words = behind.why ?? (mayHaveFailed ? siteExplanation(member, bundle, shortenDigest(wanted.digest)) : null);
   const facts = {

@@ -117,7 +117,7 @@ function publicationOf(
   // The author is taken from the source commit, because the publishing commit may be by someone
   // else.
   const built = mainCommits.find(({ id }) => id === publication.source.commit);
-  const commit = built?.author === undefined ? null : { id: built.id, author: built.author };
+  const commit = built?.author === undefined ? null : { id: built.id, author: built.author, subject: built.version };
   return { published: { digest, order: pair, ...rest, signedBy: [...signedBy], commit }, refused: null };
 }
 

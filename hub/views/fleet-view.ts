@@ -1,10 +1,11 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { SiteConnection } from "../broker/bus.ts";
 import type { DependencyName, DependencyView } from "../common/contract/dependencies.ts";
-import type { EventView, FleetView, RolloutList, RolloutView, RunView } from "../common/contract/fleet.ts";
+import type { EventView, FleetView, RolloutList, RolloutView, RunView, SiteView } from "../common/contract/fleet.ts";
 import { healthOfState, shownState } from "../common/findings/site-state.ts";
 import { dependencyText } from "../common/texts/dependency-text.ts";
 import type { JoinPort } from "../joins/join-port.ts";
+import { precedingOf } from "../rollout/facts/blockers.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { hasEnded, isFinal } from "../rollout/model/run.ts";
 import type { StoredEvent } from "../store/store.ts";
@@ -30,11 +31,12 @@ export interface ViewSources {
 
 /** A caller that caches the views of sites passes its own `viewOf`. */
 export function currentFleet({ hub, joins, connections }: ViewSources, viewOf = siteView): FleetView {
+  return { ...fleetView(hub.read(), { connections: connections(), viewOf }), joining: joiningView(joins) };
+}
+
+export function joiningView(joins: Pick<JoinPort, "summary">): FleetView["joining"] {
   const joining = joins.summary();
-  return {
-    ...fleetView(hub.read(), { connections: connections(), viewOf }),
-    joining: joining && { ...joining, newest: formatTimestamp(joining.newest) },
-  };
+  return joining && { ...joining, newest: formatTimestamp(joining.newest) };
 }
 
 export function fleetView(
@@ -44,27 +46,36 @@ export function fleetView(
     viewOf = siteView,
   }: Partial<Pick<SiteContext, "connections">> & { viewOf?: typeof siteView } = {},
 ): FleetView {
-  const { fleet, now, root, members, runs } = snapshot;
-  const dependencies = dependencyViews(snapshot);
   const context = siteContext(snapshot, connections);
+  const sites = snapshot.members.map((member) => viewOf(member, context));
+  const images = runningImages(snapshot);
+  return { ...viewAround(sites, snapshot, runView), ...(Object.keys(images).length > 0 && { images }) };
+}
+
+/**
+ * The status needs less of each site and run than the fleet's view, and shares the rest with it.
+ */
+export function viewAround<Site extends Pick<SiteView, "id" | "state"> & { bundles: readonly { state: string }[] }>(
+  sites: readonly Site[],
+  snapshot: Snapshot,
+  viewOfRun: typeof runView,
+): Omit<FleetView, "sites"> & { sites: Site[] } {
+  const { fleet, now, root, runs } = snapshot;
+  const dependencies = dependencyViews(snapshot);
   const rollouts = rolloutViews(snapshot);
   const removed = new Set(rollouts.flatMap((rollout) => (rollout.removed ? rollout.name : [])));
-  const images = runningImages(snapshot);
   const crashes = crashViews(snapshot);
-  const sites = members.map((member) => viewOf(member, context));
-  const health = new Map(sites.map((site) => [site.id, healthOfState(shownState(site), site.bundles)]));
+  const facts = fleetFacts(
+    snapshot,
+    new Map(sites.map((site) => [site.id, healthOfState(shownState(site), site.bundles)])),
+  );
   return {
     fleet,
     now: formatTimestamp(now),
     root: root?.number ?? 0,
     sites: sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
-    runs: runViews(
-      currentRuns(runs).flatMap(({ run }) => (removed.has(run.rollout) ? [] : run)),
-      snapshot,
-      fleetFacts(snapshot, health),
-    ),
+    runs: currentRuns(runs).flatMap((seen) => (removed.has(seen.run.rollout) ? [] : viewOfRun(seen, facts))),
     rollouts: rollouts.filter(({ name }) => !removed.has(name)),
-    ...(Object.keys(images).length > 0 && { images }),
     findings: hubFindings(snapshot, rollouts),
     ...(crashes.length > 0 && { crashes }),
     dependencies,
@@ -175,10 +186,16 @@ export function rolloutViews(snapshot: Snapshot): RolloutView[] {
       const isOver = sha256 === null && (last === undefined || hasEnded(last));
       const isRemoved = isOver || (refused === null && gone.has(last?.target.bundle ?? ""));
       const standing = snapshot.standings?.find(({ rollout }) => rollout === name);
+      const file = snapshot.rolloutFiles?.get(name);
+      const spec = file?.kind === "read" ? file.spec : last?.spec;
+      // A person with a limited role may not see every rollout.
+      const after =
+        spec && precedingOf({ spec }).filter((other) => snapshot.rollouts.some((each) => each.name === other));
       return {
         name,
         commit,
         version,
+        ...(spec && { bundle: spec.bundle, after }),
         deleted: sha256 === null,
         refused,
         ...(isRemoved && { removed: true }),

@@ -3,6 +3,7 @@ import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { RolloutView, RunView } from "../common/contract/fleet.ts";
 import type { RolloutDetails, RunDetails, RunSummary } from "../common/contract/rollout.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
+import { runNumber } from "../rollout/model/run-id.ts";
 
 /** `runs` holds the runs of this rollout with their views, oldest first. */
 export function rolloutDetails(
@@ -10,6 +11,13 @@ export function rolloutDetails(
   runs: readonly (readonly [run: AnyRun, view: RunView])[],
 ): RolloutDetails {
   return { ...rollout, runs: runs.map(([run, view]) => runSummary(run, view)).toReversed() };
+}
+
+/** The runs of a rollout are numbered from 1, so a gap shows that the retention has deleted one. */
+export function runsCompleteSince(runs: readonly AnyRun[]): string | undefined {
+  const numbers = new Set(runs.map(({ id }) => runNumber(id))).add(0);
+  const afterGap = runs.findLast(({ id }) => !numbers.has(runNumber(id) - 1));
+  return afterGap && formatTimestamp(afterGap.startedAt);
 }
 
 export function runDetails(run: AnyRun, view: RunView): RunDetails {

@@ -8,6 +8,7 @@ import { targetName } from "../common/texts/labels.ts";
 import { countHealth, type Health, isBroken } from "../common/texts/site-health.ts";
 import { commitsOf, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import { isUnhealthy } from "../fleet/unhealthy-since.ts";
 import { isPausing } from "../rollout/facts/blockers.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
@@ -131,9 +132,16 @@ function describeStepBack(run: Run, { runs }: FleetFacts): Sentence {
 }
 
 function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts, fleet: FleetFacts): StatusDetails {
+  let unhealthy = 0;
+  for (const [id, { outcome }] of sites) {
+    const member = outcome === "verifying" || outcome === "timedOut" ? fleet.members.get(id) : undefined;
+    const item = member && itemOf(member.site, target.bundle);
+    if (item?.digest === shortenDigest(target.digest) && isUnhealthy(item)) unhealthy += 1;
+  }
   const hasOtherTrouble =
-    health.unhealthy > 0 &&
-    [...sites].some(([site, { outcome }]) => outcome === "succeeded" && fleet.healthOf(site) === "unhealthy");
+    fleet.crashes.some(({ bundle }) => bundle === target.bundle) ||
+    (health.unhealthy > 0 &&
+      [...sites].some(([site, { outcome }]) => outcome === "succeeded" && fleet.healthOf(site) === "unhealthy"));
   // The cause of such a revert names the file's version, but sites may roll back to another one.
   const versions = new Set<string>();
   for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {
@@ -143,7 +151,14 @@ function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts
   const hasUnchangedSites =
     revert !== undefined &&
     [...sites].some(([site, { outcome }]) => outcome === "reverted" && !hasRun(fleet.members.get(site), target));
-  return { version, removes: target.removes === true, hasOtherTrouble, rolledBackTo: [...versions], hasUnchangedSites };
+  return {
+    version,
+    removes: target.removes === true,
+    hasOtherTrouble,
+    unhealthy,
+    rolledBackTo: [...versions],
+    hasUnchangedSites,
+  };
 }
 
 /** A revert also covers the sites that refused their assignment, or never started it. */

@@ -17,6 +17,17 @@ import { describeSuperseded, type FleetFacts, runSummary } from "./run-summary.t
 import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
 import type { RunSnapshot } from "./snapshot.ts";
 
+const WITHOUT_DETAILS = {
+  wave: null,
+  step: null,
+  waves: [],
+  left: [],
+  reasons: [],
+  verbs: [],
+  notNow: [],
+  preview: null,
+};
+
 export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   const { members } = fleet;
   const { run, openWave, verbs, preview, blockers } = snapshot;
@@ -45,21 +56,28 @@ export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   };
 }
 
+/** Most runs have completed, and the status says nothing about their thousands of sites. */
+export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
+  const { run, status, verbs } = snapshot;
+  if (run.phase.kind !== "completed" || status.kind !== "completed") return runView(snapshot, fleet);
+  return {
+    ...headOf(run),
+    ...WITHOUT_DETAILS,
+    because: status,
+    words: describeStatus(status),
+    verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
+  };
+}
+
 /** The view of an archived run has the counts of its waves, but no lists of sites. */
 export function archivedRunView(run: ArchivedRun): RunView {
   const because = finalStatus(run);
   return {
     ...headOf(run),
-    wave: null,
-    step: null,
+    ...WITHOUT_DETAILS,
     waves: run.waves.map((wave, index) => ({ ...wave, state: stateOf(run, null, index, wave.counts), sites: [] })),
-    left: [],
     because,
     words: because.kind === "superseded" ? describeSuperseded(run) : describeStatus(because),
-    reasons: [],
-    verbs: [],
-    notNow: [],
-    preview: null,
   };
 }
 

@@ -10,6 +10,7 @@ import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import type { TroubleTimes } from "../fleet/trouble-times.ts";
 import type { WrongClock } from "../fleet/wrong-clock.ts";
 import type {
   FleetCommand,
@@ -77,6 +78,8 @@ export interface Snapshot {
   /** Holds the sites connected to this hub. If it is left out, their stored presence is used. */
   connected?: Pick<ReadonlySet<string>, "has">;
   dependencies?: readonly Dependency[];
+  /** `offlineMs` is the limit after which an offline site needs a person. */
+  trouble?: (TroubleTimes & { offlineMs: number }) | undefined;
   upkeep?: Upkeep | undefined;
 }
 
@@ -132,6 +135,10 @@ export interface HubPort {
   previewSite(site: string, bundles: readonly string[]): SitePreview;
   /** Returns the newest events first. `before` is a row number for paging. */
   events(query: { site?: string; before?: number; limit: number }): Promise<StoredEvent[]>;
+  /**
+   * Says from when the events of a site, or all events, are complete. It is null if none is gone.
+   */
+  eventsCompleteSince(site?: string): Promise<number | null>;
   /** Returns the owner of the token with this SHA-256 hash. */
   findPerson(hash: string): Promise<Person | null>;
   /** Returns the most recent changes of a site's connection, oldest first. */

@@ -49,7 +49,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
     what: "sites that are behind are counted and listed with their reasons, until they have caught up",
     run: async (stage) => {
       stage.hub.show(withLateShops({ "s-0010": "window", "s-0011": "window", "s-0012": "pinned" }));
-      const page = await stage.open();
+      const page = await stage.open({}, "rollouts");
       await page.getByText("Rollout pos: stable 1.2.0, no candidate, 3 sites behind").waitFor();
       await page.getByRole("link", { name: "Sites", exact: true }).click();
       await page.getByLabel("Cause").selectOption({ label: "behind" });

@@ -39,7 +39,7 @@ export const CRASH_CHECKS: readonly Check[] = [
     await item.getByText("all 100 crashing sites have the label region=north").waitFor();
     await counts(page.locator(".card"), 1);
     assert.deepEqual(await item.getByRole("button").allInnerTexts(), ["Revert", "Resume"]);
-    await page.locator(".health.tone-bad", { hasText: "100 sites are crashing." }).waitFor();
+    await page.locator(".health.tone-bad", { hasText: "pos crashes at 100 sites." }).waitFor();
     await stage.shot(page, "crashes-fleet", false);
     await page.getByRole("link", { name: "pos 1.4.0", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: "pos 1.4.0" }).waitFor();

@@ -115,7 +115,11 @@ export const FAILURE_CHECKS: readonly Check[] = [
       stage.hub.show({ ...scene, members, rollouts: scene.rollouts.slice(0, 2) });
       const page = await stage.open({ viewport: DESKTOP });
       await page.locator(".map-land").waitFor();
-      for (const part of [page.getByRole("button", { name: "Revert" }), page.locator(".track"), page.locator(".map")]) {
+      for (const part of [
+        page.getByRole("button", { name: "Revert" }),
+        page.locator(".stage-waves"),
+        page.locator(".map"),
+      ]) {
         const box = await part.boundingBox();
         assert.ok(box !== null && box.y + box.height <= DESKTOP.height, `${part} begins at ${box?.y}`);
       }

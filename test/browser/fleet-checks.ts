@@ -23,7 +23,10 @@ export const FLEET_CHECKS: readonly Check[] = [
       assert.match(attention, /pos 1\.2\.0 is paused[\s\S]*failed at 2 of 4 sites in wave canary/);
       assert.match(attention, /rollouts\/kiosk\.yaml starts no run/);
       await counts(page.locator(".cell"), SHOPS.length);
-      assert.match(await page.locator(".track-gate").first().innerText(), /The gate needs \d+% healthy/);
+      assert.match(
+        await page.getByRole("list", { name: "Stages of pos" }).innerText(),
+        /4 of 26 \(failed\).*canary: 2 of 6/s,
+      );
       await page.getByRole("link", { name: "List all 26 sites" }).click();
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
       assert.match(

@@ -1,7 +1,7 @@
 /** `node build.ts && node test/browser/picture.ts` takes the picture of the README. */
 import { join } from "node:path";
-import { simulatedFleet } from "../lab/demo/simulated-fleet.ts";
-import { badVersion, playPast } from "../lab/demo/trouble.ts";
+import { retailer } from "../lab/demo/retailer.ts";
+import { badVersion } from "../lab/demo/trouble.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { startChromium } from "./chromium.ts";
 import { openPage } from "./open-page.ts";
@@ -11,8 +11,7 @@ const README_PICTURE = join(import.meta.dirname, "../../docs/fleet.png");
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 const undo = new Undo();
 try {
-  const fleet = await simulatedFleet(400, undo);
-  await playPast(fleet, say);
+  const fleet = await retailer({ sites: 300, rounds: 3, say }, undo);
   await badVersion.play(fleet, say);
   const browser = await startChromium();
   undo.add(() => browser.close());

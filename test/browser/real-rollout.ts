@@ -52,11 +52,11 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByRole("button", { name: "Keep paused" }).waitFor(STEP);
     await act(page, "Resume", "the shops are closed");
     await page.getByText("1 approval missing").waitFor(STEP);
-    await page.locator(".track-open", { hasText: "1 succeeded" }).waitFor(STEP);
+    await page.locator(".track-open", { hasText: "1 updated" }).waitFor(STEP);
     await signIn(page, tokens.bob);
     await act(page, "Approve", "the lab looks good");
-    await page.locator(".track-passed", { hasText: "2 succeeded" }).waitFor(STEP);
-    await page.getByText("Completed: 3 of 3 sites are updated and healthy").waitFor(STEP);
+    await page.locator(".track-passed", { hasText: "2 updated" }).waitFor(STEP);
+    await page.getByText("Completed: 3 of 3 sites are updated").waitFor(STEP);
     await everySiteRuns(fleet, "1.1.0", fleet.sites);
 
     await signIn(page, tokens.ada);

@@ -13,13 +13,13 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const page = await stage.open({}, RUN);
       await page.evaluate(() => document.body.setAttribute("data-same", "yes"));
       const openWave = page.locator(".track-open");
-      await openWave.getByText("2 succeeded").waitFor();
+      await openWave.getByText("2 updated").waitFor();
       await page.getByText("3 more must be healthy before wave rest opens").waitFor();
       const waiting = await page.getByRole("region", { name: "Sites that are not done" }).innerText();
       assert.match(waiting, /s-0005\s+canary\s+applying[\s\S]*Job shop\/migrate-4 has not completed/);
       assert.match(waiting, /s-0007\s+canary\s+offline/);
       stage.hub.show(soaking(Date.now()));
-      await openWave.getByText("5 succeeded").waitFor();
+      await openWave.getByText("5 updated").waitFor();
       await page.getByText("has been healthy for 6 min; after 10 min, wave rest opens").waitFor();
       await page.getByText("Not counted: 1 offline.").waitFor();
       assert.equal(await page.locator("body").getAttribute("data-same"), "yes");

@@ -315,17 +315,16 @@ test("hold a site, and see which ones are held", async () => {
 test("what needs me, and is anything about to run out?", async () => {
   const lines = await answer("fleet status");
   expect(lines).toEqual([
-    "shops: 1 thing needs you.",
+    "shops: 1 site has rolled back from pos 1.1.0 to 1.0.0.",
     "5 sites: 3 healthy, 1 offline, 1 rolled back",
     "",
-    "! 1 site has rolled back from pos 1.1.0 to 1.0.0 (since 09:00): s-2",
+    "! 1 site has rolled back from pos 1.1.0 to 1.0.0 (for 27 s): s-2",
     `    ${FAILURE}`,
     "    Release a fix, or repair the site and run `skerry site retry s-2 --reason TEXT`.",
     "· The join files of autumn end on 12 Nov at 00:00",
     "    Create new ones if machines still have to join.",
     "",
-    "ROLLOUT  VERSION  UPDATED  STATE",
-    expect.stringMatching(/^pos {6}1\.1\.0 {4}2 of 5 {3}wave north \(2 of 3\); next wave at 09:1\d at the earliest$/),
+    "pos  1.1.0  2 of 5; next at 09:10",
     "",
     "The hub works.",
   ]);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { statusLines } from "../../cli/commands/fleet/status-text.ts";
 import { fleetWithFindings } from "../../cli/inspect/older-hub.ts";
 import type { FleetView, RunView } from "../../hub/common/contract/fleet.ts";
-import { allFindings, cardsOf } from "../../hub/common/findings/cards.ts";
+import { statusOf } from "../../hub/common/findings/status/fleet-status.ts";
 import { runHeadline } from "../../hub/common/texts/run-headline.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
 import { show } from "../promises/terminal.ts";
@@ -12,8 +12,7 @@ async function status(lab: ShopLab): Promise<string> {
 }
 
 function textOf(fleet: FleetView, columns?: number): string {
-  const cards = cardsOf(allFindings(fleet), fleet, Date.parse(fleet.now));
-  return statusLines(fleet, cards, columns === undefined ? undefined : { columns, hasColour: false }).join("\n");
+  return statusLines(statusOf(fleet), [], columns === undefined ? undefined : { columns, hasColour: false }).join("\n");
 }
 
 /** An entry is a line with a mark, together with the lines that are indented under it. */
@@ -28,13 +27,12 @@ async function pausedByFailure(): Promise<ShopLab> {
   return lab;
 }
 
-test("a fleet without trouble needs two lines and the table of rollouts", async () => {
+test("a fleet without trouble needs two lines and a row for its bundle", async () => {
   expect((await status(await ShopLab.running())).split("\n")).toEqual([
     "shops: Nothing needs you.",
     "4 sites: 4 healthy",
     "",
-    "ROLLOUT  VERSION  UPDATED  STATE",
-    "pos      1.0.0    4 of 4   completed",
+    "pos  1.0.0  done",
   ]);
 });
 
@@ -42,7 +40,7 @@ test("the headline does not call a fleet well whose sites cannot roll back", asy
   const lab = await ShopLab.running();
   await lab.ask("revert", "pos-1");
   const text = await status(lab);
-  expect(text).toMatch(/^shops: 4 sites cannot roll back\.\n4 sites: 4 cannot roll back\n/);
+  expect(text).toMatch(/^shops: 4 sites cannot roll back from pos 1.0.0, .*\n4 sites: 4 cannot roll back\n/);
   expect(entriesOf(text)).toEqual([expect.stringMatching(/: s-1, s-2, s-3, s-4\n.*release a fix$/)]);
 });
 
@@ -52,7 +50,7 @@ test("a cause is named once, and a site that is behind because of it gets no sec
   await lab.disconnect("s-4");
   await lab.release("1.1.0", { quorum: "10%" });
   expect(entriesOf(await status(lab))).toEqual([
-    expect.stringMatching(/^! 2 sites are held from the hub \(since 08:00\): s-2, s-3\n {4}wrong prices/),
+    expect.stringMatching(/^! 2 sites are held from the hub \(for 15 s\): s-2, s-3\n {4}wrong prices/),
     "· 1 site is behind in rollout pos\n    s-4: runs pos 1.0.0 instead of 1.1.0, because it is offline",
   ]);
 });
@@ -63,7 +61,7 @@ test("the sites whose failures have paused a run are listed under it, with the s
   expect(text).toMatch(/^shops: pos 1.1.0 is paused\.\n4 sites: 3 healthy, 1 rolled back\n/);
   expect(entriesOf(text).map((entry) => entry.split("\n"))).toEqual([
     [
-      "✗ pos 1.1.0 is paused, because it failed at 1 of 1 sites in wave lab (since 08:00)",
+      "✗ pos 1.1.0 is paused, because it failed at 1 of 1 sites in wave lab (for 10 s)",
       "    1 site has rolled back from pos 1.1.0 to 1.0.0: s-1",
       "      the objects did not become healthy",
       expect.stringMatching(/^ {4}Release a fix, or run `skerry rollout revert pos/),
@@ -92,11 +90,11 @@ test("a freeze leaves the entry of a failed run as it is, and both name the same
   expect(left).toEqual([{ run: "pos-2", why: 'because too many sites failed in wave "lab"' }]);
 });
 
-test("the table and the headline of a run both count a site that has become unhealthy as updated", async () => {
+test("the sentence and the headline of a run both count a site that has become unhealthy as updated", async () => {
   const lab = await ShopLab.running();
   lab.site("s-2").sick.add("1.0.0");
   await lab.pass(70);
-  expect(await status(lab)).toMatch(/^pos +1\.0\.0 +4 of 4 /m);
+  expect(lab.view("pos-1")?.words).toMatch(/^Completed: 4 of 4 sites are updated\./);
   expect(runHeadline(lab.view("pos-1") as RunView)?.text).toBe(
     "4 of 4 sites are updated, and pos is unhealthy at s-2.",
   );

@@ -1,9 +1,9 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
-import { type FleetExport } from "../../hub/common/contract/fleet-export.ts";
+import type { FleetExport } from "../../hub/common/contract/fleet-export.ts";
 import { exportFleet } from "../../hub/views/fleet-export.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
 import { siteOf, snapshotOf } from "../hub/views/sample.ts";
@@ -50,6 +50,14 @@ const fleet = (sites: FleetExport["sites"]): FleetExport => ({
   at: "2026-11-02T08:00:00Z",
   sites,
   versions: [],
+});
+
+test("the name of a rollout stands for its file", async () => {
+  const args = await planArguments(fleet([site("s-1", { ring: "lab" }), site("s-2", { region: "north" })]));
+  await mkdir(join(folder, "rollouts"));
+  await writeFile(join(folder, "rollouts/pos.yaml"), FILE);
+  expect(await skerry(...args.with(0, "pos"))).toEqual({ ...(await skerry(...args)), code: 0 });
+  expect((await skerry(...args.with(0, "till"))).err.join()).toContain("rollouts/till.yaml");
 });
 
 test("the printed plan is the one that the hub makes", async () => {

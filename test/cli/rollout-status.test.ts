@@ -171,11 +171,7 @@ test("watch prints each new status until the run ends or the time is over", asyn
   const watching = await startWatch();
   become({ kind: "completed", at: NOW });
   const { code, out } = await watching.end;
-  expect([code, out.length, out.at(-1)]).toEqual([
-    0,
-    2,
-    "pos-2 pos 1.2.0 completed: 1 of 1 sites is updated and healthy.",
-  ]);
+  expect([code, out.length, out.at(-1)]).toEqual([0, 2, "pos-2 pos 1.2.0 completed: 1 of 1 sites is updated."]);
 });
 
 test("a failed watch ends with the site's own cause, which arrives after the pause", async () => {
@@ -237,7 +233,7 @@ test.each([
   addRun("1.3.0", { kind: "completed", at: NOW });
   setRead([OURS, OLD], OURS, "1.3.0");
   const { code, out } = await watching.end;
-  expect([code, out]).toEqual([0, [waits, "pos-3 pos 1.3.0 completed: 1 of 1 sites is updated and healthy."]]);
+  expect([code, out]).toEqual([0, [waits, "pos-3 pos 1.3.0 completed: 1 of 1 sites is updated."]]);
 });
 
 test.each([[["--version", "1.3.0"]], [[]]])(

@@ -4,16 +4,30 @@ intro: |
   `skerry fleet status`, `skerry site ls`, the web UI, alerts and metrics all show the same findings.
   Findings only describe the fleet. No gate and no assignment depends on them.
 
-  Findings with the same cause and bundle are one entry of the status. An entry that another one
-  explains is listed under it, such as the sites that have rolled back under their paused run. Entries
-  are ordered by severity, and then by their number of sites.
-
   | severity | mark | meaning |
   |---|---|---|
   | `critical`, `error` | `✗` | Something is broken. `critical` is a fault of the hub, which concerns all sites |
   | `warning` | `!` | A person should act, but applications work |
   | `notice` | `·` | This ends by itself, or does no harm |
   | `normal` | | This is shown only with its site, as an update or a short absence is |
+
+  ## Entries of the status
+
+  Findings with the same cause and bundle are one entry. An entry that another one explains is listed
+  under it, such as the sites that have rolled back under their paused run. Sites at which most
+  bundles, and at least three, are unhealthy without such an explanation share one entry.
+
+  - **Order.** Entries are ordered by severity. What began in the last day is *new*, and comes first.
+    The headline names what is new, or else what is old. With more than five entries, old trouble at
+    sites shrinks to one line, unless it has a deadline.
+  - **Age.** The hub notes once a minute when it first saw a cause at a site. A restart of the hub,
+    silence, an update, or a recovery of less than an hour keeps that time.
+  - **Silence.** An offline site becomes a warning after [`alerts.offline`](hub.md#alerts), and is
+    then no longer listed as behind. As for the alert, the time when the hub was down does not count.
+    A site that was *last seen unhealthy* stays a fault.
+  - **Outages.** If the whole fleet is offline, or at least three sites that are half of those with one
+    label, that is a warning after five minutes, and a fault after `alerts.offline`. Retired sites and
+    sites that are updated by USB drive do not count.
 
   ## States
 
@@ -77,8 +91,8 @@ rules: |
   Each site has its `state` and its `findings`, and the fleet has the findings that are about no site.
   A finding has its `cause`, its subject, `since`, the `words` of whoever gave a reason, `facts`, and
   `explainedBy`. Later releases may add causes and states. In `skerry fleet status -o json`,
-  `findings` has the entries of the status with their texts. For `unhealthy`, `since` is when the hub
-  first heard of it.
+  `findings` groups them by cause and bundle, with their texts. `GET /api/v1/status` has the entries
+  as people see them, including silence and outages.
 
   The older fields are computed from the findings. `causes` lists the released cause of each finding,
   and the first one (`cause`) sets the `condition`. `attention` has the entries that need a person,

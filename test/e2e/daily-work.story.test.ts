@@ -48,7 +48,7 @@ async function fleet(hubPrograms?: string) {
 }
 
 /** These hubs have never made a backup, and that is all that needs a person. */
-const WELL = /\n2 sites: 2 healthy\n\n(! The hub has no backup\n.*\n\n)?ROLLOUT/;
+const WELL = /\n2 sites: 2 healthy\n\n(! The hub has no backup\n.*\n\n)?pos /;
 
 test("a fleet with this hub", async () => {
   const { skerry, scan } = await fleet();
@@ -77,7 +77,7 @@ test("a hub of 0.6.0 is named as too old for what it does not know @long", async
   expect((await skerry("site ls --state crashing")).err).toMatch(/^unsupported: .* too old for --state crashing/);
   expect((await skerry("site ls --state healthy,rolled-back")).out).toMatch(/\ns-1 .*\ns-2 .*\n$/);
   expect((await skerry("bundle remove pos --selector ring=lab")).err).toMatch(/^unsupported: .* a hub of version 0\.7/);
-  expect((await skerry("fleet status")).out).toMatch(/\n2 sites: 2 healthy\n.*2 of 2 +completed/s);
+  expect((await skerry("fleet status")).out).toMatch(/\n2 sites: 2 healthy\n.*\npos +\S+ +done/s);
 });
 
 test("a fleet with a hub of 0.1.0 @long", async () => {

@@ -53,9 +53,7 @@ test("an application in a new namespace is added, relabelled and removed", { tim
   fleet.put("bundles/signage/screen.yaml", SCREEN);
   fleet.put("bundles/signage/bundle.yaml", BUNDLE);
   await skerry("bundle", "add", "signage", ...key("root"), ...key("site"));
-  expect(await skerry("release", "signage", "--watch", ...key("pos"))).toContain(
-    "completed: 2 of 2 sites are updated and healthy",
-  );
+  expect(await skerry("release", "signage", "--watch", ...key("pos"))).toContain("completed: 2 of 2 sites are updated");
 
   await skerry("site", "label", "s-1", "town=bonn", ...key("site"));
   await until("s-1 is marked", LONG_MS, async () =>

@@ -10,6 +10,7 @@ import { findingMetrics } from "../../hub/metrics/finding-metrics.ts";
 import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";
 import { siteList } from "../../hub/views/site-list.ts";
 import type { HubPort, Snapshot } from "../../hub/views/snapshot.ts";
+import { statusAtHub } from "../hub/views/shown.ts";
 import type { Shown } from "./oracle/facts.ts";
 
 let lines: string[] = [];
@@ -72,13 +73,13 @@ export function lastRuns(snapshot: Snapshot): RunView[] {
 
 /** Other tests of this process use the real client, so it gets its methods back afterwards. */
 async function runFleetStatus(snapshot: Snapshot): Promise<void> {
-  const { sites, joins } = HubClient.prototype;
-  HubClient.prototype.sites = async () => fleetView(snapshot);
+  const { get, joins } = HubClient.prototype;
+  HubClient.prototype.get = async (schema) => schema.parse(statusAtHub(snapshot));
   HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
   try {
     await fleetStatus.parseAsync([], { from: "user" });
   } finally {
-    Object.assign(HubClient.prototype, { sites, joins });
+    Object.assign(HubClient.prototype, { get, joins });
   }
 }
 

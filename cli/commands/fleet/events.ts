@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
+import { incompleteText } from "../../../hub/common/texts/time-text.ts";
 import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -49,20 +50,24 @@ export function fleetEventsCommand(context: CliContext): Command {
     const { site } = options;
     const isNew = ({ storedAt }: EventView) => Date.parse(storedAt) >= since;
     const range = { since: formatTimestamp(since), until: until === undefined ? undefined : formatTimestamp(until) };
-    const found = await readEvents(hub, { site, ...range, isNew });
+    const warnings: string[] = [];
+    const onIncomplete = (at: string): void => void warnings.push(incompleteText("events", at, context.now));
+    const found = await readEvents(hub, { site, ...range, isNew, onIncomplete });
     const events = found.filter(isWanted);
     const isData = wantsData(options.output);
     if (options.follow === undefined) {
       if (isData) context.printData(events);
       else if (events.length === 0) context.print("no events");
       else context.printDetails(events.map(eventRow));
-      return;
+      // The warning comes last, because a long list would push it off the screen.
+      return context.printNotes("warning", warnings);
     }
     const printNew = (some: readonly EventView[]) => {
       if (isData) for (const event of some) context.printRecord(event);
       else context.printDetails(some.map(eventRow));
     };
     printNew(events);
+    context.printNotes("warning", warnings);
     for (let last = found.at(-1)?.row ?? 0; context.isOutputClosed?.() !== true; ) {
       await pause(POLL_MS);
       const news = await readEvents(hub, { site, isNew: (event) => (last === 0 ? isNew(event) : event.row > last) });

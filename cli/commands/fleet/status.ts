@@ -1,8 +1,10 @@
 import { Command } from "commander";
+import type { FindingView } from "../../../hub/common/contract/finding.ts";
 import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
-import { allFindings, cardsOf } from "../../../hub/common/findings/cards.ts";
+import { type StatusView, statusView } from "../../../hub/common/contract/status.ts";
 import { joinFindings } from "../../../hub/common/findings/fleet-findings.ts";
+import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
 import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -15,26 +17,43 @@ import { statusData } from "./status-data.ts";
 import { statusLines } from "./status-text.ts";
 
 export function fleetStatusCommand(context: CliContext): Command {
-  const command = new Command("status").description("show what needs a person, the worst first, and all rollouts");
+  const command = new Command("status").description(
+    "show what needs a person, the worst first, and the stages of each bundle",
+  );
   return withHubOptions(command).action(async (options: HubOptions & OutputOption) => {
-    const fleet = await readFleet(new HubClient(context, options));
-    if (wantsData(options.output)) return context.printData(statusData(fleet));
-    const now = Date.parse(fleet.now);
-    const cards = cardsOf(allFindings(fleet), fleet, now);
-    for (const line of statusLines(fleet, cards, context.terminal)) context.printAsIs(line);
+    const hub = new HubClient(context, options);
+    if (wantsData(options.output)) {
+      const { findings = [], ...fleet } = await readFleet(hub);
+      return context.printData(
+        statusData({ ...fleet, findings: [...findings, ...(await ownFindings(hub, findings, fleet.now))] }),
+      );
+    }
+    const status = await readStatus(hub);
+    const own = await ownFindings(hub, status.findings ?? [], status.now);
+    for (const line of statusLines(status, own, context.terminal)) context.printAsIs(line);
   });
 }
 
-/** Returns the fleet with all findings, including those that only a client can make. */
+/** A hub before 0.9.0 can only send the whole fleet. */
+async function readStatus(hub: HubClient): Promise<StatusView> {
+  try {
+    return await hub.get(statusView, "/api/v1/status");
+  } catch (error) {
+    if (error instanceof AppError && error.code === "unsupported") return statusOf(await readFleet(hub));
+    throw error;
+  }
+}
+
 async function readFleet(hub: HubClient): Promise<FleetView> {
   const answer = await hub.sites();
+  return answer.findings ? answer : fleetWithFindings(answer, await hub.metrics());
+}
+
+/** Returns the findings that only a client can make. `findings` are those of the hub. */
+async function ownFindings(hub: HubClient, findings: readonly FindingView[], now: string): Promise<FindingView[]> {
   const joins = await hub.joins().catch(withoutJoins);
-  const { findings = [], ...fleet } = answer.findings ? answer : fleetWithFindings(answer, await hub.metrics());
-  const ends = endsSeenByClient(
-    { findings, batches: joins.batches, shown: hub.certificateEndsAt },
-    Date.parse(fleet.now),
-  );
-  return { ...fleet, findings: [...findings, ...joinFindings(waitingMachines(joins)), ...ends] };
+  const ends = endsSeenByClient({ findings, batches: joins.batches, shown: hub.certificateEndsAt }, Date.parse(now));
+  return [...joinFindings(waitingMachines(joins)), ...ends];
 }
 
 /** A hub of version 0.1.0 has no join files. */

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import type { EventView } from "../../../hub/common/contract/fleet.ts";
 import { type RolloutDetails, rolloutDetails } from "../../../hub/common/contract/rollout.ts";
 import { PHASE, runVersion } from "../../../hub/common/texts/labels.ts";
-import { formatTime } from "../../../hub/common/texts/time-text.ts";
+import { formatTime, incompleteText } from "../../../hub/common/texts/time-text.ts";
 import { positiveInteger } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
@@ -29,11 +29,18 @@ export function rolloutHistoryCommand(context: CliContext): Command {
     .option("--last <number>", "how many runs", parseCount, 5);
   return withHubOptions(command).action(async (name: string, options: HubOptions & OutputOption & { last: number }) => {
     const hub = new HubClient(context, options);
-    const { runs } = await hub.get(rolloutDetails, `/api/v1/rollouts/${encodeURIComponent(name)}`);
+    const { runs, completeSince } = await hub.get(rolloutDetails, `/api/v1/rollouts/${encodeURIComponent(name)}`);
     const shown = runs.slice(0, options.last);
     const start = shown.at(-1)?.startedAt;
+    const warn = (what: string, at: string): void =>
+      context.printNotes("warning", [incompleteText(what, at, context.now)]);
+    if (completeSince !== undefined && (shown.length < options.last || (start ?? "") < completeSince))
+      warn("runs", completeSince);
+    const onIncomplete = (at: string): void => warn("pauses and other commands", at);
     const events =
-      start === undefined ? [] : await readEvents(hub, { site: "", since: start, isNew: ({ at }) => at >= start });
+      start === undefined
+        ? []
+        : await readEvents(hub, { site: "", since: start, isNew: ({ at }) => at >= start, onIncomplete });
     const history = shown.map((run) => ({ ...run, actions: actionsOf(run, events) }));
     if (wantsData(options.output)) return context.printData(history);
     if (history.length === 0) return context.print(`${name} has no run yet`);

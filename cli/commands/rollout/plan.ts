@@ -1,4 +1,5 @@
-import { basename } from "node:path";
+import { statSync } from "node:fs";
+import { basename, join, relative } from "node:path";
 import { Command } from "commander";
 import { type FleetExport, fleetExport } from "../../../hub/common/contract/fleet-export.ts";
 import { openRolloutFile, withLocation } from "../../../hub/common/repository/open-rollout-file.ts";
@@ -14,6 +15,7 @@ import { remoteSiteNotes } from "../../../hub/common/waves/remote-sites.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
+import { dnsLabel } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
@@ -31,12 +33,13 @@ const MAX_SITES_SHOWN = 12;
 export function rolloutPlanCommand(context: CliContext): Command {
   return new Command("plan")
     .description("show which sites each wave of a rollout file would have, and when the run could end")
-    .argument("<file>", "rollouts/<name>.yaml")
+    .argument("<file>", "rollouts/<name>.yaml, or only the name of the rollout")
     .option("--fleet <export.json>", "saved answer of `GET /api/v1/fleet/export` (default: the hub is asked)")
     .option("--hub <url>", "address of the hub (default: $SKERRY_HUB)")
     .option("--json", "the same as `-o json`")
     .addOption(outputOption())
-    .action(async (file: string, options: OutputOption & { fleet?: string; hub?: string; json?: boolean }) => {
+    .action(async (fileOrName: string, options: OutputOption & { fleet?: string; hub?: string; json?: boolean }) => {
+      const file = rolloutFileOf(fileOrName, context);
       const bytes = await readBytes(context.path(file));
       const { spec, where } = openRolloutFile(bytes, file);
       const hub = options.fleet === undefined ? new HubClient(context, options) : null;
@@ -79,6 +82,13 @@ export function rolloutPlanCommand(context: CliContext): Command {
         ...(hub === null ? [] : await dryRunLines(hub, target)),
       );
     });
+}
+
+/** A file that exists wins over a rollout of the same name. */
+function rolloutFileOf(text: string, context: CliContext): string {
+  if (!dnsLabel.safeParse(text).success || statSync(context.path(text), { throwIfNoEntry: false })?.isFile())
+    return text;
+  return relative(context.path("."), join(context.repo(), "rollouts", `${text}.yaml`));
 }
 
 /** The export does not say from which rollout a site got its version. */

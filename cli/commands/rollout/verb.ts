@@ -1,13 +1,13 @@
 import { Command } from "commander";
-import type { RunView } from "../../../hub/common/contract/fleet.ts";
-import { REPEATED_REQUEST, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import type { VerbAnswer } from "../../../hub/common/contract/verb.ts";
+import { REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
-import { confirm } from "../../output/confirm.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { runLine } from "./output.ts";
+import { planRevert, revertOthers } from "./revert.ts";
 import { explainOldHub, mayLiftStop } from "./start.ts";
 import { findRun } from "./status.ts";
 
@@ -16,6 +16,7 @@ interface RunVerbOptions extends VerbOptions {
   wave?: string;
   site?: string;
   recordsOnly?: true;
+  allRollouts?: true;
 }
 
 const DESCRIPTIONS: Readonly<Record<Verb, string>> = {
@@ -45,6 +46,7 @@ export function rolloutVerbCommands(context: CliContext): Command {
     } else {
       command.option("--wave <name>", "fail unless this wave is open; required to approve or promote a wave");
     }
+    if (verb === "revert") command.option("--all-rollouts", "also revert the other rollouts that have this version");
     if (verb === "approve") command.option("--site <id>", "approve only the takeover of this site");
     withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
       const { reason, wave, site, who, recordsOnly, output } = options;
@@ -59,24 +61,20 @@ export function rolloutVerbCommands(context: CliContext): Command {
         context.printError("nothing was changed: the version stays stopped");
         return context.setExitCode(1);
       }
-      if (verb === "revert" && run.verbs.includes(verb) && !(await mayRevert(context, client, run))) {
+      const others = verb === "revert" ? await planRevert(context, client, run, options.allRollouts === true) : [];
+      if (others === null) {
         context.printError("nothing was changed");
         return context.setExitCode(1);
       }
       const body = { reason, recordsOnly, ...(wave && { wave }), ...(site && { site }), ...(who && { who }) };
-      const changed = await client.runVerb(run, verb, body).catch(explainOldHub);
+      // The first rollout may have been reverted already, before the person learnt of the others.
+      const isDone = others.length > 0 && (run.phase === "reverting" || run.phase === "reverted");
+      const changed: VerbAnswer = isDone ? run : await client.runVerb(run, verb, body).catch(explainOldHub);
       if (changed.isRepeated) context.printNotes("warning", [REPEATED_REQUEST]);
       if (wantsData(output)) context.printData(changed);
       else context.print(runLine(changed, context.now));
+      await revertOthers(context, client, others, options);
     });
   }
   return group;
-}
-
-/** A deletion cannot be undone, so a person in a terminal is asked. Scripts are only warned. */
-async function mayRevert(context: CliContext, client: HubClient, run: RunView): Promise<boolean> {
-  const preview = await client.revertPreview(run);
-  context.printNotes("warning", revertWarnings(preview));
-  if (preview.deletes === undefined || context.isInteractive !== true) return true;
-  return await confirm(context, "Revert, and delete these objects?");
 }

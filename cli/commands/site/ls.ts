@@ -1,6 +1,8 @@
 import { Command } from "commander";
+import { bundleList } from "../../../hub/common/contract/bundle.ts";
 import { SITE_STATES } from "../../../hub/common/contract/finding.ts";
 import { CAUSE_WORDS, STATE_WORDS } from "../../../hub/common/findings/site-filter.ts";
+import { MAX_LISTED_BUNDLES, type UsualVersions } from "../../../hub/common/findings/status/unusual-bundles.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -43,8 +45,21 @@ export function siteLsCommand(context: CliContext): Command {
       }
       const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
       const sites = await querySites(hub, { selector, states, causes, offlineFor, bundle, version, image });
-      printSites(context, sites, options.output);
+      const isCrowded =
+        (options.output ?? "table") === "table" && sites.some(({ bundles }) => bundles.length > MAX_LISTED_BUNDLES);
+      printSites(context, sites, options.output, isCrowded ? await usualAtHub(hub) : undefined);
     });
+}
+
+/** The listed sites may be only a few odd ones. A hub of version 0.1.0 cannot say what is usual. */
+async function usualAtHub(hub: HubClient): Promise<UsualVersions | undefined> {
+  try {
+    const { bundles } = await hub.get(bundleList, "/api/v1/bundles");
+    return new Map(bundles.map(({ bundle, running }) => [bundle, running[0]?.digest]));
+  } catch (error) {
+    if (error instanceof AppError && error.code === "unsupported") return undefined;
+    throw error;
+  }
 }
 
 function parseImage(text: string): string {

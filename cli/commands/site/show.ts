@@ -27,7 +27,7 @@ import {
   versionName,
 } from "../../../hub/common/texts/labels.ts";
 import { networkRows } from "../../../hub/common/texts/network-text.ts";
-import { atTime, formatTime, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
+import { atTime, formatTime, incompleteText, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { describeImages } from "../../../shared/messages/report.ts";
@@ -51,7 +51,8 @@ const SHOWN_OBJECTS = 10;
 const SHOWN_PODS = 3;
 const OBJECT_TONES = { healthy: "good", progressing: "moving", failed: "bad" } as const;
 /** The details are optional, because a hub of version 0.1.0 does not send them. */
-type Site = Omit<SiteRow, "bundles"> & Partial<Pick<SiteDetails, "record" | "changes">> & { bundles: Bundle[] };
+type Site = Omit<SiteRow, "bundles"> &
+  Partial<Pick<SiteDetails, "record" | "changes" | "completeSince">> & { bundles: Bundle[] };
 type KubeObject = SiteObjectList["bundles"][number]["objects"][number];
 type Bundle = SiteRow["bundles"][number] &
   Partial<Pick<BundleDetails, "lastFailure" | "history" | "actions" | "actionsRefused">>;
@@ -60,10 +61,11 @@ type BundleDetails = SiteDetails["bundles"][number];
 export function siteShowCommand(context: CliContext): Command {
   const command = new Command("show")
     .description("show what a site runs, what it should run and why it does not, and who has changed it")
-    .argument("<site>");
-  return withHubOptions(command).action(async (id: string, options: HubOptions & OutputOption) => {
+    .argument("<site>", "id or display name of the site");
+  return withHubOptions(command).action(async (idOrName: string, options: HubOptions & OutputOption) => {
     const hub = new HubClient(context, options);
-    const site = await findSite(hub, id);
+    const site = await findSite(hub, idOrName, { mayBeName: true });
+    const { id } = site;
     const [{ events }, objects] = await Promise.all([hub.events({ site: id }), askForObjects(hub, id)]);
     const last = events.slice(0, SHOWN_EVENTS).toReversed();
     if (wantsData(options.output)) return context.printData({ ...site, objects, events: last });
@@ -83,6 +85,8 @@ export function siteShowCommand(context: CliContext): Command {
       context.print("", "history:");
       context.printDetails(historyRows(site.changes, context.now));
     }
+    if (site.completeSince !== undefined)
+      context.print(`${incompleteText("changes", site.completeSince, context.now)}.`);
     context.print("", last.length === 0 ? "no events" : "last events:");
     context.printDetails(last.map((event) => eventRow({ ...event, site: "" } satisfies EventView)));
   });
@@ -99,7 +103,7 @@ function historyRows(all: readonly SiteChangeView[], now: number): Cell[][] {
 }
 
 /** Throws `not-found` with a suggestion of the site that was probably meant. */
-export async function findSite(hub: HubClient, id: string): Promise<Site> {
+export async function findSite(hub: HubClient, id: string, { mayBeName = false } = {}): Promise<Site> {
   try {
     return withFindings(await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(id)}`));
   } catch (error) {
@@ -107,9 +111,17 @@ export async function findSite(hub: HubClient, id: string): Promise<Site> {
     const sites = await querySites(hub, {});
     const site = sites.find((each) => each.id === id);
     if (site !== undefined) return site;
+    const named = sites.filter(
+      ({ displayName }) => mayBeName && displayName?.normalize().toLowerCase() === id.normalize().toLowerCase(),
+    );
+    if (named.length > 1)
+      throw new AppError("usage", `${named.length} sites have the name ${id}`, {
+        fix: `use one of their ids: ${named.map((each) => each.id).join(", ")}`,
+      });
+    if (named[0] !== undefined) return await findSite(hub, named[0].id);
     const similar = closestMatch(
       id,
-      sites.map((each) => each.id),
+      sites.flatMap((each) => (mayBeName && each.displayName ? [each.id, each.displayName] : each.id)),
     );
     const fix = "see `skerry site ls`, also with --waiting";
     throw new AppError("not-found", `the hub has no site ${id}`, {

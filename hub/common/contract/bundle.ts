@@ -54,9 +54,9 @@ const bundleVersion = z.object({
       source: z.object({ repo: z.string(), commit: z.string(), path: z.string() }),
       /**
        * Describes the commit of `source` and its author, whom Git does not verify. This is null if
-       * the commit is not on `main` of the fleet repository.
+       * the commit is not on `main` of the fleet repository. Hubs before 0.9.0 send no `subject`.
        */
-      commit: z.nullable(z.object({ id: z.string(), author: person })),
+      commit: z.nullable(z.object({ id: z.string(), author: person, subject: z.optional(z.string()) })),
     }),
   ),
   /** Says why the hub refuses the version, or is null if the hub accepts it. */

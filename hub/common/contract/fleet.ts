@@ -461,6 +461,11 @@ export const revertView = z.object({
   deletes: z.optional(
     z.readonly(z.array(z.object({ object: z.string(), movedFrom: z.optional(dnsLabel), sites: count }))),
   ),
+  /**
+   * Lists the runs of other rollouts whose sites would keep the version. It is left out if there
+   * are none, and by hubs before 0.9.0.
+   */
+  others: z.optional(z.array(z.object({ id: dnsLabel, rollout: dnsLabel, sites: count }))),
   /** Lists the sites that have the version and cannot roll back. */
   left: z.array(z.object({ site: siteId, why: z.string() })),
   /** Lists the Jobs that ran at these sites, because a rollback does not undo them. */
@@ -471,6 +476,9 @@ export const rolloutView = z.object({
   name: dnsLabel,
   commit: z.string(),
   version: z.nullable(version),
+  /** `after` names the rollouts that must have a version first. Hubs before 0.9.0 send neither. */
+  bundle: z.optional(dnsLabel),
+  after: z.optional(z.array(dnsLabel)),
   /** Is true if the file was deleted from the fleet repository. */
   deleted: z.boolean(),
   /**
@@ -600,7 +608,12 @@ export const eventView = z.object({
  * The hub answers `GET /api/v1/events` with this list, newest first. `next` is null on the last
  * page.
  */
-export const eventList = z.object({ events: z.array(eventView), next: z.nullable(positiveInteger) });
+export const eventList = z.object({
+  events: z.array(eventView),
+  next: z.nullable(positiveInteger),
+  /** Is set if the page reaches back to a time of which the hub has deleted some events. */
+  completeSince: z.optional(timestamp),
+});
 
 export type Connection = (typeof CONNECTIONS)[number];
 export type Condition = (typeof CONDITIONS)[number];

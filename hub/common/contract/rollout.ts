@@ -55,7 +55,11 @@ const runSummary = z.object({
 });
 
 /** The hub answers `GET /api/v1/rollouts/{name}` with these details. The newest run comes first. */
-export const rolloutDetails = z.extend(rolloutView, { runs: z.array(runSummary) });
+export const rolloutDetails = z.extend(rolloutView, {
+  runs: z.array(runSummary),
+  /** Is set if the retention has deleted runs that started before this time. */
+  completeSince: z.optional(timestamp),
+});
 
 /** The hub answers `GET /api/v1/rollouts/{name}/runs/{id}` with these details. */
 export const runDetails = z.extend(runView, origin);

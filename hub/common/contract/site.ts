@@ -157,6 +157,8 @@ export const siteDetails = z.extend(siteView, {
   ),
   /** Lists the site's last 20 changes, newest first. Hubs before 0.8.0 leave it out. */
   changes: z.optional(z.array(siteChange)),
+  /** Is set if the hub has deleted events from before this time, so that the history lacks them. */
+  completeSince: z.optional(timestamp),
   /**
    * Says when the site was connected in the last 30 days, oldest first. The list is empty before
    * the first connection.

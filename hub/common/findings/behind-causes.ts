@@ -1,5 +1,5 @@
 /** Each reason why a site is behind is a cause of its own, because each has its own next step. */
-import { BEHIND_TEXT } from "../texts/behind-reasons.ts";
+import { BEHIND_TEXT, STOPPED_REMOVAL } from "../texts/behind-reasons.ts";
 import { atTime, type ReaderNow } from "../texts/time-text.ts";
 import type { Found, SiteGroup, SiteRow } from "./cause.ts";
 
@@ -42,7 +42,8 @@ function difference({ bundle, facts: { runs, wanted, removes } }: Found<Lag>): s
 }
 
 /** A newer hub may give a reason that this program does not know. */
-function textOf({ facts: { reason } }: Found<Lag>): (typeof BEHIND_TEXT)[Reason] {
+function textOf({ facts: { reason, removes } }: Found<Lag>): (typeof BEHIND_TEXT)[Reason] {
+  if (removes && reason === "no-stable") return STOPPED_REMOVAL;
   return BEHIND_TEXT[reason] ?? { cause: () => `of the reason "${reason}"` };
 }
 

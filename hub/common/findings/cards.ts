@@ -50,7 +50,7 @@ function byUrgency(a: Card, b: Card): number {
   return SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || sitesUnder(b).length - sitesUnder(a).length;
 }
 
-export function sitesUnder({ sites, explains }: Card): string[] {
+function sitesUnder({ sites, explains }: Card): string[] {
   return [...new Set([...sites, ...explains.flatMap(sitesUnder)])];
 }
 

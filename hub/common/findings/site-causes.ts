@@ -49,6 +49,17 @@ export function releaseStep({ findings, first: { site = "" } }: SiteGroup<undefi
   return findings.length === 1 ? [{ kind: "site", verb: "release", site }] : [];
 }
 
+/** Hubs before 0.9.0 send none of these facts about an offline site. */
+export type Silence = {
+  /** The silence counts from this time, which leaves out the time when the hub was down. */
+  countedFrom?: string;
+  /** Is set once the silence has reached the limit `alerts.offline`. */
+  isOverdue?: true;
+  /** Names the bundles that were unhealthy in the site's last report. */
+  unhealthy?: string[];
+  unhealthySince?: string;
+};
+
 const RETRY = ({ first }: SiteGroup<Failure>): string =>
   `Release a fix, or repair the site and run ${command(`site retry ${first.site}`)}.`;
 
@@ -144,13 +155,14 @@ export const SITE_CAUSES = {
     what: (found) => `has refused ${nameOf(found)}`,
     title: (group) => `${group.sites} ${group.either("has", "have")} refused ${namesOf(group)}`,
   }),
-  offline: siteRow({
+  offline: siteRow<Silence | undefined>({
     severity: "normal",
     state: "offline",
     label: "offline",
     released: ["offline", "offline"],
     alert: "offline",
-    what: ({ since }, now) => (since === undefined ? "is offline" : `has been offline since ${formatTime(since, now)}`),
+    what: ({ since, facts }, now) =>
+      `${since === undefined ? "is offline" : `has been offline since ${formatTime(since, now)}`}${facts?.unhealthy ? ", and was last seen unhealthy" : ""}`,
     title: ({ sites, either }) => `${sites} ${either("is", "are")} offline`,
   }),
   visited: siteRow({

@@ -91,3 +91,10 @@ const TEXTS = {
 } satisfies Record<string, BehindText>;
 
 export const BEHIND_TEXT: Readonly<Record<keyof typeof TEXTS, BehindText>> = TEXTS;
+
+/** A removal from some sites keeps other rollouts away from them, even after its revert. */
+export const STOPPED_REMOVAL: BehindText = {
+  cause: () => "the removal was reverted or aborted",
+  next: ({ rollout }) =>
+    `To give the site updates again, delete rollouts/${rollout}.yaml and the removal's folder in bundles/.`,
+};

@@ -30,7 +30,7 @@ export function atTime(at: string, now: ReaderNow): string {
   return day === null ? `at ${time}` : `${day.isDate ? "on " : ""}${day.text} at ${time}`;
 }
 
-const SENTENCE_TIME = /(?<!\S)(at|since|until|heard) (\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d):\d\dZ| (\d\d:\d\d) UTC)/g;
+const SENTENCE_TIME = /(?<!\S)(at|From|since|until|heard) (\d{4}-\d\d-\d\d)(?:T(\d\d:\d\d):\d\dZ| (\d\d:\d\d) UTC)/g;
 
 /** The finished sentences of the API have their times in UTC. This gives them the reader's zone. */
 export function withLocalTimes(text: string, now: ReaderNow): string {
@@ -39,6 +39,11 @@ export function withLocalTimes(text: string, now: ReaderNow): string {
     const at = `${day}T${ofTimestamp ?? ofMinute}:00Z`;
     return word === "at" ? atTime(at, now) : `${word} ${formatTime(at, now)}`;
   });
+}
+
+/** Says that the hub has deleted a part of a list. `what` is a plural such as `events`. */
+export function incompleteText(what: string, completeSince: string, now: ReaderNow): string {
+  return `The ${what} are complete only since ${formatTime(completeSince, now)}, because the hub has deleted older ones`;
 }
 
 /** For a log, whose lines are compared and searched: `2026-12-30 21:31:05`. */

@@ -48,6 +48,11 @@ export function revertEffect({
   return alreadyBack === 0 ? moving : `${back} ${moving}`;
 }
 
+/** For example: `pos-south (1,496 sites), pos-staging (1 site)`. */
+export function otherRolloutsText(others: NonNullable<RevertView["others"]>): string {
+  return others.map(({ rollout, sites }) => `${rollout} (${formatCount(sites, "site")})`).join(", ");
+}
+
 /** Names the effects of a revert that people may not expect. */
 export function revertWarnings({
   migrated,

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Hono } from "hono";
 import * as z from "zod/mini";
-import { siteId, timestamp } from "../../../shared/documents/schema-types.ts";
+import { formatTimestamp, siteId, timestamp } from "../../../shared/documents/schema-types.ts";
 import { eventList } from "../../common/contract/fleet.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import { eventView } from "../../views/fleet-view.ts";
@@ -37,7 +37,10 @@ export function addEventRoutes(app: Hono): void {
   addReadRoute(app, LIST, async ({ seen: { hub }, query }) => {
     const { events, next } = await findEvents(hub, query);
     const known = versionsAndRemovals(hub.read());
-    return { events: events.map((row) => eventView(row, known)), next };
+    const complete = await hub.eventsCompleteSince(query.site ?? (query.who === undefined ? undefined : ""));
+    const reached = next === null ? Date.parse(query.since ?? "1970") : (events.at(-1)?.at ?? 0);
+    const cut = complete !== null && reached < complete && { completeSince: formatTimestamp(complete) };
+    return { events: events.map((row) => eventView(row, known)), next, ...cut };
   });
 }
 

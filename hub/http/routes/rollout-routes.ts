@@ -10,7 +10,7 @@ import { readVersion } from "../../common/mirror/mirror-version.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import { rolloutList, rolloutViews, runViews } from "../../views/fleet-view.ts";
-import { rolloutDetails, runDetails } from "../../views/rollout-details.ts";
+import { rolloutDetails, runDetails, runsCompleteSince } from "../../views/rollout-details.ts";
 import { contentChanges, imageChanges, type NamedVersion, versionBefore } from "../../views/run-changes.ts";
 import { allRuns, type HubPort, type Snapshot } from "../../views/snapshot.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
@@ -59,7 +59,8 @@ const CHANGES = {
 
 export const ROLLOUT_ROUTES: readonly ReadRoute[] = [LIST, DETAILS, RUN, CHANGES];
 
-export function addRolloutRoutes(app: Hono): void {
+/** A limited role sees only some runs, so only the `whole` hub can tell which ones are deleted. */
+export function addRolloutRoutes(app: Hono, whole: HubPort): void {
   addReadRoute(app, LIST, async ({ seen: { hub }, query: { commit, rollout, run: id, last } }) => {
     const isWanted = (run: AnyRun) => (rollout ?? run.rollout) === run.rollout && (id ?? run.id) === run.id;
     const snapshot = last === undefined ? await hub.readWithArchived(isWanted) : hub.read();
@@ -73,10 +74,11 @@ export function addRolloutRoutes(app: Hono): void {
     if (rollout === undefined) return problemResponse("not-found", `there is no rollout ${name}`);
     const runs = allRuns(snapshot).filter(isWanted);
     const views = runViews(runs, snapshot);
-    return rolloutDetails(
+    const details = rolloutDetails(
       rollout,
       runs.flatMap((run, index) => (views[index] === undefined ? [] : [[run, views[index]]])),
     );
+    return { ...details, completeSince: runsCompleteSince(allRuns(whole.read()).filter(isWanted)) };
   });
   addReadRoute(app, RUN, async ({ seen, parameters: { name = "", id = "" } }) => {
     const found = await findRun(seen.hub, name, id);

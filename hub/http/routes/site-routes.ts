@@ -5,6 +5,7 @@ import {
   dnsLabel,
   duration,
   durationMs,
+  formatTimestamp,
   labelKey,
   siteId,
   textPattern,
@@ -120,7 +121,7 @@ export function addSiteRoutes(app: Hono): void {
       id,
       row.bundles.map(({ bundle }) => bundle),
     );
-    return siteDetails(row, {
+    const details = siteDetails(row, {
       preview,
       member,
       events,
@@ -130,6 +131,8 @@ export function addSiteRoutes(app: Hono): void {
       changes,
       now,
     });
+    const complete = await hub.eventsCompleteSince(id);
+    return { ...details, ...(complete !== null && { completeSince: formatTimestamp(complete) }) };
   });
   addReadRoute(app, OBJECTS, async ({ seen: { hub }, parameters: { id = "" } }) => {
     const isKnown = hub.read().members.some((site) => site.id === id);

@@ -1,7 +1,5 @@
 import { formatError } from "../../../shared/errors.ts";
 import type { Clock, Log } from "../../../shared/ports.ts";
-import type { FleetView } from "../../common/contract/fleet.ts";
-import { fleetChange } from "../../views/fleet-change.ts";
 import { type Received, type StreamEvent, StreamListener } from "./stream-listener.ts";
 
 const MIN_INTERVAL_MS = 200;
@@ -16,12 +14,14 @@ const MAX_SHARE = 0.015;
  */
 const HEARTBEAT_MS = 10_000;
 
-export interface FleetStreamOptions {
+export interface FleetStreamOptions<View> {
   /**
    * Is called when the first listener arrives. The returned function builds the views until the
    * last listener leaves.
    */
-  openView(): () => FleetView;
+  openView(): () => View;
+  /** Returns the data of a `change` event, or null if only the time has changed. */
+  changeOf(before: View, after: View): object | null;
   subscribe(onChange: () => void): () => void;
   clock: Pick<Clock, "after" | "monotonic">;
   log: Log;
@@ -33,30 +33,30 @@ export interface FleetStreamOptions {
  */
 export type StreamFormat = "views" | "changes";
 
-interface Latest {
+interface Latest<View> {
   id: number;
-  view: FleetView;
+  view: View;
 }
 
 /**
  * Sends the fleet as server-sent events: `fleet` or `change` after a change, and `beat` with the
  * hub's time in between. A listener that reconnects gets the current view.
  */
-export class FleetStream {
-  private readonly options: FleetStreamOptions;
-  private readonly listeners = new Set<StreamListener>();
+export class FleetStream<View extends { now: string }> {
+  private readonly options: FleetStreamOptions<View>;
+  private readonly listeners = new Set<StreamListener<View>>();
   private readonly unsubscribe: () => void;
   /** This is null while there are no listeners. */
-  private makeView: (() => FleetView) | null = null;
-  private latest: Latest | null = null;
+  private makeView: (() => View) | null = null;
+  private latest: Latest<View> | null = null;
   private beat = { now: "" };
   /** Caches each event for the other listeners that had the same previous view. */
-  private readonly built = new Map<FleetView | null, Uint8Array>();
+  private readonly built = new Map<View | null, Uint8Array>();
   private spentMs = 0;
   private cancelRefresh: (() => void) | null = null;
   private cancelBeat: () => void = () => {};
 
-  constructor(options: FleetStreamOptions) {
+  constructor(options: FleetStreamOptions<View>) {
     this.options = options;
     this.unsubscribe = options.subscribe(() => this.refreshSoon());
     this.scheduleHeartbeat();
@@ -67,13 +67,13 @@ export class FleetStream {
   }
 
   /** The first event is the whole view. */
-  listen(format: StreamFormat): StreamListener {
+  listen(format: StreamFormat): StreamListener<View> {
     if (this.makeView === null) {
       const makeView = this.options.openView();
       this.setLatest(makeView());
       this.makeView = makeView;
     }
-    const listener = new StreamListener(
+    const listener = new StreamListener<View>(
       (had) => this.eventAfter(had, format),
       () => {
         this.listeners.delete(listener);
@@ -122,7 +122,7 @@ export class FleetStream {
     try {
       return this.measured(() => {
         const view = makeView();
-        if (fleetChange(latest.view, view) !== null) this.setLatest(view);
+        if (this.options.changeOf(latest.view, view) !== null) this.setLatest(view);
         return view.now;
       });
     } catch (error) {
@@ -131,14 +131,14 @@ export class FleetStream {
     }
   }
 
-  private setLatest(view: FleetView): void {
+  private setLatest(view: View): void {
     this.latest = { id: this.latest === null ? 0 : this.latest.id + 1, view };
     this.built.clear();
     for (const listener of this.listeners) listener.wake();
   }
 
   /** Returns null if the listener already has the latest view and heartbeat. */
-  private eventAfter({ view, beat }: Received, format: StreamFormat): StreamEvent | null {
+  private eventAfter({ view, beat }: Received<View>, format: StreamFormat): StreamEvent<View> | null {
     if (this.latest === null) return null;
     const next = { view: this.latest.view, beat: this.beat };
     if (view !== next.view) {
@@ -150,11 +150,11 @@ export class FleetStream {
   /**
    * `before` is the view that the listener has. If it is null, the event contains the whole view.
    */
-  private viewEvent(before: FleetView | null): Uint8Array {
-    const { view } = this.latest as Latest;
+  private viewEvent(before: View | null): Uint8Array {
+    const { view } = this.latest as Latest<View>;
     const known = this.built.get(before);
     if (known !== undefined) return known;
-    const change = before && (fleetChange(before, view) ?? { now: view.now, sites: [], removed: [] });
+    const change = before && (this.options.changeOf(before, view) ?? { now: view.now, sites: [], removed: [] });
     const event = change === null ? this.event("fleet", view) : this.event("change", change);
     this.built.set(before, event);
     return event;

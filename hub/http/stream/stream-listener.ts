@@ -1,12 +1,10 @@
-import type { FleetView } from "../../common/contract/fleet.ts";
-
 /** Holds the last view and heartbeat that a listener was sent. */
-export interface Received {
-  view: FleetView | null;
+export interface Received<View> {
+  view: View | null;
   beat: object | null;
 }
 
-export interface StreamEvent extends Received {
+export interface StreamEvent<View> extends Received<View> {
   /**
    * All listeners that get this event share the bytes, because a first event can have megabytes.
    */
@@ -16,14 +14,14 @@ export interface StreamEvent extends Received {
 /**
  * Represents one open stream. A slow listener skips outdated events when it asks for the next one.
  */
-export class StreamListener {
-  private readonly eventAfter: (received: Received) => StreamEvent | null;
+export class StreamListener<View> {
+  private readonly eventAfter: (received: Received<View>) => StreamEvent<View> | null;
   private readonly onClose: () => void;
-  private received: Received = { view: null, beat: null };
+  private received: Received<View> = { view: null, beat: null };
   private onWake: (() => void) | null = null;
   private closed = false;
 
-  constructor(eventAfter: (received: Received) => StreamEvent | null, onClose: () => void) {
+  constructor(eventAfter: (received: Received<View>) => StreamEvent<View> | null, onClose: () => void) {
     this.eventAfter = eventAfter;
     this.onClose = onClose;
   }

@@ -3,7 +3,7 @@ import { listFirst } from "../../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
 import { formatProgress } from "../../common/texts/time-text.ts";
-import { type Revert, type Run } from "../model/run.ts";
+import type { Revert, Run } from "../model/run.ts";
 import { NO_PODS } from "../model/site-progress.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
 import { NO_SUCCESSOR } from "./released-names.ts";
@@ -20,8 +20,10 @@ export interface StatusDetails {
   hasUnchangedSites?: boolean;
   /** Is true if the run removes its bundle. */
   removes?: boolean;
-  /** Is true if an updated site is unhealthy because of another bundle or its machine. */
+  /** Is true if an updated site is unhealthy because of crashes, another bundle or its machine. */
   hasOtherTrouble?: boolean;
+  /** Counts the sites that have finished the update, and have become unhealthy since. */
+  unhealthy?: number;
 }
 type Details = Required<StatusDetails>;
 
@@ -83,7 +85,8 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   reverting: (status, details) => rollback("Reverting", status, details),
   reverted: (status, details) => rollback("Reverted", status, details),
   completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, partial }, details) => [
-    `Completed${healthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy, of, details)}`,
+    // The run may have completed months ago, so it does not vouch for the health of its sites.
+    `Completed${healthy + details.unhealthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy + details.unhealthy, of, { ...details, hasOtherTrouble: true })}`,
     ...sitesBehind(without(behind, excused), fleetPaused || stopped ? null : details.version),
     fleetPaused && "The fleet is paused",
     stopped && `The version is stopped ${describePause(stopped, { version: details.version, partial })}`,
@@ -115,6 +118,7 @@ export function statusSentences(status: RunStatus, details: StatusDetails): Sent
     hasUnchangedSites: false,
     removes: false,
     hasOtherTrouble: false,
+    unhealthy: 0,
     ...details,
   });
 }

@@ -1,27 +1,39 @@
 import type { BundleDetails, BundleVersionView } from "../../common/contract/bundle.ts";
+import { leadingStage } from "../../common/findings/status/stage-text.ts";
 import { formatCount, phaseLabel, resultLabel } from "../../common/texts/labels.ts";
 import { runHref, sitesHref } from "../../common/texts/links.ts";
 import { Cards } from "../parts/cards.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
+import { Commit } from "../parts/commit.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { colourOf } from "../parts/plot-colour.ts";
+import { Stages } from "../parts/stages.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { cards } from "../state/cards.ts";
 import { useHub } from "../state/hub-answer.ts";
-import { fleetView, hubMessages } from "../state/hub-stream.ts";
+import { fleetStatus, fleetView, hubMessages } from "../state/hub-stream.ts";
 import { CrashBars } from "./crash-bars.tsx";
 
 /** Lists a bundle's versions, who signed them, what they were built from, and where they run. */
 export function BundlePage({ name }: { name: string }) {
   const { data, refusal } = useHub<BundleDetails>(`/api/v1/bundles/${name}`, hubMessages.value);
   const fleet = fleetView.value;
+  const row = fleetStatus.value?.bundles.find(({ bundle }) => bundle === name);
+  const leading = row && leadingStage(row).version;
   const crashes = fleet?.crashes?.filter(({ bundle }) => bundle === name) ?? [];
   return (
     <>
       <PageTitle title={name} above={<a href="/bundles">Bundles</a>} />
       {refusal !== null && <Refused refusal={refusal} />}
+      {row !== undefined && (
+        <section aria-labelledby="stages">
+          <h2 id="stages">Stages of {leading}</h2>
+          <Commit published={data?.versions.find(({ version }) => version === leading)?.published} />
+          <Stages row={row} isLarge />
+        </section>
+      )}
       <Cards cards={cards.value.filter(({ bundle }) => bundle === name)} />
       {data === null && refusal === null && <Loading what="the versions" />}
       {data !== null && (
@@ -74,12 +86,11 @@ function Version({ details, version: entry }: { details: BundleDetails; version:
         )}
       </div>
       {refused !== null && <p class="problem">refused: {refused.message}</p>}
+      <Commit published={published} />
       {published !== null && (
         <p class="facts">
           Signed by <b>{published.signedBy.join(", ")}</b>, built <TimeAgo at={published.createdAt} /> from{" "}
-          {published.source.path} at <code title={published.source.commit}>{published.source.commit.slice(0, 10)}</code>{" "}
-          of {published.source.repo}
-          {published.commit !== null && `, committed by ${published.commit.author.name}`}
+          {published.source.path} of {published.source.repo}
         </p>
       )}
     </li>

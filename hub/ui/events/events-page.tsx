@@ -5,7 +5,7 @@ import { eventKindOf } from "../../common/texts/labels.ts";
 import { EVENT_STYLE, EventList, kindText } from "../parts/event-list.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
-import { Loading, Refused } from "../parts/states.tsx";
+import { Incomplete, Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { hubMessages } from "../state/hub-stream.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
@@ -95,6 +95,7 @@ export function EventsPage() {
       </div>
       {refusal !== null && <Refused refusal={refusal} />}
       {data === null && refusal === null && <Loading what="the events" />}
+      <Incomplete what="events" since={data?.completeSince} />
       {data !== null && shown.length === 0 && (
         <p class="empty-state">
           {data.events.length === 0

@@ -1,10 +1,10 @@
-import type { FleetView } from "../../common/contract/fleet.ts";
+import type { StatusView } from "../../common/contract/status.ts";
 import { needsPerson, stateText, usedDependencies } from "../../common/texts/dependency-text.ts";
 import { Fold } from "../parts/fold.tsx";
 import { WithCode } from "../parts/summary.tsx";
 
 /** A fault of the hub has a card. What the hub has seen of each of its parts is behind a fold. */
-export function DependencyList({ fleet }: { fleet: FleetView }) {
+export function DependencyList({ fleet }: { fleet: StatusView }) {
   const dependencies = usedDependencies(fleet);
   if (dependencies.length === 0) return null;
   const faulty = dependencies.filter(needsPerson).map(({ name }) => name);

@@ -1,33 +1,36 @@
-import type { FleetView } from "../../common/contract/fleet.ts";
+import type { StatusView } from "../../common/contract/status.ts";
 import { needsPerson } from "../../common/findings/cause.ts";
-import { headline } from "../../common/findings/headline.ts";
+import { splitOlder } from "../../common/findings/status/arrange.ts";
+import { headline } from "../../common/findings/status/headline.ts";
 import { formatCount } from "../../common/texts/labels.ts";
-import { Cards, SEVERITY } from "../parts/cards.tsx";
+import { withLocalTimes } from "../../common/texts/time-text.ts";
+import { Cards, OlderCards, SEVERITY } from "../parts/cards.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
-import { RunList } from "../parts/run-list.tsx";
 import { Headline } from "../parts/summary.tsx";
 import { cards } from "../state/cards.ts";
+import { BundleRows } from "./bundle-rows.tsx";
 import { DependencyList } from "./dependency-list.tsx";
 import { SiteOverview } from "./site-overview.tsx";
 import { StateBar } from "./state-bar.tsx";
 import { WaitingList } from "./waiting-list.tsx";
 
-/** The page shows what needs attention first, then the rollouts, the sites and the hub. */
-export function FleetPage({ fleet }: { fleet: FleetView }) {
-  const urgent = cards.value.filter(needsPerson);
+/** The page shows what needs attention first, then what is under way, and then old trouble. */
+export function FleetPage({ status }: { status: StatusView }) {
+  const { cards: current, older } = splitOlder(cards.value, Date.parse(status.now));
+  const urgent = current.filter(needsPerson);
   // The list of rollouts shows a planned freeze, with the button that cancels it.
-  const notices = cards.value.filter((card) => !needsPerson(card) && card.cause !== "freeze-planned");
-  const { text, severity } = headline(cards.value, fleet.sites);
-  const sign = needsPerson({ severity }) ? SEVERITY[severity] : ({ tone: "good", icon: "check" } as const);
+  const notices = current.filter((card) => !needsPerson(card) && card.cause !== "freeze-planned");
+  const { text, severity } = headline(cards.value, status);
+  const sign = severity !== "normal" ? SEVERITY[severity] : ({ tone: "good", icon: "check" } as const);
   return (
     <>
-      <PageTitle title={fleet.fleet}>
-        <StateBar sites={fleet.sites} />
+      <PageTitle title={status.fleet}>
+        <StateBar states={status.states} />
       </PageTitle>
       {/* Screen readers announce only this line, because the cards change every second. */}
       <div role="status">
-        <Headline sign={{ ...sign, text }} />
+        <Headline sign={{ ...sign, text: withLocalTimes(text, Date.parse(status.now)) }} />
       </div>
       <div class="overview">
         <div>
@@ -37,6 +40,8 @@ export function FleetPage({ fleet }: { fleet: FleetView }) {
               <Cards cards={urgent} />
             </section>
           )}
+          <BundleRows bundles={status.bundles} />
+          <OlderCards cards={older} />
           {notices.length > 0 && (
             <Fold
               name="notices"
@@ -47,12 +52,11 @@ export function FleetPage({ fleet }: { fleet: FleetView }) {
               <Cards cards={notices} />
             </Fold>
           )}
-          <RunList fleet={fleet} />
           <WaitingList />
         </div>
         <div>
-          <SiteOverview sites={fleet.sites} />
-          <DependencyList fleet={fleet} />
+          <SiteOverview unproven={status.unproven} />
+          <DependencyList fleet={status} />
         </div>
       </div>
     </>

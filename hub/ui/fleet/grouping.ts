@@ -1,9 +1,9 @@
 import { ownValue } from "../../../shared/own-value.ts";
-import type { SiteView } from "../../common/contract/fleet.ts";
+import type { MapSite } from "../../common/contract/status.ts";
 
 const MAX_GROUPS = 12;
 
-export function labelKeys(sites: readonly SiteView[]): string[] {
+export function labelKeys(sites: readonly MapSite[]): string[] {
   const keys = new Set<string>();
   for (const { labels } of sites) for (const key of Object.keys(labels)) keys.add(key);
   return [...keys].toSorted();
@@ -12,7 +12,7 @@ export function labelKeys(sites: readonly SiteView[]): string[] {
 /**
  * Returns the label that gives the most groups, up to `MAX_GROUPS`, or "" if no label is suitable.
  */
-export function defaultGrouping(sites: readonly SiteView[], keys: readonly string[]): string {
+export function defaultGrouping(sites: readonly MapSite[], keys: readonly string[]): string {
   let best = { key: "", groups: 1 };
   for (const key of keys) {
     const groups = new Set(sites.map(({ labels }) => ownValue(labels, key))).size;
@@ -24,8 +24,8 @@ export function defaultGrouping(sites: readonly SiteView[], keys: readonly strin
 /**
  * The groups are sorted by value. Sites without the label form the last group, whose value is "".
  */
-export function groupSites(sites: readonly SiteView[], key: string): [value: string, sites: SiteView[]][] {
-  const groups = new Map<string, SiteView[]>();
+export function groupSites(sites: readonly MapSite[], key: string): [value: string, sites: MapSite[]][] {
+  const groups = new Map<string, MapSite[]>();
   for (const site of sites) {
     const value = ownValue(site.labels, key) ?? "";
     const group = groups.get(value);

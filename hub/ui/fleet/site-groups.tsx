@@ -1,5 +1,5 @@
-import type { SiteView } from "../../common/contract/fleet.ts";
-import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
+import type { MapSite } from "../../common/contract/status.ts";
+import { countStates, STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
 import { formatCount } from "../../common/texts/labels.ts";
 import { siteHref, sitesHref } from "../../common/texts/links.ts";
 import { Icon } from "../parts/icon.tsx";
@@ -13,8 +13,8 @@ const MAX_CELLS = 300;
 const MAX_GROUPS = 40;
 
 /** Shows a cell for each site, or only the counts of each group if there are many sites. */
-export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label: string }) {
-  const groups: [string, readonly SiteView[]][] = label === "" ? [["", sites]] : groupSites(sites, label);
+export function SiteGroups({ sites, label }: { sites: readonly MapSite[]; label: string }) {
+  const groups: [string, readonly MapSite[]][] = label === "" ? [["", sites]] : groupSites(sites, label);
   const asBars = sites.length > MAX_CELLS;
   const more = groups.length - MAX_GROUPS;
   return (
@@ -29,7 +29,7 @@ export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label
               <span class="count">{formatCount(members.length, "site")}</span>
             </h3>
             {asBars ? (
-              <StateBar sites={members} find={find} />
+              <StateBar states={countStates(members).map(([state, count]) => ({ state, count }))} find={find} />
             ) : (
               <Cells sites={members} showsNames={sites.length <= MAX_NAMED} />
             )}
@@ -41,7 +41,7 @@ export function SiteGroups({ sites, label }: { sites: readonly SiteView[]; label
   );
 }
 
-function Cells({ sites, showsNames }: { sites: readonly SiteView[]; showsNames: boolean }) {
+function Cells({ sites, showsNames }: { sites: readonly MapSite[]; showsNames: boolean }) {
   return (
     <div class={showsNames ? "cells cells-named" : "cells"}>
       {sites.map((site) => {

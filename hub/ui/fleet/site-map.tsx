@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { SiteView } from "../../common/contract/fleet.ts";
+import type { MapSite } from "../../common/contract/status.ts";
 import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
 import { formatCount, type Tone } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
@@ -12,7 +12,7 @@ const LABEL_PX = 44;
 const TONES: readonly Tone[] = ["bad", "warn", "unknown", "away", "moving", "good", "none"];
 
 interface Props {
-  sites: readonly SiteView[];
+  sites: readonly MapSite[];
   /** In pixels. */
   maxHeight: number;
   hrefOfArea(area: string): string;

@@ -1,9 +1,8 @@
 import { computed } from "@preact/signals";
-import type { SiteView } from "../../common/contract/fleet.ts";
 import { formatCount } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { NoSites } from "../parts/states.tsx";
-import { fleetView } from "../state/hub-stream.ts";
+import { mapSites } from "../state/hub-stream.ts";
 import { queryValue, setQuery } from "../state/router.ts";
 import { defaultGrouping, labelKeys } from "./grouping.ts";
 import { positionOf } from "./position.ts";
@@ -13,16 +12,15 @@ import { SiteMap } from "./site-map.tsx";
 /** No label has this name, so the parameter `by` can use it for the map. */
 const MAP = "@map";
 
-const allSites = computed(() => fleetView.value?.sites ?? []);
-const keys = computed(() => labelKeys(allSites.value).filter((key) => key !== "lat" && key !== "lon"));
-const grouping = computed(() => defaultGrouping(allSites.value, keys.value));
-const hasMap = computed(() => allSites.value.some((site) => positionOf(site) !== null));
+const keys = computed(() => labelKeys(mapSites.value).filter((key) => key !== "lat" && key !== "lon"));
+const grouping = computed(() => defaultGrouping(mapSites.value, keys.value));
+const hasMap = computed(() => mapSites.value.some((site) => positionOf(site) !== null));
 
 /** Shows the states of all sites on a map, or grouped by a label. */
-export function SiteOverview({ sites }: { sites: readonly SiteView[] }) {
+export function SiteOverview({ unproven }: { unproven: number }) {
+  const sites = mapSites.value;
   if (sites.length === 0) return <NoSites />;
   const by = queryValue("by") ?? (hasMap.value ? MAP : grouping.value);
-  const unproven = sites.filter((site) => site.unproven).length;
   return (
     <section aria-labelledby="sites" class="site-overview">
       <div class="section-head">

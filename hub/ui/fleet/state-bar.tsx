@@ -1,10 +1,10 @@
-import type { SiteView } from "../../common/contract/fleet.ts";
-import { countStates, STATE_LABELS } from "../../common/findings/site-state.ts";
+import type { StatusView } from "../../common/contract/status.ts";
+import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 
 /** Shows the share of each state in a bar. `find` selects the same sites on the page of sites. */
-export function StateBar({ sites, find }: { sites: readonly SiteView[]; find?: string | undefined }) {
-  const shown = countStates(sites).map(([state, count]) => ({ state, count, ...STATE_LABELS[state] }));
+export function StateBar({ states, find }: { states: StatusView["states"]; find?: string | undefined }) {
+  const shown = states.map((each) => ({ ...each, state: shownState(each), ...STATE_LABELS[shownState(each)] }));
   return (
     <>
       <span class="state-bar" aria-hidden="true">

@@ -3,7 +3,7 @@ import { formatCount } from "../../common/texts/labels.ts";
 import type { WaitingMachine } from "../../common/texts/waiting-machines.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
-import { siteById } from "../state/hub-stream.ts";
+import { mapSites } from "../state/hub-stream.ts";
 import { joiningMachines } from "../state/joining.ts";
 
 const DEFAULT_ROWS = 20;
@@ -25,7 +25,7 @@ export function WaitingList() {
           <Machine
             key={JSON.stringify(machine.statement)}
             machine={machine}
-            isKnown={siteById.value.has(machine.statement.site ?? "")}
+            isKnown={mapSites.value.some(({ id }) => id === machine.statement.site)}
           />
         ))}
       </ol>

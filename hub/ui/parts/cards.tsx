@@ -1,17 +1,21 @@
+import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import type { FindingView } from "../../common/contract/finding.ts";
-import { type Card, cardOf } from "../../common/findings/cards.ts";
-import type { Severity, Step } from "../../common/findings/cause.ts";
+import type { Statement, StatusEntry } from "../../common/contract/status.ts";
+import { cardOf } from "../../common/findings/cards.ts";
+import type { Severity } from "../../common/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
+import { ageText } from "../../common/findings/status/entry.ts";
+import { LAST_SEEN_UNHEALTHY } from "../../common/findings/status/silence.ts";
 import { formatCount, type Label, SITE_VERB, VERB } from "../../common/texts/labels.ts";
 import { bundleHref, rolloutHref, runHref, siteHref, sitesHref } from "../../common/texts/links.ts";
+import { withLocalTimes } from "../../common/texts/time-text.ts";
 import { cards as allCards, withExplained } from "../state/cards.ts";
-import { fleetView } from "../state/hub-stream.ts";
-import { mayResumeFleet, mayUse, mayUseOnRun } from "../state/person.ts";
-import { hubNow, TimeAgo } from "./clock.tsx";
+import { mayResumeFleet, mayUse, me } from "../state/person.ts";
+import { Counting, hubNow, TimeAgo } from "./clock.tsx";
 import { RESUME_ALL } from "./fleet-pause.tsx";
 import { Icon } from "./icon.tsx";
 import { WithCode } from "./summary.tsx";
-import { openFleetVerb, openRunVerb, openSiteVerb } from "./verb-dialog.tsx";
+import { openFleetVerb, openSiteVerb, openStep } from "./verb-dialog.tsx";
 
 export const SEVERITY: Readonly<Record<Severity, Pick<Label, "tone" | "icon">>> = {
   critical: { tone: "bad", icon: "cross" },
@@ -29,10 +33,9 @@ const SECTIONS: ReadonlyMap<string, string> = new Map([
   ["joining", "/#waiting"],
   ["join-conflict", "/#waiting"],
 ]);
-const MAX_SITES = 6;
 
 /** Shows what is wrong, why, where, and what a person can do. */
-export function Cards({ cards, hasButtons = true }: { cards: readonly Card[]; hasButtons?: boolean }) {
+export function Cards({ cards, hasButtons = true }: { cards: readonly StatusEntry[]; hasButtons?: boolean }) {
   if (cards.length === 0) return null;
   return (
     <ul class="cards">
@@ -41,9 +44,9 @@ export function Cards({ cards, hasButtons = true }: { cards: readonly Card[]; ha
         return (
           <li key={card.key} class={`card tone-${SEVERITY[card.severity].tone}`}>
             <Icon name={SEVERITY[card.severity].icon} />
-            <Statement card={card} />
-            {card.since !== undefined && <TimeAgo at={card.since} />}
-            <Details card={card} />
+            <Title card={card} />
+            <Age card={card} />
+            <Details card={card} explains={card.explains} />
             {(buttons.length > 0 || card.next !== undefined) && (
               <div class="card-steps">
                 {buttons.map(({ text, open }, index) => (
@@ -58,6 +61,34 @@ export function Cards({ cards, hasButtons = true }: { cards: readonly Card[]; ha
         );
       })}
     </ul>
+  );
+}
+
+/** Shows a line for each group of sites with old trouble. Its link leads to the details. */
+export function OlderCards({ cards }: { cards: readonly StatusEntry[] }) {
+  if (cards.length === 0) return null;
+  return (
+    <section aria-labelledby="older-title">
+      <h2 id="older-title">Older trouble</h2>
+      <ul class="older">
+        {cards.map((card) => (
+          <li key={card.key} class={`tone-${SEVERITY[card.severity].tone}`}>
+            <Icon name={SEVERITY[card.severity].icon} />
+            <Title card={card} />
+            <Age card={card} />
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Age({ card }: { card: StatusEntry }) {
+  if ((card.began ?? card.older) === undefined) return null;
+  return (
+    <span class="card-age" title={card.began?.first}>
+      <Counting text={(now) => ageText(card, now)} />
+    </span>
   );
 }
 
@@ -82,7 +113,7 @@ export function SiteFinding({ finding }: { finding: FindingView }) {
             <WithCode text={finding.words} />
           </p>
         )}
-        {explanation === undefined ? <Advice text={next} hasButtons={false} /> : <Statement card={explanation} />}
+        {explanation === undefined ? <Advice text={next} hasButtons={false} /> : <Title card={explanation} />}
       </div>
     </li>
   );
@@ -93,7 +124,7 @@ export function Advice({ text, hasButtons }: { text: string | undefined; hasButt
   if (text === undefined) return null;
   const advice = (
     <p class="advice">
-      <WithCode text={text} />
+      <WithCode text={withLocalTimes(text, hubNow())} />
     </p>
   );
   if (!hasButtons || !text.includes("`")) return advice;
@@ -105,43 +136,41 @@ export function Advice({ text, hasButtons }: { text: string | undefined; hasButt
   );
 }
 
-function Statement({ card }: { card: Card }) {
-  const href = hrefOf(card);
+function Title({ card }: { card: Statement }) {
+  const [href, title] = [hrefOf(card), withLocalTimes(card.title, hubNow())];
   return (
     <p class="card-title">
-      {href === undefined ? <b>{card.title}</b> : <a href={href}>{card.title}</a>}
+      {href === undefined ? <b>{title}</b> : <a href={href}>{title}</a>}
       {card.because !== undefined && `, ${card.because}`}
     </p>
   );
 }
 
-function Details({ card }: { card: Card }) {
-  const { lines, sites, explains } = card;
-  if (lines.length + sites.length + explains.length === 0) return null;
+function Details({ card, explains = [] }: { card: Statement; explains?: readonly Statement[] }) {
+  const { lines, sites } = card;
+  if (lines.length + sites.count + explains.length === 0) return null;
   return (
     <div class="card-details">
       {lines.map((line) => (
         <p key={line}>
-          <WithCode text={line} />
+          <WithCode text={withLocalTimes(line, hubNow())} />
         </p>
       ))}
-      {sites.length > 0 && (
+      {sites.count > 0 && (
         <p class="card-sites">
-          {sites.slice(0, MAX_SITES).map((site) => (
+          {sites.first.map((site) => (
             <a key={site} href={siteHref(site)}>
               {site}
             </a>
           ))}
-          {sites.length > MAX_SITES && (
-            <a href={sitesHref({ cause: card.cause, bundle: card.bundle })}>
-              and {formatCount(sites.length - MAX_SITES, "more site")}
-            </a>
+          {sites.count > sites.first.length && (
+            <a href={listHref(card)}>and {formatCount(sites.count - sites.first.length, "more site")}</a>
           )}
         </p>
       )}
       {explains.map((explained) => (
         <div key={explained.key} class="card-explained">
-          <Statement card={explained} />
+          <Title card={explained} />
           <Details card={explained} />
         </div>
       ))}
@@ -150,25 +179,28 @@ function Details({ card }: { card: Card }) {
 }
 
 /** Leads to the page that says more about the card's subject. */
-function hrefOf({ cause, sites, run, rollout, bundle }: Card): string | undefined {
-  if (sites.length > 0) return sites.length === 1 ? siteHref(sites.join()) : sitesHref({ cause, bundle });
+function hrefOf(card: Statement): string | undefined {
+  const { cause, sites, run, rollout, bundle } = card;
+  if (sites.count === 1) return siteHref(sites.first.join());
+  if (sites.count > 1) return listHref(card);
   if (rollout !== undefined) return run === undefined ? rolloutHref(rollout) : runHref({ rollout, id: run });
   return bundle === undefined ? SECTIONS.get(cause) : bundleHref(bundle);
 }
 
+function listHref({ key, cause, bundle, label }: Statement): string {
+  return sitesHref({ cause, bundle, find: key === LAST_SEEN_UNHEALTHY ? key : label });
+}
+
 /** Returns null if the hub would refuse this step to the person who is signed in. */
-function buttonOf(step: Step, { steps }: Card): { text: string; open(): void } | null {
-  if (step.kind === "resume-fleet")
-    return mayResumeFleet() ? { text: RESUME_ALL, open: () => openFleetVerb("resume") } : null;
-  if (step.kind === "site") {
-    const text = `${SITE_VERB[step.verb].title} ${step.site}`;
-    return mayUse(step.verb) ? { text, open: () => openSiteVerb(step.site, step.verb) } : null;
+function buttonOf(step: StatusEntry["steps"][number], { steps }: StatusEntry): { text: string; open(): void } | null {
+  const { run, site, notBy } = step;
+  if (site !== undefined) {
+    const verb = step.verb as SiteVerb;
+    return mayUse(verb) ? { text: `${SITE_VERB[verb].title} ${site}`, open: () => openSiteVerb(site, verb) } : null;
   }
-  const run = fleetView.value?.runs.find(({ id }) => id === step.run);
-  if (run === undefined || !mayUseOnRun(run, step.verb)) return null;
-  const hasOtherRuns = steps.some((other) => other.kind === "run" && other.run !== run.id);
-  return {
-    text: hasOtherRuns ? `${VERB[step.verb]} ${run.rollout}` : VERB[step.verb],
-    open: () => openRunVerb(run, step.verb),
-  };
+  if (run === undefined) return mayResumeFleet() ? { text: RESUME_ALL, open: () => openFleetVerb("resume") } : null;
+  const verb = step.verb as Verb;
+  if (!mayUse(verb) || (notBy !== undefined && notBy === me.value?.name)) return null;
+  const hasOtherRuns = steps.some((other) => other.run !== undefined && other.run.id !== run.id);
+  return { text: hasOtherRuns ? `${VERB[verb]} ${run.rollout}` : VERB[verb], open: () => void openStep(run, verb) };
 }

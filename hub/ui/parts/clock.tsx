@@ -20,6 +20,11 @@ export function hubNow(): number {
   return now.peek();
 }
 
+/** Shows a text that depends on the hub's time in ms, and keeps it up to date. */
+export function Counting({ text }: { text(now: number): string }) {
+  return <>{text(now.value)}</>;
+}
+
 const MINUTE = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
 
 /** Shows a text such as `28 Dec, 02:07` in the browser's time zone, and the exact time on hover. */

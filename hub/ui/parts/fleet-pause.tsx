@@ -1,15 +1,37 @@
-import type { FleetView } from "../../common/contract/fleet.ts";
-import { freezeText, isRestored } from "../../common/texts/freeze-text.ts";
+import type { StatusView } from "../../common/contract/status.ts";
+import { freezeText } from "../../common/texts/freeze-text.ts";
 import { cards } from "../state/cards.ts";
+import { fleetStatus } from "../state/hub-stream.ts";
 import { isLimitedFor, mayResumeFleet, mayUse } from "../state/person.ts";
 import { openFleetVerb, openFreeze } from "./verb-dialog.tsx";
 
 export const RESUME_ALL = "Resume all";
 
+/** Shows the heading of a list of rollouts, with what pauses and resumes all of them. */
+export function RolloutsHead({ isHidden = false }: { isHidden?: boolean }) {
+  const status = fleetStatus.value;
+  if (status === null) return null;
+  return (
+    <>
+      <div class="section-head">
+        <h2 id="runs-title" class={isHidden ? "hidden" : ""}>
+          Rollouts
+        </h2>
+        <ResumeButton status={status} />
+        <PauseButtons status={status} />
+      </div>
+      <PlannedFreezes status={status} />
+      {status.bundles.length === 0 && (
+        <p class="quiet">No runs yet. To start one, change the version in a rollout file of the fleet repository.</p>
+      )}
+    </>
+  );
+}
+
 /** Sites can wait for a resume although no card offers one, for example after an upgrade. */
-export function ResumeButton({ fleet }: { fleet: FleetView }) {
-  const isOnCard = cards.value.some(({ steps }) => steps.some(({ kind }) => kind === "resume-fleet"));
-  if (!isRestored(fleet) || isOnCard || !mayResumeFleet()) return null;
+function ResumeButton({ status }: { status: StatusView }) {
+  const isOnCard = cards.value.some(({ steps }) => steps.some(({ run, site }) => (run ?? site) === undefined));
+  if (!status.isRestored || isOnCard || !mayResumeFleet()) return null;
   return (
     <button type="button" class="verb small" onClick={() => openFleetVerb("resume")}>
       {RESUME_ALL}
@@ -18,8 +40,8 @@ export function ResumeButton({ fleet }: { fleet: FleetView }) {
 }
 
 /** An incident can happen during a freeze, so only a pause without dates hides "Pause all". */
-export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) {
-  if (!mayUse("pause") || isLimitedFor("pause") || runs.length === 0) return null;
+function PauseButtons({ status: { paused, bundles } }: { status: StatusView }) {
+  if (!mayUse("pause") || isLimitedFor("pause") || bundles.length === 0) return null;
   return (
     <>
       {(paused?.by ?? []).every(({ isFreeze }) => isFreeze) && (
@@ -35,7 +57,7 @@ export function PauseButtons({ fleet: { paused, runs } }: { fleet: FleetView }) 
 }
 
 /** Shows the freezes that have not begun. */
-export function PlannedFreezes({ fleet: { freezes = [], now } }: { fleet: FleetView }) {
+function PlannedFreezes({ status: { freezes = [], now } }: { status: StatusView }) {
   const mayResume = mayResumeFleet();
   return (
     <>

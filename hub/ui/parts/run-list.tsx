@@ -1,12 +1,13 @@
 import type { FleetView, RolloutView, RunView } from "../../common/contract/fleet.ts";
 import { forecastSentence } from "../../common/texts/forecast-text.ts";
 import { stepText } from "../../common/texts/gate-text.ts";
-import { failedFirst, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
+import { failedFirst, formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
 import { runHref } from "../../common/texts/links.ts";
 import { withLocalTimes } from "../../common/texts/time-text.ts";
 import { cards, withExplained } from "../state/cards.ts";
 import { hubNow, TimeAgo } from "./clock.tsx";
-import { PauseButtons, PlannedFreezes, ResumeButton } from "./fleet-pause.tsx";
+import { RolloutsHead } from "./fleet-pause.tsx";
+import { Fold } from "./fold.tsx";
 import { Badge, Icon } from "./icon.tsx";
 import { Standing, WithCode } from "./summary.tsx";
 import { WaveTrack } from "./wave-track.tsx";
@@ -18,25 +19,18 @@ const ENDED: ReadonlySet<RunView["phase"]> = new Set<RunView["phase"]>([
   "reverted",
 ]);
 
+/** A longer list of ended runs is folded while other runs are under way. */
+const MAX_ENDED = 5;
+
 /** Shows the runs in progress with their waves, followed by the latest runs that have ended. */
-export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeading?: boolean }) {
+export function RunList({ fleet }: { fleet: FleetView }) {
   const onCards = new Set(withExplained(cards.value).map(({ run }) => run));
   const runs = failedFirst(fleet.runs.toReversed(), (run) => run);
   const open = runs.filter(({ phase }) => !ENDED.has(phase));
   const ended = runs.filter(({ phase }) => ENDED.has(phase));
   return (
     <section aria-labelledby="runs-title">
-      <div class="section-head">
-        <h2 id="runs-title" class={isHeading ? "" : "hidden"}>
-          Rollouts
-        </h2>
-        <ResumeButton fleet={fleet} />
-        <PauseButtons fleet={fleet} />
-      </div>
-      <PlannedFreezes fleet={fleet} />
-      {runs.length === 0 && (
-        <p class="quiet">No runs yet. To start one, change the version in a rollout file of the fleet repository.</p>
-      )}
+      <RolloutsHead isHidden />
       {open.map((run) => (
         <article
           key={run.id}
@@ -61,19 +55,26 @@ export function RunList({ fleet, isHeading = true }: { fleet: FleetView; isHeadi
         </article>
       ))}
       {ended.length > 0 && (
-        <ul class="ended-runs">
-          {ended.map((run) => (
-            <li key={run.id}>
-              <RunTitle run={run} />
-              <Badge sign={PHASE[run.phase]} />
-              <span class="quiet ended-words">{run.words}</span>
-              <span class="quiet">
-                <TimeAgo at={run.since} />
-              </span>
-              <Standing file={fileOfNewest(run, fleet)} />
-            </li>
-          ))}
-        </ul>
+        <Fold
+          name="ended"
+          class="notices"
+          summary={`${formatCount(ended.length, "rollout")} without a run under way`}
+          isOpenAtFirst={open.length === 0 || ended.length <= MAX_ENDED}
+        >
+          <ul class="ended-runs">
+            {ended.map((run) => (
+              <li key={run.id}>
+                <RunTitle run={run} />
+                <Badge sign={PHASE[run.phase]} />
+                <span class="quiet ended-words">{run.words}</span>
+                <span class="quiet">
+                  <TimeAgo at={run.since} />
+                </span>
+                <Standing file={fileOfNewest(run, fleet)} />
+              </li>
+            ))}
+          </ul>
+        </Fold>
       )}
     </section>
   );

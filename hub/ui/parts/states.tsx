@@ -1,6 +1,8 @@
 import type { ComponentChildren } from "preact";
+import { incompleteText } from "../../common/texts/time-text.ts";
 import type { Refusal } from "../state/hub-answer.ts";
 import { signInHref } from "../state/person.ts";
+import { hubNow } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
 
 /** Shows grey bars as a placeholder while content is loading. */
@@ -36,6 +38,15 @@ export function Refused({ refusal: { status, detail, fix } }: { refusal: Refusal
       {detail}
       {fix !== undefined && <span class="fix">{fix}</span>}
     </Notice>
+  );
+}
+
+/** Says from when a list is complete, if the hub has deleted a part of it. */
+export function Incomplete({ what, since }: { what: string; since: string | undefined }) {
+  return since === undefined ? null : (
+    <p class="in-common tone-warn">
+      <Icon name="bang" /> {incompleteText(what, since, hubNow())}.
+    </p>
   );
 }
 

@@ -14,14 +14,15 @@ import {
   takeoversToApprove,
   verbEffect,
 } from "../../common/texts/verb-effect.ts";
-import { type Answer, askHub } from "../state/hub-answer.ts";
-import { fleetView } from "../state/hub-stream.ts";
+import { type Answer, askHub, type Refusal } from "../state/hub-answer.ts";
+import { fleetView, loadWholeFleet } from "../state/hub-stream.ts";
 import { path } from "../state/router.ts";
 import { ActionForm, type ActionRequest } from "./action-form.tsx";
 import { BehindList } from "./behind.tsx";
 import { hubNow } from "./clock.tsx";
+import { OtherRollouts } from "./other-rollouts.tsx";
 import { WithCode } from "./summary.tsx";
-import { clearResult, VerbForm } from "./verb-form.tsx";
+import { clearResult, Result, VerbForm } from "./verb-form.tsx";
 
 type RepairRequest =
   | { site: string; repair: "restart"; workload: string; namespace: string }
@@ -29,6 +30,7 @@ type RepairRequest =
 
 type VerbRequest =
   | { run: RunView; verb: Verb }
+  | { refusal: Refusal }
   | { recordsOf: RunView }
   | { site: string; siteVerb: SiteVerb }
   | { revertAt: string; bundle: string; to: string }
@@ -45,6 +47,13 @@ export function openRunVerb(run: RunView, verb: Verb): void {
   open({ run, verb });
   revertPreview.value = null;
   if (verb === "revert") void loadRevertPreview(run);
+}
+
+/** A card only names its run, so the run is loaded first. */
+export async function openStep({ rollout, id }: Pick<RunView, "rollout" | "id">, verb: Verb): Promise<void> {
+  const { data, refusal } = await askHub<RunView>(`/api/v1/rollouts/${rollout}/runs/${id}`);
+  if (data !== null) openRunVerb(data, verb);
+  else if (refusal !== null) open({ refusal });
 }
 
 export const RECORDS_ONLY = "Roll out site records only";
@@ -76,7 +85,13 @@ export function openFreeze(freeze: FreezeView | null): void {
 
 function open(request: VerbRequest): void {
   clearResult();
+  if (needsWholeFleet(request)) loadWholeFleet();
   openedVerb.value = request;
+}
+
+/** These dialogs warn of effects beyond one run, and must not be confirmed without the warning. */
+function needsWholeFleet(request: VerbRequest): boolean {
+  return "fleetVerb" in request || ("run" in request && (request.verb === "start" || request.verb === "resume"));
 }
 
 function close(): void {
@@ -93,7 +108,7 @@ function RevertPreview() {
   const preview = revertPreview.value;
   if (preview === null) return <p class="quiet">Counting the sites…</p>;
   if (preview.data === null) return <p class="problem">The hub cannot show the effect: {preview.refusal?.detail}</p>;
-  const { left, jobs } = preview.data;
+  const { left, jobs, others } = preview.data;
   return (
     <>
       <div class="way-back">
@@ -130,6 +145,7 @@ function RevertPreview() {
           <WithCode text={`${warning}.`} />
         </p>
       ))}
+      {others !== undefined && <OtherRollouts others={others} />}
     </>
   );
 }
@@ -137,20 +153,29 @@ function RevertPreview() {
 export function VerbDialog() {
   const dialog = useRef<HTMLDialogElement>(null);
   const current = openedVerb.value;
+  const isLoading = current !== null && needsWholeFleet(current) && fleetView.value === null;
   useEffect(() => {
-    if (current !== null) dialog.current?.showModal();
+    if (current !== null && !isLoading) dialog.current?.showModal();
     else dialog.current?.close();
-  }, [current]);
+  }, [current, isLoading]);
   // A link in the dialog leads to another page, which the dialog must not cover.
   useLayoutEffect(close, [path.value.join("/")]);
   return (
-    <dialog ref={dialog} aria-labelledby="verb-title" onCancel={close}>
-      {current !== null && <Form request={current} />}
-    </dialog>
+    <>
+      {isLoading && (
+        <p class="dialog-wait" role="status">
+          Counting the sites…
+        </p>
+      )}
+      <dialog ref={dialog} aria-labelledby="verb-title" onCancel={close}>
+        {current !== null && !isLoading && <Form request={current} />}
+      </dialog>
+    </>
   );
 }
 
 function Form({ request }: { request: VerbRequest }) {
+  if ("refusal" in request) return <Result title="Nothing was changed" text={request.refusal.detail} close={close} />;
   if ("run" in request) return <RunForm {...request} />;
   if ("recordsOf" in request) return <RecordsForm {...request} />;
   if ("repair" in request) return <RepairForm {...request} />;
@@ -170,6 +195,9 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
     path: `/api/v1/rollouts/${run.rollout}/runs/${run.id}/${verb}`,
     // The hub refuses the verb if another wave has opened in the meantime.
     body: { ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
+    also: (revertPreview.value?.data?.others ?? [])
+      .filter(({ id }) => field(`also ${id}`) !== "")
+      .map(({ rollout, id }) => `/api/v1/rollouts/${rollout}/runs/${id}/revert`),
   });
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={title} title={`${title} ${run.bundle} ${version}`}>

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { SiteVerbAnswer, VerbAnswer } from "../../common/contract/verb.ts";
-import { type Refusal, refusalOf } from "../state/hub-answer.ts";
+import { askHub, type Refusal, refusalOf } from "../state/hub-answer.ts";
 import { me } from "../state/person.ts";
 
 const problem = signal<Pick<Refusal, "detail" | "fix"> | null>(null);
@@ -42,8 +42,11 @@ interface FormProps {
   showsResult?: boolean;
   /** Takes the hub's response, which is null if it was lost and the request may have arrived. */
   onSent?: ((response: unknown) => void) | undefined;
-  /** Returns the path of the request, and the fields of its body other than `who` and `reason`. */
-  request(field: (name: string) => string): { path: string; body: object };
+  /**
+   * Returns the path of the request, and the fields of its body other than `who` and `reason`. The
+   * paths in `also` get the same reason once the hub has accepted the request.
+   */
+  request(field: (name: string) => string): { path: string; body: object; also?: readonly string[] };
 }
 
 export function VerbForm({
@@ -99,7 +102,7 @@ function Credentials() {
   );
 }
 
-function Result({ title, close, text }: Pick<FormProps, "title" | "close"> & { text: string }) {
+export function Result({ title, close, text }: Pick<FormProps, "title" | "close"> & { text: string }) {
   return (
     <>
       <h2 id="verb-title">{title}</h2>
@@ -126,10 +129,16 @@ async function submit(
   person.value = { who, token };
   clearResult();
   sending.value = true;
-  const { path, body } = request(field);
+  const { path, body, also = [] } = request(field);
   try {
     const response = await fetch(path, postAsPerson({ reason: field("reason"), ...body }));
-    if (onSent !== undefined && response.status >= 500) onSent(null);
+    const refusals: string[] = [];
+    for (const other of response.ok ? also : []) {
+      const { refusal } = await askHub(other, postAsPerson({ reason: field("reason") }));
+      if (refusal !== null) refusals.push(refusal.detail);
+    }
+    if (refusals.length > 0) problem.value = { detail: `This was done only in part: ${refusals.join("; ")}` };
+    else if (onSent !== undefined && response.status >= 500) onSent(null);
     else if (!response.ok) problem.value = await refusalOf(response);
     else if (onSent !== undefined) onSent(await response.json());
     else if (showsResult) result.value = ((await response.json()) as SiteVerbAnswer).words;

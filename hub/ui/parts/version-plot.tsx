@@ -1,13 +1,13 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { BundleDetails } from "../../common/contract/bundle.ts";
 import { formatCount } from "../../common/texts/labels.ts";
-import { fleetView } from "../state/hub-stream.ts";
+import { fleetStatus } from "../state/hub-stream.ts";
 import type { drawPlot, PlottedHistory } from "./plot.ts";
 import { colourOf, VERSION_COLOURS } from "./plot-colour.ts";
 
 /** Shows in a stacked chart how many sites ran each version, beginning at `since`. */
 export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; since?: string }) {
-  const now = fleetView.value?.now ?? bundle.history.times.at(-1) ?? "";
+  const now = fleetStatus.value?.now ?? bundle.history.times.at(-1) ?? "";
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<ReturnType<typeof drawPlot> | null>(null);
   const [at, setAt] = useState<number | null>(null);

@@ -9,11 +9,11 @@ const UPDATING: readonly SiteOutcome[] = ["notified", "applying", "verifying"];
 
 /** These parts fill a wave's bar from left to right. The rest of the bar is the pending sites. */
 const PARTS: readonly { tone: Tone; text: string; outcomes: readonly SiteOutcome[] }[] = [
-  { tone: "good", text: "succeeded", outcomes: ["succeeded"] },
-  { tone: "moving", text: "updating", outcomes: UPDATING },
+  { tone: "good", text: "updated", outcomes: ["succeeded"] },
+  { tone: "moving", text: "updating", outcomes: [...UPDATING, "offline"] },
   { tone: "bad", text: "failed", outcomes: ["failed", "timedOut"] },
   { tone: "warn", text: "rolled back", outcomes: ["reverted"] },
-  { tone: "away", text: "not counted", outcomes: ["offline", "held", "deferred", "ahead", "skipped", "ineligible"] },
+  { tone: "away", text: "not counted", outcomes: ["held", "deferred", "ahead", "skipped", "ineligible"] },
 ];
 
 /** Returns the sites that are in the state `crashing` with the version of this run. */
@@ -36,7 +36,7 @@ export function waveParts({ sites, counts }: WaveView, crashing: ReadonlySet<str
     good: [{ ...STATE_LABELS.crashing, count: crashes }],
     moving: [
       { ...STATE_LABELS.unhealthy, count: noted("unhealthy") },
-      { ...STATE_LABELS.offline, count: noted("disconnected") },
+      { ...STATE_LABELS.offline, count: noted("disconnected") + (counts.offline ?? 0) },
     ],
   };
   return PARTS.flatMap(({ tone, text, outcomes }) => {

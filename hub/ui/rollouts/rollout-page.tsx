@@ -1,7 +1,7 @@
 import type { BundleDetails } from "../../common/contract/bundle.ts";
 import type { FleetView, RunView } from "../../common/contract/fleet.ts";
 import type { RolloutDetails } from "../../common/contract/rollout.ts";
-import type { Card } from "../../common/findings/cards.ts";
+import type { StatusEntry } from "../../common/contract/status.ts";
 import { behindGroups } from "../../common/texts/behind-groups.ts";
 import { gateSentences, stepText } from "../../common/texts/gate-text.ts";
 import { formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
@@ -11,11 +11,12 @@ import { withLocalTimes } from "../../common/texts/time-text.ts";
 import { BehindList } from "../parts/behind.tsx";
 import { Advice, Cards } from "../parts/cards.tsx";
 import { hubNow, TimeAgo } from "../parts/clock.tsx";
+import { Commit } from "../parts/commit.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Forecast, fileOfNewest } from "../parts/run-list.tsx";
-import { Loading, Notice, Refused } from "../parts/states.tsx";
+import { Incomplete, Loading, Notice, Refused } from "../parts/states.tsx";
 import { Headline, Standing, WithCode } from "../parts/summary.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { WaveTrack } from "../parts/wave-track.tsx";
@@ -83,6 +84,7 @@ function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
           )}
           . <a href={bundleHref(run.bundle)}>All versions of {run.bundle}</a>
         </p>
+        <Commit published={bundle?.versions.find(({ published }) => published?.digest === run.digest)?.published} />
         <Origin run={run} bundle={bundle} rollout={rollout} />
         <Standing file={file} />
       </PageTitle>
@@ -136,11 +138,11 @@ function RunHeadline({ run }: { run: RunView }) {
 }
 
 /** The page tells the run's own state, so it needs only the cards of its file and its crashes. */
-function isAbout(card: Card, run: RunView): boolean {
-  if (card.run !== undefined || card.sites.length > 0) return false;
+function isAbout(card: StatusEntry, run: RunView): boolean {
+  if (card.run !== undefined || card.sites.count > 0) return false;
   return card.rollout === undefined
     ? card.bundle === run.bundle && run.crashes !== undefined
-    : card.rollout === run.rollout;
+    : card.rollout === run.rollout || card.steps.some((step) => step.run?.id === run.id);
 }
 
 function SitesBehind({ sites, rollout }: Pick<FleetView, "sites"> & { rollout: string }) {
@@ -173,7 +175,6 @@ function Origin({ run, bundle, rollout }: Surroundings) {
   if (summary === undefined) return null;
   const { startedBy, reason, commit } = summary;
   const published = bundle?.versions.find((version) => version.published?.digest === run.digest)?.published;
-  const author = published?.commit?.author.name;
   const keys = published?.signedBy ?? [];
   return (
     <p class="facts">
@@ -186,7 +187,6 @@ function Origin({ run, bundle, rollout }: Surroundings) {
       )}{" "}
       with commit <code title={commit}>{commit.slice(0, 10)}</code>
       {reason !== null && `: ${reason}`}.
-      {author !== undefined && !startedBy?.includes(author) && ` Content committed by ${author}.`}
       {keys.length > 0 && ` Signed with the ${keys.length === 1 ? "key" : "keys"} ${keys.join(", ")}.`}
     </p>
   );
@@ -209,6 +209,7 @@ function History({ run, bundle, rollout }: Surroundings) {
           <RunTable rollout={run.rollout} runs={others} />
         </section>
       )}
+      <Incomplete what="runs" since={rollout?.completeSince} />
     </>
   );
 }

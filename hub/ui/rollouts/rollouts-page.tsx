@@ -1,5 +1,5 @@
 import type { FleetView } from "../../common/contract/fleet.ts";
-import type { Card } from "../../common/findings/cards.ts";
+import type { StatusEntry } from "../../common/contract/status.ts";
 import { Cards } from "../parts/cards.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";
@@ -11,14 +11,14 @@ export function RolloutsPage({ fleet }: { fleet: FleetView }) {
     <>
       <PageTitle title="Rollouts" />
       <Cards cards={cards.value.filter(isAboutRollouts)} />
-      <RunList fleet={fleet} isHeading={false} />
+      <RunList fleet={fleet} />
     </>
   );
 }
 
 /** A critical fault of the hub, and a pause of the fleet, hold all rollouts back. */
-function isAboutRollouts({ sites, rollout, bundle, severity, cause }: Card): boolean {
+function isAboutRollouts({ sites, rollout, bundle, severity, cause }: StatusEntry): boolean {
   return (
-    sites.length === 0 && ((rollout ?? bundle) !== undefined || severity === "critical" || cause === "fleet-paused")
+    sites.count === 0 && ((rollout ?? bundle) !== undefined || severity === "critical" || cause === "fleet-paused")
   );
 }

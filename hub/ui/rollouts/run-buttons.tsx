@@ -5,7 +5,7 @@ import { resumesLateSites, verbEffect } from "../../common/texts/verb-effect.ts"
 import { verdictOf } from "../../common/texts/verdict.ts";
 import { Fold } from "../parts/fold.tsx";
 import { openRecordsOnly, openRunVerb, RECORDS_ONLY } from "../parts/verb-dialog.tsx";
-import { cards, withExplained } from "../state/cards.ts";
+import { cards } from "../state/cards.ts";
 import { mayUse, mayUseOnRun } from "../state/person.ts";
 
 interface Props {
@@ -55,9 +55,9 @@ export function RunButtons({ run, file }: Props) {
 
 /** The steps of the run's cards come first, so that each page offers the same safe step first. */
 function usualVerbs(run: RunView): Verb[] {
-  const ofCards = withExplained(cards.value)
+  const ofCards = cards.value
     .flatMap(({ steps }) => steps)
-    .flatMap((step) => (step.kind === "run" && step.run === run.id ? step.verb : []));
+    .flatMap((step) => (step.run?.id === run.id ? (step.verb as Verb) : []));
   const others: Verb[] = verdictOf(run).hasFailed
     ? ["revert", "retry", "start"]
     : ["approve", run.phase === "paused" ? "resume" : "pause", "retry", "revert", "start"];

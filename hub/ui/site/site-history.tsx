@@ -1,14 +1,16 @@
 import type { SiteDetails } from "../../common/contract/site.ts";
 import { changeDetails, changeText } from "../../common/texts/change-text.ts";
 import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { formatDuration, versionName } from "../../common/texts/labels.ts";
+import { formatCount, formatDuration, versionName } from "../../common/texts/labels.ts";
 import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Fold } from "../parts/fold.tsx";
+import { Incomplete } from "../parts/states.tsx";
 
 type Bundle = SiteDetails["bundles"][number];
 
 const MAX_VERSIONS = 8;
+const LAST_CHANGES = 3;
 
 /** Shows the versions from oldest to newest. A version that ran longer gets a wider box. */
 export function VersionHistory({ history, now }: { history: Bundle["history"]; now: string }) {
@@ -35,30 +37,41 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
 }
 
 /** Shows who changed which bundle, newest first. The events of each change are behind a fold. */
-export function SiteChanges({ changes = [] }: Pick<SiteDetails, "changes">) {
-  if (changes.length === 0) return null;
+export function SiteChanges({ changes = [], completeSince }: Pick<SiteDetails, "changes" | "completeSince">) {
+  if (changes.length === 0 && completeSince === undefined) return null;
   return (
     <section aria-labelledby="changes">
       <h2 id="changes">History</h2>
-      <ol class="site-changes">
-        {changes.map((change) => {
-          const name = `change-${change.steps[0]?.row}`;
-          const summary = (
-            <>
-              <Time at={change.at} /> <b>{changeText(change).replace("->", "→")}</b>{" "}
-              <span>{changeDetails(change)}</span>
-            </>
-          );
-          return (
-            <li key={name}>
-              <Fold name={name} summary={summary}>
-                <EventList events={change.steps} ofSite />
-              </Fold>
-            </li>
-          );
-        })}
-      </ol>
+      <ChangeList changes={changes.slice(0, LAST_CHANGES)} />
+      {changes.length > LAST_CHANGES && (
+        <Fold name="changes" class="notices" summary={formatCount(changes.length - LAST_CHANGES, "earlier change")}>
+          <ChangeList changes={changes.slice(LAST_CHANGES)} />
+        </Fold>
+      )}
+      <Incomplete what="changes" since={completeSince} />
     </section>
+  );
+}
+
+function ChangeList({ changes = [] }: Pick<SiteDetails, "changes">) {
+  return (
+    <ol class="site-changes">
+      {changes.map((change) => {
+        const name = `change-${change.steps[0]?.row}`;
+        const summary = (
+          <>
+            <Time at={change.at} /> <b>{changeText(change).replace("->", "→")}</b> <span>{changeDetails(change)}</span>
+          </>
+        );
+        return (
+          <li key={name}>
+            <Fold name={name} summary={summary}>
+              <EventList events={change.steps} ofSite />
+            </Fold>
+          </li>
+        );
+      })}
+    </ol>
   );
 }
 

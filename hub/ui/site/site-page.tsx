@@ -1,15 +1,19 @@
+import type { ComponentChildren } from "preact";
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
-import type { EventList as Events, SiteView } from "../../common/contract/fleet.ts";
+import type { BundleView, EventList as Events, SiteView } from "../../common/contract/fleet.ts";
 import type { SiteDetails } from "../../common/contract/site.ts";
 import { needsPerson } from "../../common/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
 import { STATE_LABELS, shownState, worstFirst } from "../../common/findings/site-state.ts";
-import { headText, SITE_VERB } from "../../common/texts/labels.ts";
+import { failuresOfBrokenSite, ownFindings } from "../../common/findings/status/entries.ts";
+import { MAX_LISTED_BUNDLES } from "../../common/findings/status/unusual-bundles.ts";
+import { headText, SITE_VERB, versionName } from "../../common/texts/labels.ts";
 import { sitesHref } from "../../common/texts/links.ts";
 import { SiteFinding } from "../parts/cards.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
-import { Badge } from "../parts/icon.tsx";
+import { Fold } from "../parts/fold.tsx";
+import { Badge, Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { SiteConnection } from "../parts/site-connection.tsx";
 import { Notice } from "../parts/states.tsx";
@@ -25,7 +29,7 @@ import { SiteNetwork } from "./site-network.tsx";
 
 const EVENTS = 30;
 
-/** The page shows what is wrong first, then what runs, and then what has happened. */
+/** The page shows what is wrong first, then what has changed last, and then what runs. */
 export function SitePage({ id }: { id: string }) {
   const site = siteById.value.get(id);
   const { data } = useHub<Events>(site === undefined ? null : `/api/v1/events?site=${id}&limit=${EVENTS}`, site?.event);
@@ -49,20 +53,21 @@ export function SitePage({ id }: { id: string }) {
       </PageTitle>
       <SiteActions id={id} verbs={details?.verbs ?? []} />
       <Findings site={site} />
+      <SiteChanges changes={details?.changes} completeSince={details?.completeSince} />
       <section aria-labelledby="bundles">
         <h2 id="bundles">Bundles</h2>
         {site.bundles.length === 0 && <p class="empty-state">This site runs no bundle, and should run none.</p>}
         {troubledFirst(site).map((bundle) => (
-          <SiteBundle
-            key={bundle.bundle}
-            site={site}
-            bundle={bundle}
-            details={details?.bundles.find((other) => other.bundle === bundle.bundle) ?? null}
-            now={details?.now ?? ""}
-          />
+          <BundleFold key={`${id} ${bundle.bundle}`} site={site} bundle={bundle}>
+            <SiteBundle
+              site={site}
+              bundle={bundle}
+              details={details?.bundles.find((other) => other.bundle === bundle.bundle) ?? null}
+              now={details?.now ?? ""}
+            />
+          </BundleFold>
         ))}
       </section>
-      <SiteChanges changes={details?.changes} />
       {site.facts !== undefined && <SiteMachines facts={site.facts} />}
       <SiteNetwork site={site} />
       {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}
@@ -75,6 +80,28 @@ export function SitePage({ id }: { id: string }) {
         <EventList events={data?.events ?? []} ofSite />
       </section>
     </>
+  );
+}
+
+/** Among many bundles, only those with trouble of their own are open. The others take one line. */
+function BundleFold({ site, bundle, children }: { site: SiteView; bundle: BundleView; children: ComponentChildren }) {
+  if (site.bundles.length <= MAX_LISTED_BUNDLES) return <>{children}</>;
+  const broken = failuresOfBrokenSite(site);
+  const findings = ownFindings(site).filter((finding) => finding.bundle === bundle.bundle);
+  const [state] = findings.flatMap((finding) => siteRowOf(finding).state ?? []);
+  const isOpen = findings.some((finding) => needsPerson(siteRowOf(finding)) && !broken.includes(finding));
+  const { wanted, digest } = bundle;
+  const summary = (
+    <>
+      {bundle.bundle} <code>{versionName(bundle)}</code>{" "}
+      {wanted !== null && wanted.digest !== digest && <span class="quiet">instead of {versionName(wanted)} </span>}
+      {state !== undefined && <Badge sign={STATE_LABELS[state]} />}
+    </>
+  );
+  return (
+    <Fold name={`bundle-${bundle.bundle}`} class="bundle-fold" summary={summary} isOpenAtFirst={isOpen}>
+      {children}
+    </Fold>
   );
 }
 
@@ -117,15 +144,39 @@ function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"]
 }
 
 function Findings({ site }: { site: SiteView }) {
-  const findings = worstFirst(site.findings);
+  const findings = worstFirst(ownFindings(site));
+  const broken = failuresOfBrokenSite(site);
   if (findings.length === 0) return null;
   return (
     <section aria-labelledby="reasons">
-      <h2 id="reasons">{findings.map(siteRowOf).some(needsPerson) ? "What is wrong here" : "Good to know"}</h2>
+      <h2 id="reasons">
+        {site.findings?.some((each) => needsPerson(siteRowOf(each)) || each.facts?.["isOverdue"])
+          ? "What is wrong here"
+          : "Good to know"}
+      </h2>
       <ul class="cards">
-        {findings.map((finding) => (
-          <SiteFinding key={detailOf(finding, null)} finding={finding} />
-        ))}
+        {broken.length > 0 && (
+          <li class="card tone-bad">
+            <Icon name="cross" />
+            <p class="card-title">
+              <b>
+                {broken.length} of its {site.bundles.length} bundles are not healthy
+              </b>
+              , so the cause is probably the site itself
+            </p>
+            {broken[0]?.since !== undefined && <TimeAgo at={broken[0].since} />}
+            <div class="card-details">
+              {broken.slice(0, MAX_LISTED_BUNDLES).map(({ bundle, words }) => (
+                <p key={bundle}>{words ?? bundle}</p>
+              ))}
+            </div>
+          </li>
+        )}
+        {findings
+          .filter((finding) => !broken.includes(finding))
+          .map((finding) => (
+            <SiteFinding key={detailOf(finding, null)} finding={finding} />
+          ))}
       </ul>
     </section>
   );

@@ -2,7 +2,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { BundleList } from "../../common/contract/bundle.ts";
 import { Badge } from "../parts/icon.tsx";
 import { useHub } from "../state/hub-answer.ts";
-import { fleetView } from "../state/hub-stream.ts";
+import { fleetView, loadWholeFleet } from "../state/hub-stream.ts";
 import { navigate } from "../state/router.ts";
 import { searchResults } from "./search-results.ts";
 
@@ -63,6 +63,7 @@ export function SearchBox() {
         onInput={({ currentTarget }) => {
           setText(currentTarget.value);
           setChosen(0);
+          loadWholeFleet();
         }}
         onFocus={() => setHasFocus(true)}
         onBlur={() => setHasFocus(false)}
@@ -90,7 +91,9 @@ export function SearchBox() {
       </ul>
       <div role="status">
         {hasFocus && text.trim() !== "" && results.length === 0 && (
-          <p class="search-results search-nothing">No site, bundle or rollout matches.</p>
+          <p class="search-results search-nothing">
+            {fleet === null ? "Loading the sites…" : "No site, bundle or rollout matches."}
+          </p>
         )}
       </div>
     </div>

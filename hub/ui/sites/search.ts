@@ -2,6 +2,7 @@ import { versionsWithImage } from "../../../shared/image-search.ts";
 import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
 import { siteRowOf } from "../../common/findings/causes.ts";
 import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
+import { LAST_SEEN_UNHEALTHY } from "../../common/findings/status/silence.ts";
 import { NODE_TRAITS } from "../../common/texts/facts-text.ts";
 
 const STATE_TEXTS: ReadonlySet<string> = new Set(Object.values(STATE_LABELS).map(({ text }) => text));
@@ -44,6 +45,7 @@ function textOf(site: SiteView): string {
     site.address,
     STATE_LABELS[shownState(site)].text,
     ...(site.findings ?? []).flatMap((finding) => [finding.cause, siteRowOf(finding).label, finding.words]),
+    site.findings?.some(({ facts }) => facts?.["unhealthySince"] !== undefined) ? LAST_SEEN_UNHEALTHY : undefined,
     ...(site.unproven === true ? ["without proof"] : []),
     ...Object.entries(site.labels).map(([key, value]) => `${key}=${value}`),
     ...site.bundles.map(({ bundle, version, digest }) => `${bundle}@${version ?? digest?.slice(0, 8)}`),

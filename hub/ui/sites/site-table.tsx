@@ -1,16 +1,23 @@
-import type { SiteView } from "../../common/contract/fleet.ts";
+import { computed } from "@preact/signals";
+import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
 import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
-import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
+import { STATE_LABELS, shownState, worstFirst } from "../../common/findings/site-state.ts";
+import { failuresOfBrokenSite, ownFindings } from "../../common/findings/status/entries.ts";
+import { MAX_LISTED_BUNDLES, unusualBundles, usualVersions } from "../../common/findings/status/unusual-bundles.ts";
 import { formatCount, hasWantedFailed, versionName } from "../../common/texts/labels.ts";
 import { siteHref } from "../../common/texts/links.ts";
 import { Elapsed, hubNow } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { WithCode } from "../parts/summary.tsx";
+import { fleetView } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
 import { chosenCauses } from "./filter.ts";
 import { bundleAt, explanations } from "./site-rows.ts";
 
 const PAGE_ROWS = 50;
+const MAX_DIFFERENCES = 2;
+
+const usual = computed(() => usualVersions(fleetView.value?.sites ?? []));
 
 /**
  * Shows one page of the sites. The ARIA roles are explicit, because a narrow screen shows the rows
@@ -20,7 +27,12 @@ export function SiteTable({ sites, bundles }: { sites: readonly SiteView[]; bund
   const from = Math.max(0, Math.min(Number(queryValue("from")) || 0, sites.length - 1));
   return (
     <>
-      <div class="site-table" role="region" aria-label="List of sites" tabIndex={0}>
+      <div
+        class={bundles.length > MAX_LISTED_BUNDLES ? "site-table many-bundles" : "site-table"}
+        role="region"
+        aria-label="List of sites"
+        tabIndex={0}
+      >
         <table role="table">
           <caption class="hidden">{formatCount(sites.length, "site")}</caption>
           <thead role="rowgroup">
@@ -28,9 +40,13 @@ export function SiteTable({ sites, bundles }: { sites: readonly SiteView[]; bund
               <Heading title="Site" sort="site" />
               <Heading title="State" sort={null} />
               <Heading title="Offline for" sort="offline" />
-              {bundles.map((bundle) => (
-                <Heading key={bundle} title={bundle} sort={`bundle:${bundle}`} />
-              ))}
+              {bundles.length > MAX_LISTED_BUNDLES ? (
+                <th scope="col" role="columnheader">
+                  Differs from the fleet
+                </th>
+              ) : (
+                bundles.map((bundle) => <Heading key={bundle} title={bundle} sort={`bundle:${bundle}`} />)
+              )}
               <th scope="col" role="columnheader">
                 Why
               </th>
@@ -68,10 +84,7 @@ function Heading({ title, sort }: { title: string; sort: string | null }) {
 function Row({ site, bundles }: { site: SiteView; bundles: readonly string[] }) {
   const { id, displayName, offlineSince } = site;
   const { tone, icon, text } = STATE_LABELS[shownState(site)];
-  const findings = explanations(site);
-  // A list that is filtered by a cause explains that cause.
-  const finding = findings.find(({ cause }) => chosenCauses()?.includes(cause)) ?? findings[0];
-  const why = finding && detailOf(finding, hubNow());
+  const why = whyText(site);
   return (
     <tr role="row" id={`site-${id}`}>
       <th scope="row" role="rowheader">
@@ -83,28 +96,72 @@ function Row({ site, bundles }: { site: SiteView; bundles: readonly string[] }) 
       <td role="cell" class="site-offline">
         {offlineSince != null && <Elapsed since={offlineSince} />}
       </td>
-      {bundles.map((bundle) => (
-        <Version key={bundle} site={site} name={bundle} />
-      ))}
+      {bundles.length > MAX_LISTED_BUNDLES ? (
+        <Differences site={site} />
+      ) : (
+        bundles.map((bundle) => (
+          <td key={bundle} role="cell" class="site-versions">
+            <Version site={site} name={bundle} />
+          </td>
+        ))
+      )}
       <td role="cell" class="site-cause" title={why}>
-        {findings.length > 1 && <span class="detail">1 of {findings.length}: </span>}
         {why !== undefined && <WithCode text={why} />}
       </td>
     </tr>
   );
 }
 
+function whyText(site: SiteView): string | undefined {
+  const bundle = queryValue("bundle");
+  const broken = failuresOfBrokenSite(site);
+  // A list that is filtered by a cause explains that cause.
+  const chosen = explanations(site).find(
+    (each) => chosenCauses()?.includes(each.cause) && (bundle ?? each.bundle) === each.bundle,
+  );
+  if (broken.length > 0 && chosen === undefined)
+    return `${broken.length} of its ${site.bundles.length} bundles are not healthy`;
+  const findings = worstFirst(ownFindings(site));
+  const finding = chosen ?? findings[0];
+  if (finding !== undefined)
+    return `${findings.length > 1 ? `1 of ${findings.length}: ` : ""}${detailOf(finding, hubNow())}`;
+  const runs = unusualBundles(site, usual.value).flatMap(
+    ({ wanted }) =>
+      fleetView.value?.runs.find(({ id, digest }) => id === wanted?.run && digest.startsWith(wanted.digest)) ?? [],
+  );
+  const reasons = runs.map(({ phase, rollout }) =>
+    phase === "completed" ? `follows ${rollout}` : `was updated early by ${rollout}`,
+  );
+  return reasons.join(", ") || undefined;
+}
+
+function Differences({ site }: { site: SiteView }) {
+  const isTroubled = ({ bundle }: BundleView): number => Number(site.findings?.some((each) => each.bundle === bundle));
+  const unusual = unusualBundles(site, usual.value).toSorted((a, b) => isTroubled(b) - isTroubled(a));
+  const shown = unusual.slice(0, unusual.length > MAX_DIFFERENCES ? MAX_DIFFERENCES - 1 : MAX_DIFFERENCES);
+  return (
+    <td role="cell" class="site-versions">
+      {shown.map(({ bundle }) => (
+        <Version key={bundle} site={site} name={bundle} />
+      ))}
+      {unusual.length > shown.length && (
+        <span class="detail">and {formatCount(unusual.length - shown.length, "more bundle")}</span>
+      )}
+    </td>
+  );
+}
+
 /** Shows the running version and the assigned version, as in `1.1.0 → 1.2.0`. */
 function Version({ site, name }: { site: SiteView; name: string }) {
   const bundle = bundleAt(site, name);
-  if (bundle === undefined) return <td role="cell" />;
+  if (bundle === undefined) return null;
   const { digest, wanted } = bundle;
   // An arrow to a version that the site has given up would look like an update in progress.
   const isOther = wanted !== null && wanted.digest !== digest && !hasWantedFailed(bundle);
   const [state] = explanations(site).flatMap((finding) => (finding.bundle === name && siteRowOf(finding).state) || []);
   const label = state && STATE_LABELS[state];
   return (
-    <td role="cell" class={label ? `site-version is-marked tone-${label.tone}` : "site-version"} data-bundle={name}>
+    <span class={label ? `site-version is-marked tone-${label.tone}` : "site-version"} data-bundle={name}>
       <code>{versionName(bundle)}</code>
       {isOther && (
         <>
@@ -114,6 +171,6 @@ function Version({ site, name }: { site: SiteView; name: string }) {
         </>
       )}
       {label && !isOther && <Icon name={label.icon} />}
-    </td>
+    </span>
   );
 }

@@ -17,7 +17,11 @@ function withFields<View extends object>(
   return Object.fromEntries(Object.entries({ ...before, ...fields }).filter(([key]) => !unset.includes(key))) as View;
 }
 
-function changedSites(before: FleetView["sites"], changes: FleetChange["sites"], removed: readonly string[]) {
+export function changedSites<Site extends { id: string }>(
+  before: Site[],
+  changes: FleetChange["sites"],
+  removed: readonly string[],
+): Site[] {
   if (changes.length + removed.length === 0) return before;
   const byId = new Map(before.map((site) => [site.id, site]));
   for (const id of removed) byId.delete(id);

@@ -1,8 +1,9 @@
-import { computed, signal } from "@preact/signals";
-import type { FleetChange } from "../../common/contract/change.ts";
+import { batch, computed, type Signal, signal } from "@preact/signals";
 import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
+import type { MapSite, StatusChange, StatusView, StatusWithMap } from "../../common/contract/status.ts";
+import { statusOf } from "../../common/findings/status/fleet-status.ts";
 import { setHubTime } from "../parts/clock.tsx";
-import { applyChange } from "./apply-change.ts";
+import { applyChange, changedSites } from "./apply-change.ts";
 
 export type ConnectionState =
   | { kind: "connecting" }
@@ -12,7 +13,17 @@ export type ConnectionState =
   | { kind: "refused"; status: number };
 
 export const connection = signal<ConnectionState>({ kind: "connecting" });
+/** This is null until a page has called `loadWholeFleet`, and the hub has sent it. */
 export const fleetView = signal<FleetView | null>(null);
+const statusWithMap = signal<StatusWithMap | null>(null);
+const lastHubTime = signal("");
+
+/** The status comes from the hub until the page has the whole fleet, which makes it redundant. */
+export const fleetStatus = computed<StatusView | null>(() => {
+  const [fleet, sent, now] = [fleetView.value, statusWithMap.value, lastHubTime.value];
+  return fleet === null ? sent && { ...sent.status, now } : statusOf({ ...fleet, now });
+});
+export const mapSites = computed<readonly MapSite[]>(() => (fleetView.value ?? statusWithMap.value)?.sites ?? []);
 /**
  * Counts the hub's messages. Pages reload their data after each one, because it may have changed.
  */
@@ -28,19 +39,28 @@ export const siteById = computed<ReadonlyMap<string, SiteView>>(
 const SILENT_MS = 25_000;
 const RETRY_MS = 2_000;
 
+let needsWholeFleet = false;
 let source: EventSource | null = null;
 let watchdog: ReturnType<typeof setTimeout> | undefined;
 let retry: ReturnType<typeof setTimeout> | undefined;
+
+/** The whole fleet can have many megabytes, so the first page does without it. */
+export function loadWholeFleet(): void {
+  if (needsWholeFleet) return;
+  needsWholeFleet = true;
+  if (source !== null) connect();
+}
 
 /** Opens the stream, and reopens it whenever it fails. */
 export function connect(): void {
   clearTimeout(retry);
   source?.close();
-  source = new EventSource("/api/v1/changes");
-  source.addEventListener("fleet", ({ data }: MessageEvent<string>) => show(JSON.parse(data) as FleetView));
-  source.addEventListener("change", ({ data }: MessageEvent<string>) => {
-    if (fleetView.value !== null) show(applyChange(fleetView.value, JSON.parse(data) as FleetChange));
-  });
+  source = needsWholeFleet
+    ? follow("/api/v1/changes", fleetView, applyChange)
+    : follow("/api/v1/status/changes", statusWithMap, ({ sites }, { removed, ...change }: StatusChange) => ({
+        ...change,
+        sites: changedSites(sites, change.sites, removed),
+      }));
   source.addEventListener("beat", ({ data }: MessageEvent<string>) =>
     onHubTime((JSON.parse(data) as { now: string }).now),
   );
@@ -49,13 +69,27 @@ export function connect(): void {
   restartWatchdog();
 }
 
-function show(fleet: FleetView): void {
-  fleetView.value = fleet;
-  onHubTime(fleet.now);
+function follow<View extends { now: string }, Change>(
+  path: string,
+  view: Signal<View | null>,
+  apply: (before: View, change: Change) => View,
+): EventSource {
+  const stream = new EventSource(path);
+  const show = (next: View): void =>
+    batch(() => {
+      view.value = next;
+      onHubTime(next.now);
+    });
+  stream.addEventListener("fleet", ({ data }: MessageEvent<string>) => show(JSON.parse(data) as View));
+  stream.addEventListener("change", ({ data }: MessageEvent<string>) => {
+    if (view.value !== null) show(apply(view.value, JSON.parse(data) as Change));
+  });
+  return stream;
 }
 
 function onHubTime(hubTime: string): void {
   setHubTime(hubTime);
+  lastHubTime.value = hubTime;
   if (connection.value.kind !== "live") connection.value = { kind: "live" };
   restartWatchdog();
   hubMessages.value += 1;

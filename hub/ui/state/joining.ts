@@ -2,13 +2,13 @@ import { computed, effect, signal } from "@preact/signals";
 import type { JoinList } from "../../common/contract/joins.ts";
 import { type WaitingMachine, waitingMachines } from "../../common/texts/waiting-machines.ts";
 import { askHub } from "./hub-answer.ts";
-import { fleetView, hubMessages } from "./hub-stream.ts";
+import { fleetStatus, hubMessages } from "./hub-stream.ts";
 
 const joins = signal<JoinList | null>(null);
 
 /** Holds the machines that have asked to join the fleet and are still waiting. */
 export const joiningMachines = computed<readonly WaitingMachine[]>(() => {
-  const isJoining = (fleetView.value?.joining ?? null) !== null;
+  const isJoining = (fleetStatus.value?.joining ?? null) !== null;
   return isJoining && joins.value !== null ? waitingMachines(joins.value) : [];
 });
 
@@ -22,7 +22,7 @@ export function watchJoins(): void {
   let loaded = { of: "", at: 0 };
   effect(() => {
     void hubMessages.value;
-    const joining = fleetView.value?.joining ?? null;
+    const joining = fleetStatus.value?.joining ?? null;
     const of = JSON.stringify(joining);
     if (joining === null || (of === loaded.of && Date.now() - loaded.at < REPEAT_MS)) return;
     loaded = { of, at: Date.now() };

@@ -22,6 +22,7 @@ export interface FleetContext extends KnownVersions {
   rollbacks: readonly Run[];
   lagging: readonly LaggingRollout[];
   connected: Snapshot["connected"];
+  trouble: Snapshot["trouble"];
   /** While the hub suspects its own clock, it cannot judge the clocks of sites. */
   suspectsClock: boolean;
   /**
@@ -58,6 +59,7 @@ export function fleetContext(snapshot: Snapshot): FleetContext {
     rollbacks: runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined),
     lagging: laggingRollouts(snapshot, known),
     connected,
+    trouble: snapshot.trouble,
     suspectsClock: snapshot.wrongClock !== undefined,
     ...known,
     explanations: explanationsOf(snapshot),

@@ -12,6 +12,7 @@ import { connectionOf, reportValidMs } from "../../rollout/status/connection.ts"
 import type { FleetContext, SiteFacts } from "./detector.ts";
 import { REMARK_DETECTORS } from "./remark-detectors.ts";
 import { STATE_DETECTORS } from "./state-detectors.ts";
+import { withAge } from "./trouble-ages.ts";
 
 export interface SiteFindings {
   findings: Finding[];
@@ -36,7 +37,11 @@ export function siteFindings(member: FleetMember, context: FleetContext): SiteFi
   if (member.retired) findings.push({ cause: "retired", site: member.id });
   for (const detect of member.retired ? [] : DETECTORS) {
     for (const finding of detect(site))
-      findings.push({ ...finding, site: member.id, explainedBy: finding.explainedBy ?? stoppedRun(finding, site) });
+      findings.push({
+        ...withAge(finding, site),
+        site: member.id,
+        explainedBy: finding.explainedBy ?? stoppedRun(finding, site),
+      });
   }
   const state = stateOf(findings, items.length > 0);
   return { findings, state, condition: conditionOf(findings, state), connection, isStale };

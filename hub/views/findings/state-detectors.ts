@@ -158,7 +158,7 @@ export function visitedAt({ report }: Site): string | null {
 function silence({ member: { site }, connection, isStale }: SiteFacts): readonly Finding[] {
   const since = visitedAt(site);
   if (since !== null) return [{ cause: "visited", since }];
-  if (connection === "offline") return [{ cause: "offline", since: formatTimestamp(offlineSince(site)) }];
+  if (connection === "offline") return [{ cause: "offline", since: formatTimestamp(offlineSince(site)), facts: {} }];
   if (connection === "never") return [{ cause: "never-connected" }];
   if (site.report !== null && isStale) return [{ cause: "no-report", since: formatTimestamp(site.report.at) }];
   const isOfThisStart = site.report !== null && (site.boot === null || site.report.body.boot === site.boot);

@@ -61,6 +61,8 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     },
     previewSite: (site, bundles) => hub.previewSite(site, bundles),
     events: (query) => limitedEvents(hub, grants, query),
+    eventsCompleteSince: async (site) =>
+      site !== undefined && findMember(site) === null ? null : hub.eventsCompleteSince(site),
     connectionChanges: async (site) => (findMember(site) === null ? [] : hub.connectionChanges(site)),
     objects: async (site) => {
       const visible = new Set(findMember(site)?.site.report?.body.items.map(({ bundle }) => bundle));

@@ -133,6 +133,7 @@ export const everything: Batch = {
   statuses: [status("pos")],
   crashes: [crashes("pos")],
   alerts: alerts("s1"),
+  trouble: { at: 9, causes: {}, silences: { s1: 3 } },
   diffs: [{ run: "r1", hash: "h1", diff: { objects: [], unchanged: 1 } }],
   records: [record("s1", "record")],
   root: { number: 1, document: signed("root") },

@@ -81,7 +81,7 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 15,
+      version: 16,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
@@ -95,7 +95,8 @@ describe("on the disk", () => {
         freezes: [],
         archive: [],
         crashes: [],
-        programs: [{ schema: 15, version: VERSION }],
+        trouble: [],
+        programs: [{ schema: 16, version: VERSION }],
       },
     });
     expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, storedBefore: "0.6.0" }, 6]);

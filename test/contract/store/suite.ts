@@ -73,6 +73,22 @@ export function storeContract(
       expect(await store.events({ limit: 10 })).toEqual([]);
     });
 
+    it("says from when it has all events of the sites that have lost their first ones", async () => {
+      const row = (id: string, number: number, at: number) => ({
+        site: id,
+        at,
+        event: { number, at: "2026-11-02T08:00:00Z", kind: "started" as const },
+      });
+      const events = [row("s1", 1, 50), row("s2", 7, 20), row("s2", 8, 60), row("s3", 4, 30)];
+      await writer.commit("first", { sites: ["s1", "s2", "s3"].map((id) => site(id)), events });
+      expect(await Promise.all([undefined, "s1", "s2", ""].map((id) => store.eventsCutAt(id)))).toEqual([
+        30,
+        null,
+        20,
+        null,
+      ]);
+    });
+
     it("loads what was committed, in a fixed order", async () => {
       await writer.commit("first", {
         sites: [site("s2"), site("s1")],
@@ -136,6 +152,7 @@ export function storeContract(
         statuses: [status("pos", "success")],
         crashes: [{ bundle: "pos", entries: [] }],
         alerts: alerts("s2"),
+        trouble: { at: 10, causes: { s1: { "unhealthy pos": [1, 5] as const } }, silences: {} },
         records: [record("s1", "newer")],
         root: { number: 1, document: signed("other bytes") },
         joinBatches: [joinBatch("stores", { revoked: { at: 5, by: "ada" } })],
@@ -154,6 +171,7 @@ export function storeContract(
         statuses: changed.statuses,
         crashes: changed.crashes,
         alerts: changed.alerts,
+        trouble: changed.trouble,
         records: changed.records,
         roots: [signed("other bytes")],
         diffs: [{ run: "r1", hash: "h1" }],
@@ -296,6 +314,7 @@ export function storeContract(
           statuses: [status("r9")],
           crashes: [crashes("r9")],
           alerts: alerts("s9"),
+          trouble: { at: 11, causes: {}, silences: {} },
           diffs: [{ run: "r9", hash: "h9", diff: { objects: [], unchanged: 1 } }],
           records: [record("s9", "r")],
           root: { number: 9, document: signed("r") },

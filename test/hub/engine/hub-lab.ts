@@ -7,6 +7,7 @@ import type { Bus } from "../../../hub/broker/bus.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
 import { upgradeStore } from "../../../hub/engine/upgrade-store.ts";
+import { TroubleWatch } from "../../../hub/process/trouble-watch.ts";
 import { RecordProofs } from "../../../hub/repository/record-proof.ts";
 import type { PolledRepository } from "../../../hub/repository/repository-poller.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
@@ -21,7 +22,7 @@ import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { parseTopic } from "../../../shared/messages/protocol.ts";
-import { type Journal, noJournal } from "../../../shared/ports.ts";
+import { type Clock, type Journal, noJournal } from "../../../shared/ports.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import type { Files } from "../../lab/git/repository.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -67,6 +68,8 @@ export class HubLab {
   /** Puts a mirror between the repository and the engine. By default, sites have another source. */
   throughMirror = (repository: Pick<RepositoryReader, "poll">, _state: EngineState): PolledRepository => repository;
   dependencies: readonly Dependency[] = [];
+  /** From its next start on, the hub notes the ages of findings, with one hour as `alerts.offline`. */
+  watchesTrouble = false;
   /** This runs when the engine exists, but has not started. */
   beforeStart = async (): Promise<void> => {};
   openStore = async (journal: Journal): Promise<Store> => sqliteStore({ file: join(this.dir, "hub.db"), journal });
@@ -105,21 +108,27 @@ export class HubLab {
     const writer = recordProofs.addTo(this.failing(await writerOf(store)));
     const upgraded = await upgradeStore(state, { store, writer, records, clock: this.clock, log });
     const engineState = new EngineState(upgraded, roots, records);
-    const hub = new Engine({
+    const clock: Clock = {
+      now: () => this.clock.now(),
+      monotonic: () => this.clock.monotonic(),
+      after: (ms, run) => this.clock.after(ms, () => life.alive && run()),
+    };
+    const watched = { stored: state.trouble, members: [...engineState.members.values()], offlineMs: 3_600_000 };
+    const watch = this.watchesTrouble
+      ? new TroubleWatch({ ...watched, read: () => hub.read(), writer, clock, log })
+      : null;
+    watch?.start();
+    const hub: Engine = new Engine({
       fleet: FLEET,
       store,
       writer,
       state: engineState,
       repository: this.throughMirror(repository, engineState),
-      observe: () => ({ dependencies: this.dependencies }),
+      observe: () => ({ dependencies: this.dependencies, trouble: watch?.current }),
       assignKey: this.assignKey,
       lifetimeMs: 30 * 86_400_000,
       pollMs: 5_000,
-      clock: {
-        now: () => this.clock.now(),
-        monotonic: () => this.clock.monotonic(),
-        after: (ms, run) => this.clock.after(ms, () => life.alive && run()),
-      },
+      clock,
       random: () => 0.5,
       journal,
       log,

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { FleetStream } from "../../../hub/http/stream/fleet-stream.ts";
 import type { StreamListener } from "../../../hub/http/stream/stream-listener.ts";
+import { fleetChange } from "../../../hub/views/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Log } from "../../../shared/ports.ts";
@@ -45,7 +46,13 @@ function feedOf(hub: ScriptedHub, { log = quiet, costMs = 0 }: { log?: Log; cost
   };
   return {
     time,
-    feed: new FleetStream({ openView, subscribe: (onChange) => hub.subscribe(onChange), clock: time, log }),
+    feed: new FleetStream({
+      changeOf: fleetChange,
+      openView,
+      subscribe: (onChange) => hub.subscribe(onChange),
+      clock: time,
+      log,
+    }),
   };
 }
 
@@ -56,7 +63,7 @@ interface Taken {
 }
 
 /** Null where there is no event. */
-async function take(listener: StreamListener): Promise<Taken | null> {
+async function take(listener: Pick<StreamListener<unknown>, "next">): Promise<Taken | null> {
   const nothing = new Promise<null>((resolve) => setImmediate(() => resolve(null)));
   const event = await Promise.race([listener.next(), nothing]);
   if (event === null) return null;

@@ -59,6 +59,12 @@ export class ScriptedHub implements HubPort {
     return rows.toSorted((a, b) => b.row - a.row).slice(0, limit);
   }
 
+  completeSince: number | null = null;
+
+  async eventsCompleteSince() {
+    return this.completeSince;
+  }
+
   async driveContent(site: string) {
     return { site, record: 1, assignment: "", bundles: [], platforms: [] };
   }

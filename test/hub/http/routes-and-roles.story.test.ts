@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import type { FleetView } from "../../../hub/common/contract/fleet.ts";
+import type { StatusWithMap } from "../../../hub/common/contract/status.ts";
 import { FleetAccess } from "../../../hub/http/fleet-access.ts";
 import type { ApiOptions } from "../../../hub/http/options.ts";
 import { apiRoutes } from "../../../hub/http/routes.ts";
@@ -82,6 +84,8 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /api/v1/events": { answers: 200 },
   "GET /api/v1/stream": { answers: 200 },
   "GET /api/v1/changes": { answers: 200 },
+  "GET /api/v1/status": { answers: 200 },
+  "GET /api/v1/status/changes": { answers: 200 },
   "GET /api/v1/me": { answers: [401, 200, 200, 200, 200, 200, 200] },
   "GET /api/v1/joins": { answers: 200 },
   "POST /api/v1/joins": {
@@ -200,10 +204,11 @@ function tokenOf(name: string): string {
 
 it("the table has every route of the hub, and no other", () => {
   const options = hubOptions();
-  const access = new FleetAccess(
-    options,
-    () => new FleetStream({ ...options, openView: never, subscribe: () => () => {} }),
-  );
+  const unused = { ...options, openView: never, changeOf: never, subscribe: () => () => {} };
+  const access = new FleetAccess(options, () => ({
+    fleet: new FleetStream<FleetView>(unused),
+    status: new FleetStream<StatusWithMap>(unused),
+  }));
   const routes = apiRoutes(options, staticFiles(assets), access).routes.filter(({ method }) => method !== "ALL");
   access.stop();
   expect(Object.keys(ROUTES).toSorted()).toEqual(

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type RunStatus } from "../../../hub/common/contract/run-status.ts";
+import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
 import { ALL_COUNTED, sampleOf } from "./samples.ts";
 
@@ -59,10 +59,7 @@ it.each<[string, RunStatus]>([
     },
   ],
   ["Paused by alice: lunch.", { kind: "paused", why: { kind: "person", who: "alice", reason: "lunch" } }],
-  [
-    "Completed: 3 of 3 sites are updated and healthy.",
-    { kind: "completed", healthy: 3, of: 3, behind: sampleOf("pending") },
-  ],
+  ["Completed: 3 of 3 sites are updated.", { kind: "completed", healthy: 3, of: 3, behind: sampleOf("pending") }],
   ["Aborted by alice: wrong list.", { kind: "aborted", who: "alice", reason: "wrong list" }],
   ["Superseded by pos-2.", { kind: "superseded", by: "pos-2" }],
 ])("%s", (text, status) => {

@@ -34,7 +34,7 @@ describe("a site that was unhealthy before", () => {
   it("gets the version, and is a success if that cures it", () => {
     const scenario = rollingOut(4, 1);
     expect(scenario.hub.itemOf("s-1")?.version).toBe("1.2.0");
-    expect(after(scenario, each(["s-1"], HEALTHY))).toContain("Completed: 4 of 4 sites are updated and healthy.");
+    expect(after(scenario, each(["s-1"], HEALTHY))).toContain("Completed: 4 of 4 sites are updated.");
   });
 
   it.each([

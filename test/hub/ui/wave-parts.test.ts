@@ -18,7 +18,7 @@ test("a site that crashes with the version of the run is not green in its wave",
   });
   const run = fleet.runs[0] as RunView;
   expect(waveParts(run.waves[0] as WaveView, crashingSites(run, sites))).toMatchObject([
-    { text: "succeeded", tone: "good", count: 3 },
+    { text: "updated", tone: "good", count: 3 },
     { text: "crashing", tone: "bad", count: 1 },
   ]);
 });

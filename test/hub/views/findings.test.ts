@@ -4,7 +4,8 @@ import { eventRow } from "../../../cli/output/event-row.ts";
 import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { allFindings, cardsOf } from "../../../hub/common/findings/cards.ts";
-import { headline } from "../../../hub/common/findings/headline.ts";
+import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
+import { headline } from "../../../hub/common/findings/status/headline.ts";
 import { entryOf } from "../../../hub/fleet/pause-entry.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
@@ -83,7 +84,7 @@ test("an entry stays short if each of many sites has words of its own, and says 
     siteOf(`s-${index}`, { ...SICK, waitingOn: `Pod ${index}` }),
   );
   const fleet = fleetView(snapshotOf({ members }));
-  const lines = statusLines(fleet, cardsOf(allFindings(fleet), fleet, NOW), undefined);
+  const lines = statusLines(statusOf(fleet), [], undefined);
   expect(lines.slice(3)).toEqual([
     "✗ pos is unhealthy at 50 sites: s-0, s-1 and 48 more",
     "    s-0: Pod 0",
@@ -135,7 +136,7 @@ test("the card of a frozen fleet has the end of the freeze in the reader's zone,
 test("the second fault in the headline continues the sentence, whatever its first word is", () => {
   const dependencies = (["database", "key"] as const).map((name) => ({ name, state: "failed", message: "" }) as const);
   const fleet = fleetView(snapshotOf({ dependencies }));
-  expect(headline(cardsOf(allFindings(fleet), fleet, NOW), []).text).toBe(
+  expect(headline(statusOf(fleet).entries, statusOf(fleet)).text).toBe(
     "The hub cannot write to its database, and sites refuse the hub's assign key.",
   );
 });

@@ -136,7 +136,7 @@ test("an old run says how it had ended before a newer one superseded it", async 
   expect(rolloutList(lab.hub.read()).runs.map(({ words }) => words)).toEqual([
     "Completed. Superseded by pos-2.",
     "Reverted by ada: wrong prices. Superseded by pos-3.",
-    "Completed: 4 of 4 sites are updated and healthy.",
+    "Completed: 4 of 4 sites are updated.",
   ]);
 });
 

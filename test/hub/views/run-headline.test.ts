@@ -82,7 +82,7 @@ test("a completed run waits for no site, and neither does a reverted one", async
   await lab.disconnect("s-4");
   await lab.release("1.1.0");
   expect(lab.view("pos-2")?.words).toBe(
-    "Completed: 3 of 4 sites are updated and healthy. s-4 is offline, and gets 1.1.0 when it connects.",
+    "Completed: 3 of 4 sites are updated. s-4 is offline, and gets 1.1.0 when it connects.",
   );
   await lab.disconnect("s-3");
   await lab.ask("revert", "pos-2");

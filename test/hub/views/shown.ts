@@ -3,10 +3,13 @@
 import { attentionItem } from "../../../cli/commands/fleet/status-data.ts";
 import { fleetWithFindings } from "../../../cli/inspect/older-hub.ts";
 import type { FleetView, SiteView } from "../../../hub/common/contract/fleet.ts";
+import type { StatusView } from "../../../hub/common/contract/status.ts";
 import { allFindings, type Card, cardsOf } from "../../../hub/common/findings/cards.ts";
 import { needsPerson } from "../../../hub/common/findings/cause.ts";
 import { detailOf } from "../../../hub/common/findings/causes.ts";
 import { worstFirst } from "../../../hub/common/findings/site-state.ts";
+import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import { currentStatus } from "../../../hub/views/status-view.ts";
 
 export type Attention = ReturnType<typeof attentionItem> & Pick<Card, "key" | "severity" | "steps">;
 
@@ -20,4 +23,10 @@ export function attentionOf(fleet: FleetView): Attention[] {
 /** Says what is wrong at the site, with the worst first. */
 export function detailsOf({ findings }: SiteView): string[] {
   return worstFirst(findings).map((finding) => detailOf(finding, null));
+}
+
+/** Returns the answer of `GET /api/v1/status`. */
+export function statusAtHub(snapshot: Snapshot): StatusView {
+  return currentStatus({ hub: { read: () => snapshot }, joins: { summary: () => null }, connections: () => new Map() })
+    .status;
 }

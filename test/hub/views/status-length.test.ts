@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
-import { allFindings, cardsOf } from "../../../hub/common/findings/cards.ts";
+import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
@@ -87,10 +87,10 @@ test("the status of 400 sites with four kinds of trouble takes at most 180 words
     })),
   });
   const fleet = fleetView(snapshot);
-  const text = statusLines(fleet, cardsOf(allFindings(fleet), fleet, NOW), undefined).join("\n");
+  const text = statusLines(statusOf(fleet), [], undefined).join("\n");
   expect(text).toContain("400 sites: 372 healthy, 18 offline, 6 rolled back, 4 unhealthy");
   for (const fact of [CRASH, "skerry rollout revert pos", "OOMKilled", "3 sites are nearly full", "has no backup"])
     expect(text).toContain(fact);
-  expect(text).toMatch(/^pos +1\.2\.0 +51 of 400 .*\npos-backup .* 20 of 400 .*\npos-cameras .* completed$/m);
+  expect(text).toMatch(/^pos +1\.2\.0 +51 of 400 .*\npos-backup .* 20 of 400.*\npos-cameras .* done$/m);
   expect(text.split(/\s+/).length).toBeLessThanOrEqual(180);
 });

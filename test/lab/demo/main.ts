@@ -1,7 +1,7 @@
 /**
  * `npm run demo`: a fleet on this machine. Plays the first two parts of the story, and keeps
  * running. With `--exit` it plays all parts, and the exit code is 0 if all succeed. Options:
- * `--sites N` (3 to 12 real agents, or 100 to 2,000 simulated sites that get into trouble),
+ * `--sites N` (3 to 12 real agents, or a retailer with 30 to 3,000 simulated sites),
  * `--k8s real`, `--kubernetes oldest|newest`.
  */
 import { cpSync } from "node:fs";
@@ -13,13 +13,13 @@ import { closeWith } from "../../support/run-vitest.ts";
 import { labClusters, realClusters } from "./clusters.ts";
 import { startControls } from "./controls.ts";
 import { leak } from "./leak.ts";
+import { retailer } from "./retailer.ts";
 import { shopAt } from "./shops.ts";
-import { simulatedFleet } from "./simulated-fleet.ts";
 import { setStage, until } from "./stage.ts";
 import { PATIENCE_MS, type Part, ROLLOUT, STORY } from "./story.ts";
-import { badVersion, playPast, TROUBLE_GUIDE } from "./trouble.ts";
+import { badVersion, TROUBLE_GUIDE } from "./trouble.ts";
 import { Undo } from "./undo.ts";
-import { admitVisitor, type Visitor } from "./visitor.ts";
+import { admitVisitor, backUp, type Visitor } from "./visitor.ts";
 
 const { values } = parseOptions({
   options: {
@@ -32,9 +32,9 @@ const { values } = parseOptions({
 
 const real = values.k8s === "real";
 const siteCount = Number(values.sites ?? (real ? 3 : 6));
-const isSimulated = siteCount >= 100 && siteCount <= 2_000;
+const isSimulated = siteCount >= 30 && siteCount <= 3_000;
 if (!Number.isInteger(siteCount) || !(isSimulated || (siteCount >= 3 && siteCount <= 12)))
-  fail("--sites must be 3 to 12 for real agents, or 100 to 2000 for simulated sites");
+  fail("--sites must be 3 to 12 for real agents, or 30 to 3000 for simulated sites");
 if (values.k8s !== "lab" && !real) fail("--k8s must be lab or real");
 if (real && isSimulated) fail("--k8s real works with at most 12 sites");
 if (!/^(?:prebuilt|oldest|newest)$/.test(values.kubernetes)) fail("--kubernetes must be prebuilt, oldest or newest");
@@ -74,6 +74,7 @@ async function showRealAgents(): Promise<void> {
     return sites.filter(({ labels }) => "lat" in labels && "lon" in labels).length === siteCount;
   });
   cpSync(stage.fleet.keys, join(stage.dir, "config/skerry/fleets/demo/keys"), { recursive: true });
+  backUp(stage.dir, stage.hub);
   const visitor = admitVisitor(stage.dir, stage.hub);
   await play(values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2), stage, visitor);
   const controls = await startControls(stage, { canCrash: !real });
@@ -83,8 +84,8 @@ async function showRealAgents(): Promise<void> {
 
 async function showSimulatedSites(): Promise<void> {
   write(`Skerry demo: a real hub and ${siteCount} simulated sites, all on 127.0.0.1\n\n`);
-  const fleet = await simulatedFleet(siteCount, undo);
-  await playPast(fleet, say);
+  // A visitor should not have to wait for all 300 past releases.
+  const fleet = await retailer({ sites: siteCount, rounds: 3, say }, undo);
   const visitor = admitVisitor(fleet.dir, fleet.hub);
   await play([badVersion], fleet, visitor);
   handOver(TROUBLE_GUIDE, visitor.shellLine);

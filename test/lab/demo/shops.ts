@@ -32,3 +32,11 @@ export function shopAt(index: number): Shop {
     },
   };
 }
+
+/** A store of the retailer has a long id and seven labels. */
+export function storeAt(index: number): Omit<Shop, "labels"> & { labels: Record<string, string> } {
+  const { id, name, labels } = shopAt(index);
+  const town = name.replace(/ .*/, "").toLowerCase();
+  const format = index % 3 === 0 ? "hypermarket" : "supermarket";
+  return { id: `de-${town}-${format}-${id.slice(2)}`, name, labels: { ...labels, country: "de", town, format } };
+}

@@ -1,11 +1,14 @@
+import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { FleetView } from "../../../hub/common/contract/fleet.ts";
+import { ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
+import { sealValue } from "../../../shared/crypto/sealed-value.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { withDescription } from "../../../shared/documents/site-details.ts";
+import { withSecrets } from "../../../shared/documents/site-secrets.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
@@ -23,10 +26,10 @@ import {
   trustedRoot,
 } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
-import { commitFiles, createRepository } from "../git/repository.ts";
+import { commitFiles, createRepository, type Files } from "../git/repository.ts";
 import { startGitServer } from "../git/server.ts";
 import { type Program, startProgram } from "./program.ts";
-import { shopAt } from "./shops.ts";
+import { storeAt } from "./shops.ts";
 import { SimulatedSite } from "./simulated-site.ts";
 import type { Hub } from "./stage.ts";
 import { PATIENCE_MS } from "./story.ts";
@@ -39,12 +42,21 @@ const ROOT = { bundles: [{ pattern: "*", keys: ["pos"], threshold: 1, epoch: 1, 
 /** The real hub and a Git server, with hundreds of simulated sites in this process. */
 export interface SimulatedFleet {
   dir: string;
-  hub: Pick<Hub, "url" | "programs" | "configFile" | "view">;
+  hub: Pick<Hub, "url" | "programs" | "configFile">;
   sites: readonly SimulatedSite[];
   /** Starts the hub again with a clock that is this far in the past, and connects these sites. */
   restart(agoMs: number, online: readonly SimulatedSite[]): Promise<void>;
-  /** Publishes the next version of a bundle, and commits a rollout file that ends with `rules`. */
-  release(bundle: string, version: string, rules: string): void;
+  /** Publishes the records of the first `count` sites, and connects those that are new. */
+  open(count: number): void;
+  /** Publishes these versions, and commits their rollout files. */
+  release(subject: string, releases: readonly Release[]): void;
+}
+
+export interface Release {
+  bundle: string;
+  version: string;
+  /** Holds the settings of each rollout file, by the name of the rollout. */
+  rollouts: Readonly<Record<string, object>>;
 }
 
 export async function simulatedFleet(count: number, undo: Undo): Promise<SimulatedFleet> {
@@ -56,15 +68,17 @@ export async function simulatedFleet(count: number, undo: Undo): Promise<Simulat
   const git = await startGitServer({ root: served });
   undo.add(() => git.stop());
   const [mqttPort, httpPort] = [await freePort(), await freePort()];
+  const signed = signedRoot(ROOT);
+  commitFiles(bare, "trust", signedFiles("root/1.json", signed), "Add the root");
   const configFile = join(dir, "hub.yaml");
   writeFileSync(join(dir, "assign"), formatEd25519(keys.assign, "assign"), { mode: 0o600 });
   writeFileSync(
     configFile,
     `fleet: ${FLEET}
 dataDir: hub
-root: { digest: ${publishTrust(bare, count)} }
+root: { digest: ${sha256Hex(signed.body)} }
 repository: { git: "${git.url}/fleet.git" }
-poll: 2s
+poll: 1s
 assignKey: assign
 mqtt: { host: 127.0.0.1, port: ${mqttPort} }
 http: { host: 127.0.0.1, port: ${httpPort} }
@@ -75,7 +89,7 @@ http: { host: 127.0.0.1, port: ${httpPort} }
   const root = trustedRoot(ROOT);
   const sites = Array.from(
     { length: count },
-    (_, index) => new SimulatedSite({ id: shopAt(index).id, root, clock, applyMs: 1_000 + ((index * 997) % 6_000) }),
+    (_, index) => new SimulatedSite({ id: storeAt(index).id, root, clock, applyMs: 1_000 + ((index * 997) % 6_000) }),
   );
   let program: Program | undefined;
   const stop = async (): Promise<void> => {
@@ -84,12 +98,13 @@ http: { host: 127.0.0.1, port: ${httpPort} }
   };
   undo.add(stop);
   const url = `http://127.0.0.1:${httpPort}`;
-  const view = async () => (await (await fetch(`${url}/api/v1/fleet`)).json()) as FleetView;
-  const releases = new Map<string, number>();
+  const mqttUrl = `mqtt://127.0.0.1:${mqttPort}`;
+  let opened = 0;
+  const sequence = new Map<string, number>();
   const files: Record<string, string> = {};
   return {
     dir,
-    hub: { url, programs: DIST, configFile, view },
+    hub: { url, programs: DIST, configFile },
     sites,
     restart: async (ms, online) => {
       await stop();
@@ -98,38 +113,63 @@ http: { host: 127.0.0.1, port: ${httpPort} }
       const env = { SKERRY_TEST_CLOCK: `${clock.now()} ${Date.now()}` };
       program = startProgram("the hub", PAST_CLOCK, args, join(dir, "hub.log"), env);
       await program.line(({ msg }) => msg === "ready", PATIENCE_MS);
-      for (const site of online) site.connect(`mqtt://127.0.0.1:${mqttPort}`);
+      for (const site of sites) site.isInstant = ms > 0;
+      for (const site of online) site.connect(mqttUrl);
     },
-    release: (name, version, rules) => {
-      const seq = (releases.get(name) ?? 0) + 1;
-      releases.set(name, seq);
-      const commit = sha256Hex(version).slice(0, 40);
-      const source = { repo: "https://git.example.com/shops.git", commit, path: `bundles/${name}`, inputs: {} };
-      const createdAt = formatTimestamp(clock.now());
-      const bundle = signedBundle({ name, version, seq, floor: [1, 1], createdAt, source }, [
-        deploymentOf(name, version),
-      ]);
-      commitFiles(bare, `bundles/${name}`, filesOfBundle(bundle), version);
-      files[`rollouts/${name}.yaml`] = `kind: Rollout/v1\nbundle: ${name}\nversion: ${version}\nsites: {}\n${rules}`;
-      commitFiles(bare, "main", files, `Roll out ${name} ${version}`);
+    open: (number) => {
+      publishRecords(bare, number);
+      for (const site of sites.slice(opened, number)) site.connect(mqttUrl);
+      opened = number;
+    },
+    release: (subject, releases) => {
+      for (const { bundle, version } of releases) files[`bundles/${bundle}/version`] = version;
+      commitFiles(bare, "main", files, subject);
+      const commit = execFileSync("git", ["-C", bare, "rev-parse", "main"], { encoding: "utf8" }).trim();
+      for (const { bundle: name, version, rollouts } of releases) {
+        const seq = (sequence.get(name) ?? 0) + 1;
+        sequence.set(name, seq);
+        const source = { repo: "https://git.example.com/shops.git", commit, path: `bundles/${name}`, inputs: {} };
+        const createdAt = formatTimestamp(clock.now());
+        const bundle = signedBundle({ name, version, seq, floor: [1, 1], createdAt, source }, [
+          deploymentOf(name, version),
+        ]);
+        commitFiles(bare, `bundles/${name}`, filesOfBundle(bundle), version);
+        for (const [rollout, settings] of Object.entries(rollouts))
+          files[`rollouts/${rollout}.yaml`] = JSON.stringify({
+            kind: "Rollout/v1",
+            bundle: name,
+            version,
+            ...settings,
+          });
+      }
+      commitFiles(bare, "main", files, "Roll out the new versions");
     },
   };
 }
 
-/** Publishes the root and a record for each site. Returns the digest of the root. */
-function publishTrust(bare: string, count: number): string {
-  const root = signedRoot(ROOT);
-  commitFiles(bare, "trust", signedFiles("root/1.json", root), "Add the root");
-  const shops = Array.from({ length: count }, (_, index) => shopAt(index));
-  for (const [branch, members] of Map.groupBy(shops, ({ id }) => recordBranch(sha256Hex(Buffer.from(id))))) {
-    const records = members.flatMap(({ id, labels, name }) => {
-      const values = withDescription({}, { displayName: name });
-      const record = signedSite({ id, labels, values, bundles: ["*"], reportKeys: [line(keyOf(id))] });
-      return Object.entries(signedFiles(`sites/${id}.json`, record));
-    });
-    commitFiles(bare, branch, Object.fromEntries(records), "Add site records");
-  }
-  return sha256Hex(root.body);
+function publishRecords(bare: string, count: number): void {
+  const stores = Array.from({ length: count }, (_, index) => storeAt(index));
+  for (const [branch, members] of Map.groupBy(stores, ({ id }) => recordBranch(sha256Hex(Buffer.from(id)))))
+    commitFiles(bare, branch, Object.assign({}, ...members.map(recordFiles)), "Add site records");
+}
+
+/** The record has four values and two sealed secrets. The same store always gets the same bytes. */
+function recordFiles({ id, labels, name }: ReturnType<typeof storeAt>): Files {
+  const bundle = "point-of-sale";
+  const seed = Buffer.from(sha256Hex(id), "hex");
+  const box = ageIdentityFrom(seed).recipient;
+  const sealed = ["DATABASE_PASSWORD", "TERMINAL_KEY"].map((variable) => [
+    variable,
+    {
+      entry: variable,
+      sealed: sealValue(sha256Hex(variable), { site: id, bundle, name: variable }, box, seed),
+    },
+  ]);
+  const plain = { [bundle]: { STORE: id, CURRENCY: "EUR", LANGUAGE: "de", TILLS: "6" } };
+  const secrets = { number: 1, bundles: { [bundle]: { values: Object.fromEntries(sealed) } } };
+  const values = withSecrets(withDescription(plain, { displayName: name }), secrets);
+  const record = signedSite({ id, labels, values, box, bundles: ["*"], reportKeys: [line(keyOf(id))] });
+  return signedFiles(`sites/${id}.json`, record);
 }
 
 function deploymentOf(name: string, version: string): KubeObject {

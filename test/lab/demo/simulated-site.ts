@@ -15,7 +15,7 @@ import { FakeSite, FLEET } from "../../hub/engine/fake-site.ts";
 
 const REPORT_EVERY_MS = 30_000;
 const VERIFY_MS = 3_000;
-const FAILURE = "CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/pos";
+const FAILURE = "CrashLoopBackOff: container app exited with code 3";
 
 interface Options {
   id: string;
@@ -34,6 +34,8 @@ export class SimulatedSite extends FakeSite {
   readonly unhealthy = new Map<string, string>();
   /** In percent. */
   diskFree = 50;
+  /** An update takes no time, so that months can be played in seconds. */
+  isInstant = false;
   readonly #options: Options;
   readonly #connection: { link: Link | null };
   #timer: NodeJS.Timeout | undefined;
@@ -116,7 +118,7 @@ export class SimulatedSite extends FakeSite {
 
   #receive(topic: string, frame: Uint8Array): void {
     const isAssignment = topic.endsWith("/down/assign");
-    if (isAssignment) [this.applies, this.verifies] = [true, true];
+    if (isAssignment && !this.isInstant) [this.applies, this.verifies] = [true, true];
     this.hear(topic, frame);
     if (isAssignment) this.#step();
   }
@@ -165,6 +167,8 @@ function eventsOf(before: ReportItem | undefined, item: ReportItem): Omit<NewEve
   if (failed !== undefined && failed.digest !== before?.failed?.digest)
     events.push({ kind: "reverting", bundle, digest: failed.digest, code: failed.code, words: FAILURE });
   const hasChanged = state !== before?.state || digest !== before.digest;
+  // A site that updates in no time has sent no report in between.
+  if (state === "committed" && digest !== before?.digest) events.push({ kind: "applying", bundle, digest });
   if (hasChanged && (state === "applying" || state === "committed" || state === "reverted"))
     events.push({ kind: state, bundle, digest });
   return events;

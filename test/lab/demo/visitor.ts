@@ -1,4 +1,4 @@
-import { execFile } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -38,4 +38,10 @@ exec '${process.execPath}' '${join(hub.programs, "skerry.js")}' "$@"
       return `\n$ skerry ${args.join(" ")}\n${stdout}`;
     },
   };
+}
+
+/** Without a backup, a warning would be the first thing that a visitor sees. */
+export function backUp(dir: string, { programs, configFile }: Pick<Hub, "programs" | "configFile">): void {
+  const args = [join(programs, "skerry-hub.js"), "backup", join(dir, "first-backup.db"), "--config", configFile];
+  execFileSync(process.execPath, args, { stdio: "pipe" });
 }

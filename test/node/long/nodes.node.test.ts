@@ -104,7 +104,7 @@ test("while a node is dead, a good DaemonSet waits for it, and a bad version is 
   expect(await answers()).toEqual(["box 1.0.0", "box2 1.0.0"]);
   // The harmless rollback of the till must not hide the dead node.
   await untilHubSays(/app-till 2\.0\.0 is paused/, "fleet", "status");
-  await untilHubSays(/1 site is unhealthy.*node box3 is not ready/s, "fleet", "status");
+  await untilHubSays(/1 unhealthy.*node box3 is not ready/s, "fleet", "status");
   await untilHubSays(/^s-1 /m, "site", "ls", "--state", "unhealthy");
   // A second Pod has finished the migration, while the first one cannot end.
   await shop.untilBundle("app-db", { version: "2.0.0", state: "committed", failed: [] });

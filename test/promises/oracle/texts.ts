@@ -59,7 +59,8 @@ export function needsYou(shown: Shown, site: string): boolean {
   const list = entriesOf(shown)
     .filter((entry) => !entry.startsWith("·"))
     .join("\n");
-  return list.includes(site) || (/ and \d+ more/.test(list) && hasFailed(siteRow(shown, site)));
+  const countsOthers = / \d+ more/.test(list) || /^ {2}[✗!] /m.test(shown.fleet);
+  return list.includes(site) || (countsOthers && hasFailed(siteRow(shown, site)));
 }
 
 /** A site is also unhealthy, and not only failed, if no version works there after a failure. */
@@ -78,7 +79,7 @@ export function isNamed(shown: Shown, site: string): boolean {
  * Whether `skerry fleet status` names the site, or counts it and leaves its reason to `site ls`.
  */
 export function isInFleetStatus(shown: Shown, site: string): boolean {
-  const isCounted = / and \d+ more/.test(shown.fleet) && siteRow(shown, site).why !== "-";
+  const isCounted = / \d+ more|^Older:/m.test(shown.fleet) && siteRow(shown, site).why !== "-";
   return isCounted || new RegExp(`\\b${site}\\b`).test(shown.fleet);
 }
 

@@ -3,6 +3,7 @@ import { chainRows, NO_ROWS } from "../../../hub/common/audit/chain.ts";
 import type { AuditEntry, AuditRow } from "../../../hub/common/audit/entry.ts";
 import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
+import type { TroubleTimes } from "../../../hub/fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";
 import type { ArchivedRun } from "../../../hub/rollout/model/archived-run.ts";
@@ -41,6 +42,7 @@ interface State {
   statuses: Map<string, CommitStatus>;
   crashes: Map<string, BundleCrashes>;
   alerts: AlertState;
+  trouble?: TroubleTimes | undefined;
   rollouts: Map<string, SeenRollout>;
   diffs: Map<string, StoredDiff>;
   joinBatches: Map<string, JoinBatch>;
@@ -129,6 +131,7 @@ export function memoryStore({
       statuses: own(from.statuses),
       crashes: own(from.crashes),
       alerts: from.alerts,
+      trouble: from.trouble,
       rollouts: own(from.rollouts),
       diffs: own(from.diffs),
       joinBatches: own(from.joinBatches),
@@ -186,6 +189,7 @@ export function memoryStore({
         for (const id of batch.unarchived ?? []) state.archive.delete(id);
         for (const assignment of batch.assignments ?? []) state.assignments.set(assignment.site, assignment);
         if (batch.alerts !== undefined) state.alerts = batch.alerts;
+        if (batch.trouble !== undefined) state.trouble = batch.trouble;
         for (const each of batch.crashes ?? []) state.crashes.set(each.bundle, each);
         for (const status of batch.statuses ?? []) state.statuses.set(status.rollout, status);
         for (const diff of batch.diffs ?? []) state.diffs.set(`${diff.run} ${diff.hash}`, diff);
@@ -270,6 +274,14 @@ export function memoryStore({
           .toReversed()
           .slice(0, limit),
       ),
+    eventsCutAt: async (site) => {
+      const bySite = Map.groupBy(
+        state.events.filter((stored) => (site ?? stored.site) === stored.site),
+        (stored) => stored.site,
+      );
+      const times = [...bySite.values()].flatMap(([first]) => (first && first.event.number > 1 ? first.at : []));
+      return times.length === 0 ? null : Math.max(...times);
+    },
     connections: async ({ site: id, limit }) =>
       [...state.connections.values()]
         .filter(({ site }) => site === id)
@@ -332,6 +344,7 @@ function loaded(state: State): StoredState {
     statuses: byKey(state.statuses),
     crashes: byKey(state.crashes),
     alerts: state.alerts,
+    trouble: state.trouble,
     rollouts: byKey(state.rollouts),
     roots: byKey(state.roots),
     records: byKey(state.records),

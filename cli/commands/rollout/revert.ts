@@ -1,0 +1,61 @@
+/** `rollout revert` says first what it would do, and can include other rollouts of the version. */
+import type { RunView } from "../../../hub/common/contract/fleet.ts";
+import { statusView } from "../../../hub/common/contract/status.ts";
+import { command } from "../../../hub/common/texts/behind-reasons.ts";
+import { releaseName } from "../../../hub/common/texts/labels.ts";
+import { otherRolloutsText, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import { messageOf } from "../../../shared/errors.ts";
+import { wantsData } from "../../../shared/output/option.ts";
+import type { CliContext } from "../../context.ts";
+import type { HubClient } from "../../hub-client.ts";
+import { confirm } from "../../output/confirm.ts";
+import type { VerbOptions } from "../options.ts";
+import { runLine } from "./output.ts";
+
+type OtherRun = Pick<RunView, "id" | "rollout">;
+
+/**
+ * Returns the other runs to revert, or null if the person declines. A deletion cannot be undone, so
+ * a person in a terminal is asked. Scripts are only warned.
+ */
+export async function planRevert(
+  context: CliContext,
+  client: HubClient,
+  run: RunView,
+  includesOthers: boolean,
+): Promise<readonly OtherRun[] | null> {
+  if (!includesOthers && !run.verbs.includes("revert")) return [];
+  const { others = [], ...own } = await client.revertPreview(run);
+  // A hub before 0.9.0 names no other rollouts. It also lacks this route, so the command then
+  // fails.
+  if (includesOthers && others.length === 0) await client.get(statusView, "/api/v1/status");
+  const included = includesOthers ? others : [];
+  const previews = [own, ...(await Promise.all(included.map((other) => client.revertPreview(other))))];
+  context.printNotes("warning", previews.flatMap(revertWarnings));
+  if (others.length > included.length) {
+    context.printNotes("warning", [
+      `other rollouts keep ${releaseName(run)}: ${otherRolloutsText(others)}. To revert them too, run ${command(`rollout revert ${run.rollout} --run ${run.id} --all-rollouts`)}`,
+    ]);
+  }
+  if (previews.every(({ deletes }) => deletes === undefined) || context.isInteractive !== true) return included;
+  return (await confirm(context, "Revert, and delete these objects?")) ? included : null;
+}
+
+/** A rollout that the hub refuses to revert does not keep the others on the bad version. */
+export async function revertOthers(
+  context: CliContext,
+  client: HubClient,
+  runs: readonly OtherRun[],
+  { reason, who, output }: VerbOptions,
+): Promise<void> {
+  for (const run of runs) {
+    try {
+      const line = runLine(await client.runVerb(run, "revert", { reason, ...(who && { who }) }), context.now);
+      if (wantsData(output)) context.printError(line);
+      else context.print(line);
+    } catch (error) {
+      context.printError(`the revert of rollout ${run.rollout} has failed: ${messageOf(error)}`);
+      context.setExitCode(1);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+import type { Statement, StatusEntry, StatusView } from "../../contract/status.ts";
+import { formatCount } from "../../texts/labels.ts";
+import { isOrAre, sitesOf } from "../../texts/site-health.ts";
+import { needsPerson, type Severity } from "../cause.ts";
+import { STATE_LABELS, shownState } from "../site-state.ts";
+import { isOld } from "./entry.ts";
+import { OUTAGE } from "./silence.ts";
+
+const MAX_TITLES = 2;
+
+/**
+ * Names what is new, or else what is old, as in `pos 1.1.0 is paused, and cameras is unhealthy at 4
+ * sites.` The entries must be in order. The severity is `normal` only if nothing is wrong.
+ */
+export function headline(entries: readonly StatusEntry[], status: StatusView): { text: string; severity: Severity } {
+  const open = entries.filter(needsPerson);
+  const [worst] = open;
+  if (worst === undefined) return withoutTrouble(status);
+  const now = Date.parse(status.now);
+  // A fault of the hub or of a run does not fade, while a standing warning such as a missing backup
+  // must not push the trouble of sites aside.
+  const isNews = (entry: StatusEntry): boolean =>
+    entry.sites.count === 0
+      ? isFault(entry) || (entry.began !== undefined && !isOld(entry, now))
+      : entry.key === OUTAGE || !isOld(entry, now);
+  const news = open.filter(isNews);
+  const all = news.length > 0 ? news : open;
+  const named = [
+    ...all.filter(({ key }) => key === OUTAGE),
+    ...all.filter((entry) => entry.key !== OUTAGE && (isFault(entry) || !all.some(isFault))),
+  ].toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
+  const effects = named.flatMap(({ explains }) => explains.filter((each) => each.sites.count > 0 && isFault(each)));
+  const more = named.length - MAX_TITLES;
+  const [first = "", ...rest] = [
+    ...[...named, ...effects].slice(0, MAX_TITLES).map(({ title }) => title),
+    ...(more > 0 ? [`${formatCount(more, "more thing")} ${more === 1 ? "needs" : "need"} you`] : []),
+  ];
+  const isAllOld = news.length === 0 && open.every((entry) => isOld(entry, now));
+  const clauses = [isAllOld ? `Nothing is new, but ${lowerFirst(first)}` : first, ...rest.map(lowerFirst)];
+  return { text: `${joinClauses(clauses)}.`, severity: worst.severity };
+}
+
+/**
+ * In the first minutes of an outage, and after a start of the hub, nobody knows that all is well.
+ */
+function withoutTrouble({ states }: StatusView): { text: string; severity: Severity } {
+  const offline = states.find(({ state }) => state === "offline")?.count ?? 0;
+  const all = total(states.filter(({ state }) => state !== "retired"));
+  return 2 * offline > all
+    ? {
+        text: `${sitesOf(offline, all)} ${isOrAre(offline)} offline, and no other trouble is known.`,
+        severity: "notice",
+      }
+    : { text: "Nothing needs you.", severity: "normal" };
+}
+
+function isFault({ severity }: Statement): boolean {
+  return severity === "critical" || severity === "error";
+}
+
+/** Each title begins with an ordinary word, or with a name in lower case. */
+export function lowerFirst(title: string): string {
+  return title.charAt(0).toLowerCase() + title.slice(1);
+}
+
+function joinClauses(clauses: readonly string[]): string {
+  return clauses.length === 1 ? clauses.join() : `${clauses.slice(0, -1).join(", ")}, and ${clauses.at(-1)}`;
+}
+
+function total(states: StatusView["states"]): number {
+  return states.reduce((sum, { count }) => sum + count, 0);
+}
+
+/** For example: `400 sites: 372 healthy, 18 offline, 6 rolled back, 4 unhealthy`. */
+export function stateCountsText({ states }: StatusView): string {
+  const counts = states.map((each) => `${each.count.toLocaleString("en")} ${STATE_LABELS[shownState(each)].text}`);
+  return states.length === 0
+    ? "The fleet has no sites yet."
+    : `${formatCount(total(states), "site")}: ${counts.join(", ")}`;
+}

@@ -1,0 +1,38 @@
+import type { RevertView } from "../../common/contract/fleet.ts";
+import { otherRolloutsText, revertWarnings } from "../../common/texts/verb-effect.ts";
+import { useHub } from "../state/hub-answer.ts";
+import { WithCode } from "./summary.tsx";
+
+type Others = NonNullable<RevertView["others"]>;
+
+/** Lets a person include the other rollouts of a version in its revert. */
+export function OtherRollouts({ others }: { others: Others }) {
+  return (
+    <div class="way-back">
+      <p>
+        <b>Other rollouts keep this version, unless you include them.</b>
+      </p>
+      {others.map((run) => (
+        <OtherRollout key={run.id} run={run} />
+      ))}
+    </div>
+  );
+}
+
+function OtherRollout({ run }: { run: Others[number] }) {
+  const { data } = useHub<RevertView>(`/api/v1/rollouts/${run.rollout}/runs/${run.id}/return`, null);
+  return (
+    <>
+      <label class="consent">
+        <input type="checkbox" name={`also ${run.id}`} disabled={data === null} />
+        Also revert {otherRolloutsText([run])}
+      </label>
+      {data !== null &&
+        revertWarnings(data).map((warning) => (
+          <p key={warning} class="problem">
+            <WithCode text={`${warning}.`} />
+          </p>
+        ))}
+    </>
+  );
+}

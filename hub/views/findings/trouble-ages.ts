@@ -1,0 +1,121 @@
+/** This file notes when the hub first saw each cause at a site, and gives findings these times. */
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import { type Finding, siteRowOf } from "../../common/findings/causes.ts";
+import type { Silence } from "../../common/findings/site-causes.ts";
+import { isMoving } from "../../common/texts/site-health.ts";
+import { lastHeardAt } from "../../fleet/lost-decisions.ts";
+import type { FleetMember, Site } from "../../fleet/site.ts";
+import type { CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
+import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
+import { connectionOf } from "../../rollout/status/connection.ts";
+import type { SiteFacts } from "./detector.ts";
+import { isSilence, offlineSince } from "./state-detectors.ts";
+
+/** Trouble that returns within this time is the same trouble. */
+const RECOVERY_MS = 3_600_000;
+
+/** Returns the finding with the times that the hub has noted for it. */
+export function withAge(finding: Finding, site: SiteFacts): Finding {
+  if (finding.cause === "offline") return { ...finding, facts: silenceOf(site) };
+  const since = isTimedByHub(finding) ? firstSeen(finding, site) : undefined;
+  return since === undefined ? finding : { ...finding, since: formatTimestamp(since) };
+}
+
+/**
+ * A report has its own time for `unhealthy`, but each update or short recovery resets that time.
+ */
+function isTimedByHub(finding: Finding): boolean {
+  return finding.cause === "unhealthy" || (finding.since === undefined && siteRowOf(finding).severity !== "normal");
+}
+
+/** The refusal of another version is new trouble, so the version is part of the key. */
+function keyOf({ cause, bundle = "", facts }: Finding): string {
+  return `${cause} ${bundle}${facts && "version" in facts ? ` ${facts.version}` : ""}`;
+}
+
+function firstSeen(finding: Finding, { member, context }: SiteFacts): number | undefined {
+  const [since] = ownValue(context.trouble?.causes, member.id)?.[keyOf(finding)] ?? [];
+  return since === undefined ? undefined : Math.min(since, context.now);
+}
+
+function silenceOf(facts: SiteFacts): Silence {
+  const {
+    member: { site },
+    items,
+    context: { trouble, now },
+  } = facts;
+  const unhealthy = items.filter(isUnhealthy).map(({ bundle }) => bundle);
+  const times = unhealthy.map(
+    (bundle) =>
+      firstSeen({ cause: "unhealthy", bundle }, facts) ?? ownValue(site.report?.unhealthySince, bundle) ?? site.heardAt,
+  );
+  const health = unhealthy.length === 0 ? {} : { unhealthy, unhealthySince: formatTimestamp(Math.max(...times)) };
+  if (trouble === undefined) return health;
+  const from = silentFrom(site, trouble, now);
+  return { ...health, countedFrom: formatTimestamp(from), ...(now - from >= trouble.offlineMs && { isOverdue: true }) };
+}
+
+/** A site without an entry was connected when the hub last looked. Any message ends an entry. */
+function silentFrom(site: Site, { silences, at }: TroubleTimes, now: number): number {
+  const noted = ownValue(silences, site.id) ?? 0;
+  return Math.min(now, noted >= site.heardAt ? noted : Math.max(at, offlineSince(site)));
+}
+
+/** Returns the times with which a hub starts. Hubs before 0.9.0 have stored none. */
+export function timesAtStart(
+  stored: TroubleTimes | undefined,
+  members: readonly FleetMember[],
+  now: number,
+): TroubleTimes {
+  const stoppedAt = Math.min(now, Math.max(stored?.at ?? 0, lastHeardAt(members.map(({ site }) => site))));
+  const silences = members.flatMap((member) => {
+    const { id, site } = member;
+    const noted = ownValue(stored?.silences, id) ?? -1;
+    if (noted < site.heardAt && connectionOf(member, { now: stoppedAt, runs: [] }) !== "offline") return [];
+    return [[id, (noted < site.heardAt ? offlineSince(site) : noted) + now - stoppedAt] as const];
+  });
+  return { at: now, causes: stored?.causes ?? {}, silences: Object.fromEntries(silences) };
+}
+
+/** `findingsOf` must return the findings without the times of `last`. */
+export function nextTimes(
+  last: TroubleTimes,
+  members: readonly FleetMember[],
+  findingsOf: (member: FleetMember) => readonly Finding[],
+  now: number,
+): TroubleTimes {
+  const causes: Record<string, Record<string, CauseTimes>> = {};
+  const silences: Record<string, number> = {};
+  for (const member of members) {
+    const [{ id, site }, findings] = [member, findingsOf(member)];
+    if (findings.some(({ cause }) => cause === "offline")) silences[id] = silentFrom(site, last, now);
+    const times = nextCauses(ownValue(last.causes, id) ?? {}, findings, site, now);
+    if (Object.keys(times).length > 0) causes[id] = times;
+  }
+  return { at: now, causes, silences };
+}
+
+function nextCauses(
+  last: Readonly<Record<string, CauseTimes>>,
+  findings: readonly Finding[],
+  { report }: Site,
+  now: number,
+): Record<string, CauseTimes> {
+  const isSilent = findings.some(isSilence);
+  const next: Record<string, CauseTimes> = {};
+  for (const [key, [since, endedAt]] of Object.entries(last)) {
+    // Neither silence nor an update proves that the trouble has ended.
+    const isHidden = isSilent || report?.body.items.some((item) => item.bundle === key.split(" ")[1] && isMoving(item));
+    if (endedAt === undefined) next[key] = isHidden ? [since] : [since, now];
+    else if (Math.abs(now - endedAt) < RECOVERY_MS) next[key] = [since, endedAt];
+  }
+  for (const finding of findings.filter(isTimedByHub)) {
+    // A site that is away for long falls behind in every bundle, and its silence has a time
+    // already.
+    if (finding.cause === "behind-offline") continue;
+    const [since] = next[keyOf(finding)] ?? [finding.since === undefined ? now : Date.parse(finding.since)];
+    next[keyOf(finding)] = [Math.min(since, now)];
+  }
+  return next;
+}

@@ -1,0 +1,196 @@
+/**
+ * The retailer is the fleet for which screens and speed are judged. It has 15 bundles, 35 rollout
+ * files and ten months of history. About 5 % of its sites are offline and 2 % are unhealthy.
+ */
+import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts";
+import type { SiteList } from "../../../hub/common/contract/site.ts";
+import { DAY_MS, HOUR_MS } from "../../hub/crashes/crash-diary.ts";
+import { waitUntil } from "../../support/wait.ts";
+import { type Release, type SimulatedFleet, simulatedFleet } from "./simulated-fleet.ts";
+import type { SimulatedSite } from "./simulated-site.ts";
+import type { Undo } from "./undo.ts";
+import { backUp } from "./visitor.ts";
+
+/** These bundles have a rollout for each region, and the others have one for all stores. */
+const REGIONAL = [
+  "point-of-sale",
+  "payment-terminal-gateway",
+  "self-checkout-kiosk",
+  "electronic-shelf-labels",
+  "warehouse-inventory-sync",
+];
+const BUNDLES = [
+  ...REGIONAL,
+  "security-camera-recorder",
+  "certificate-management",
+  "digital-signage-player",
+  "fridge-temperature-monitor",
+  "store-ingress-controller",
+  "log-and-metric-forwarder",
+  "loyalty-card-service",
+  "nightly-database-backup",
+  "store-database-server",
+  "staff-time-recording",
+];
+/** The first releases reach only the first stores, so that a long history takes little time. */
+const PILOT_STORES = 4;
+const ONE_WAVE = {
+  waves: [{ name: "all", success: "80%" }],
+  failure: { over: "20%", minSample: 10 },
+  site: { deadline: "30m", offlineAfter: "5s", reportEvery: "10m" },
+};
+const SLOWLY = { everyMs: 1_000, withinMs: 1_800_000 };
+
+interface RetailerOptions {
+  /** With at least 30 sites, the fleet has each kind of trouble. */
+  sites: number;
+  /** Each round is a release of all 15 bundles. There must be at least three. */
+  rounds?: number;
+  say?(text: string): void;
+}
+
+/** Plays the past with clocks that are set back, and returns the fleet on a quiet day. */
+export async function retailer(
+  { sites: count, rounds = 20, say = () => {} }: RetailerOptions,
+  undo: Undo,
+): Promise<SimulatedFleet> {
+  const fleet = await simulatedFleet(count, undo);
+  const online = new Set(fleet.sites);
+  const every = (step: number, first: number): SimulatedSite[] =>
+    fleet.sites.filter((site, index) => index % step === first && online.has(site));
+  const lose = async (sites: readonly SimulatedSite[]): Promise<void> => {
+    for (const site of sites) online.delete(site);
+    await Promise.all(sites.map((site) => site.disconnect()));
+    await untilSettled(fleet, online.size);
+  };
+  const goTo = async (agoMs: number): Promise<void> => {
+    await fleet.restart(agoMs, [...online]);
+    await untilSettled(fleet, online.size);
+  };
+
+  await fleet.restart(295 * DAY_MS, []);
+  fleet.open(PILOT_STORES);
+  for (let round = 21 - rounds; round <= 18; round += 1) await releaseAll(fleet, round);
+  fleet.open(count);
+  await waitUntil(
+    () => fleet.sites.every((site) => site.set?.items.length === BUNDLES.length),
+    "all stores are set up",
+    SLOWLY,
+  );
+  await untilSettled(fleet, count);
+  await lose(every(100, 21));
+  say(`ten months ago, ${count} stores got ${BUNDLES.length} applications`);
+
+  await goTo(90 * DAY_MS);
+  await releaseAll(fleet, 19);
+  await breakAt(every(100, 19), "fridge-temperature-monitor", "exited with code 2");
+  await lose(every(100, 22));
+  say("three months ago, all were updated, and some fridge monitors broke");
+
+  await goTo(40 * DAY_MS);
+  for (const site of every(300, 28)) site.sick.add(versionOf("warehouse-inventory-sync", 20));
+  for (const site of every(150, 8)) site.diskFree = 5;
+  await releaseAll(fleet, 20);
+  await breakAt(every(150, 6), "security-camera-recorder", "was OOMKilled");
+  for (const bundle of BUNDLES) await breakAt(every(1_000, 12), bundle, "exited with code 1");
+  await untilSettled(fleet, online.size);
+  say("40 days ago, all were updated again, and some cameras and a whole store broke");
+
+  await goTo(2 * DAY_MS + HOUR_MS);
+  await lose(every(35, 16));
+  await goTo(3 * HOUR_MS);
+  await startUpdates(fleet);
+  say("two days ago, more stores went offline, and three hours ago, two updates began");
+  await goTo(0);
+  backUp(fleet.dir, fleet.hub);
+  return fleet;
+}
+
+/** Each bundle has a major version of its own, because a simulated site fails by version. */
+function versionOf(bundle: string, round: number): string {
+  return `${BUNDLES.indexOf(bundle) + 1}.${round}.0`;
+}
+
+/** The version goes to the lab first, and then to the stores with these `rules`. */
+export function releaseOf(bundle: string, round: number, rules: object = {}): Release {
+  const staging = `${bundle}-staging`;
+  const stores = (matchLabels: object): object => ({
+    sites: { matchLabels, matchExpressions: [{ key: "ring", operator: "NotIn", values: ["lab"] }] },
+    after: [{ rollout: staging }],
+    ...ONE_WAVE,
+    ...rules,
+  });
+  const production = REGIONAL.includes(bundle)
+    ? { [`${bundle}-north`]: stores({ region: "north" }), [`${bundle}-south`]: stores({ region: "south" }) }
+    : { [`${bundle}-production`]: stores({}) };
+  return {
+    bundle,
+    version: versionOf(bundle, round),
+    rollouts: { [staging]: { sites: { ring: "lab" } }, ...production },
+  };
+}
+
+export async function breakAt(sites: readonly SimulatedSite[], bundle: string, how: string): Promise<void> {
+  for (const site of sites)
+    site.unhealthy.set(
+      bundle,
+      `apps/v1 Deployment shop/${bundle} keeps crashing: CrashLoopBackOff: container app ${how}`,
+    );
+  await Promise.all(sites.map((site) => site.report()));
+}
+
+/** Releases the versions, and waits until each of their runs has completed or `hasArrived`. */
+export async function rollOut(
+  fleet: SimulatedFleet,
+  subject: string,
+  releases: readonly Release[],
+  hasArrived: (run: RunView) => boolean = () => false,
+): Promise<RunView[]> {
+  fleet.release(subject, releases);
+  const wanted = new Map(
+    releases.flatMap(({ rollouts, version }) => Object.keys(rollouts).map((name) => [name, version] as const)),
+  );
+  let late: RunView | undefined;
+  const look = async (): Promise<RunView[] | false> => {
+    const all = await ask<RolloutList>(fleet, "rollouts?last=1");
+    const runs = all.runs.filter(({ rollout, version }) => wanted.get(rollout) === version);
+    late = runs.find((run) => run.phase !== "completed" && !hasArrived(run));
+    return runs.length === wanted.size && late === undefined && runs;
+  };
+  return await waitUntil(look, () => `the runs go on (${late?.id}: ${late?.words})`, SLOWLY);
+}
+
+async function releaseAll(fleet: SimulatedFleet, round: number): Promise<void> {
+  await rollOut(
+    fleet,
+    "Update the base images",
+    BUNDLES.map((bundle) => releaseOf(bundle, round)),
+  );
+}
+
+async function startUpdates(fleet: SimulatedFleet): Promise<void> {
+  const canary = { name: "canary", sites: { ring: "canary" }, success: "80%" };
+  const soaking = [{ ...canary, soak: "1d" }, { name: "early", upTo: "50%", soak: "1d" }, { name: "rest" }];
+  const releases = [
+    releaseOf("self-checkout-kiosk", 21, { waves: soaking }),
+    releaseOf("loyalty-card-service", 21, { waves: [{ ...canary, approve: 1 }, { name: "rest" }] }),
+  ];
+  await rollOut(fleet, "Accept loyalty cards at the kiosks", releases, ({ because }) =>
+    ["soaking", "approval"].includes(because.kind),
+  );
+}
+
+/** Waits until exactly this many sites are connected, and none of them is updating. */
+async function untilSettled(fleet: SimulatedFleet, online: number): Promise<void> {
+  const count = async (states: string): Promise<number> =>
+    (await ask<SiteList>(fleet, `sites?limit=1&state=${states}`)).total;
+  const isSettled = async (): Promise<boolean> =>
+    (await count("offline")) === fleet.sites.length - online && (await count("unknown,updating,waiting")) === 0;
+  await waitUntil(isSettled, `${online} sites are online`, SLOWLY);
+}
+
+async function ask<T>({ hub }: SimulatedFleet, path: string): Promise<T> {
+  // While this process waits for Git, it would not notice that the hub has closed an idle connection.
+  const response = await fetch(`${hub.url}/api/v1/${path}`, { headers: { connection: "close" } });
+  return (await response.json()) as T;
+}
