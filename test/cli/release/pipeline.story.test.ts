@@ -1,9 +1,6 @@
-import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { parse } from "yaml";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { ScriptedHub } from "../../hub/http/hub.ts";
 import { serveApi } from "../../hub/http/serve.ts";
@@ -11,59 +8,36 @@ import { imageOf, noise } from "../../support/oci-image.ts";
 import { startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { startApplication } from "./application-repository.ts";
-import { ADA, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
+import { type Comment, serveComments } from "./comment-server.ts";
+import { type Job, protectMain, RUNNERS, squashMerge } from "./pipeline-runner.ts";
+import { ADA, addSites, ONE_SIGNER, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
 
-const SKERRY = join(import.meta.dirname, "../../../dist/skerry.js");
-
-/** Runs the lines of a job as a runner does: in a shallow clone, where Git knows no user. */
-async function runJob(fleet: ReleaseFleet, name: string, lines: readonly string[], more: object): Promise<string> {
-  const clone = fleet.clone(name, "--depth=1");
-  clone.git("checkout", "--quiet", "--detach");
-  // GitHub's checkout leaves such a header, whose token opens only the fleet repository.
-  clone.git("config", "http.extraHeader", `Authorization: Basic ${btoa("job:token")}`);
-  const env = {
-    PATH: process.env["PATH"],
-    HOME: clone.base,
-    GIT_CONFIG_NOSYSTEM: "1",
-    RUNNER_TEMP: clone.base,
-    TMPDIR: clone.base,
-    CI_SERVER_HOST: "git.example.com",
-    CI_SERVER_PORT: "443",
-    CI_PROJECT_PATH: "fleet",
-    GIT_CONFIG_COUNT: "1",
-    GIT_CONFIG_KEY_0: `url.file://${fleet.origin}.insteadOf`,
-    GIT_CONFIG_VALUE_0: "https://oauth2:token@git.example.com:443/fleet.git",
-    ...more,
-  };
-  const script = [`skerry() { "${process.execPath}" "${SKERRY}" "$@"; }`, 'npm() { echo "npm $*"; }', ...lines].join(
-    "\n",
-  );
-  return (await promisify(execFile)("sh", ["-ec", script], { cwd: clone.folder, env })).stdout;
-}
-
-type Variables = Readonly<Record<string, string>>;
-
-/** The lines of a job, and the variables that the runner gives it of those that are set. */
-const JOBS = {
-  github: (fleet: ReleaseFleet, job: string, set: Variables): [string[], Variables] => {
-    const { jobs, env } = parse(fleet.read(".github/workflows/skerry.yml")) as {
-      env: Variables;
-      jobs: Record<string, { steps: { run?: string; env?: Variables }[] }>;
-    };
-    const steps = jobs[job]?.steps ?? [];
-    const named = [env, ...steps.map((step) => step.env ?? {})].flatMap((each) => Object.entries(each));
-    const values = named.map(([name, value]) => [name, set[/\.(\w+)/.exec(value)?.[1] ?? ""] ?? ""]);
-    return [steps.flatMap(({ run }) => run ?? []), Object.fromEntries(values)];
-  },
-  gitlab: (fleet: ReleaseFleet, job: string, set: Variables): [string[], Variables] => {
-    const { include } = parse(fleet.read(".gitlab-ci.yml")) as { include: [{ local: string }] };
-    const jobs = parse(fleet.read(include[0].local)) as Record<string, Record<string, string[]>>;
-    const lines = [...(jobs[".skerry"]?.["before_script"] ?? []), ...(jobs[`skerry-${job}`]?.["script"] ?? [])];
-    return [lines, { ...set, SKERRY_RELEASE_KEY: join(fleet.base, "ada"), SKERRY_PUSH_TOKEN: "token" }];
-  },
+const FILES = { github: ".github/workflows/skerry.yml", gitlab: ".gitlab/skerry.yml" };
+const TILL = "bundles/pos/manifests/till.yaml";
+/** Only Bob's key signs sites. */
+const SEPARATE_KEYS = ONE_SIGNER.replace("site: { keys: [ada]", "site: { keys: [bob]");
+const PACKAGE = "https://example.com/skerry.tgz";
+const LOGINS = {
+  github: { SKERRY_PUSH_KEY: "deploy key" },
+  gitlab: { SKERRY_PUSH_TOKEN: "push-token", SKERRY_COMMENT_TOKEN: "comment-token" },
 };
 
-test.each(["github", "gitlab"] as const)("the pipeline for %s releases private content and images", async (kind) => {
+/** Git hosts drop the last newline of a secret. */
+const keyOf = (fleet: ReleaseFleet, name: string): string => readFileSync(join(fleet.base, name), "utf8").trim();
+
+async function propose(fleet: ReleaseFleet, branch: string, file: string, text: string): Promise<void> {
+  fleet.git("checkout", "--quiet", "-B", branch, "main");
+  await fleet.write(file, text);
+  fleet.commit(branch);
+  fleet.git("push", "--quiet", "--force", "origin", branch);
+}
+
+test.each([
+  ["github", "this release"],
+  ["gitlab", "this release"],
+  ["github", "0.8.0"],
+  ["gitlab", "0.8.0"],
+] as const)("the pipeline for %s of %s releases private content and images", async (kind, release) => {
   const [fleet, registry] = await Promise.all([releaseFleet(), startFakeRegistry()]);
   onTestFinished(() => registry.stop());
   const image = imageOf([noise("app", 100)]);
@@ -80,38 +54,110 @@ test.each(["github", "gitlab"] as const)("the pipeline for %s releases private c
   const app = await startApplication(fleet);
   const set = {
     GIT_CREDENTIALS: app.login,
-    SKERRY_PACKAGE: "https://example.com/skerry.tgz",
-    SKERRY_RELEASE_KEY: readFileSync(join(fleet.base, "ada"), "utf8").trim(),
+    ...LOGINS[kind],
+    SKERRY_PACKAGE: PACKAGE,
+    SKERRY_RELEASE_KEY: keyOf(fleet, "ada"),
     SKERRY_RELEASE_TOKEN: token,
     DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [registry.host]: { auth } } }),
   };
-  const run = (name: string, job: string, variables: Variables) => {
-    const [lines, env] = JOBS[kind](fleet, job, variables);
-    return runJob(fleet, name, lines, { ...env, SKERRY_HUB: hub.url });
-  };
+  const run = (job: Job) => RUNNERS[kind](fleet, { ...job, env: { SKERRY_HUB: hub.url } });
   await fleet.ok("release", "pos", ...ADA);
   const instructions = (await fleet.ok("init", "--pipeline", kind)).join();
   expect(instructions).not.toMatch(/Start the hub|--new-hub/);
   expect(Object.keys(set).filter((name) => !instructions.includes(name))).toEqual([]);
+  if (release === "0.8.0")
+    await fleet.write(
+      FILES[kind],
+      readFileSync(join(import.meta.dirname, `../../golden/released/0.8.0-${kind}.yml`), "utf8"),
+    );
   const source = BUNDLE_YAML.replace(/manifests: [\w./]+/, `manifests: { git: "${app.url}", branch: main }`);
-  await fleet.write("bundles/pos/bundle.yaml", `${source}imageMirror: { platforms: [linux/amd64] }\n`);
   const till = TILL_YAML.replace("replicas: 2", "replicas: 3").replace(/image: .*/, `image: ${registry.host}/till:2`);
   app.commit({ "till.yaml": till });
-  fleet.commit("more tills");
+  fleet.commit("a pipeline");
   fleet.git("push", "--quiet");
+  await propose(fleet, "more-tills", "bundles/pos/bundle.yaml", `${source}imageMirror: { platforms: [linux/amd64] }\n`);
   const refs = fleet.refs();
-  await expect(run("unset", "check", {})).rejects.toMatchObject({
-    stdout: "",
-    stderr: expect.stringContaining("SKERRY_PACKAGE"),
+  const request = { branch: "more-tills", api: await serveComments(kind, []) };
+  const unset = await run({ name: "check", set: {}, request });
+  expect(unset).toMatchObject({ passed: false, log: expect.stringContaining("SKERRY_PACKAGE") });
+  expect(unset.log).not.toContain("npm install");
+  expect(await run({ name: "check", set, request })).toMatchObject({
+    passed: true,
+    log: expect.stringMatching(/^npm install --global https:.*\/spec\/replicas: 2 -> 3/s),
   });
-  expect(await run("check", "check", set)).toMatch(/^npm install --global https:.*\/spec\/replicas: 2 -> 3/s);
   expect(fleet.refs()).toBe(refs);
-  await run("release", "release", set);
+  squashMerge(fleet, "more-tills");
+  const released = await run({ name: "release", set });
+  expect(released.passed, released.log).toBe(true);
   expect(existsSync(join(mirror, imagePath.blob(image.layers[0]?.digest ?? "")))).toBe(true);
   fleet.git("pull", "--quiet");
   expect(fleet.git("log", "-1", "--format=%s, by %an, committed by %cn")).toBe(
     "Roll out pos 1.4.3, by Lab, committed by skerry\n",
   );
+});
+
+test.each(["github", "gitlab"] as const)("at %s, a merge into a protected main deploys its plan", async (kind) => {
+  const fleet = await releaseFleet(SEPARATE_KEYS);
+  await addSites(fleet, { "s-1": "role: store" }, [["--key", "../bob"]]);
+  await fleet.ok("release", "pos", ...ADA);
+  await fleet.ok("apply", ...ADA);
+  await fleet.ok("init", "--pipeline", kind);
+  fleet.commit("a pipeline");
+  fleet.git("push", "--quiet");
+  protectMain(fleet);
+  const keys = { SKERRY_RELEASE_KEY: keyOf(fleet, "ada"), SKERRY_SITE_KEY: keyOf(fleet, "bob") };
+  const set = { ...LOGINS[kind], ...keys, SKERRY_PACKAGE: PACKAGE, SKERRY_SIGNS_SITES: "true" };
+  // These fill the first page of comments, and only look like plans.
+  const others = Array.from({ length: 100 }, () => ({ by: "eve", body: "<!-- skerry plan -->\nNothing changes." }));
+  const comments: Comment[] = [...others];
+  const api = await serveComments(kind, comments);
+  const check = (branch: string) => RUNNERS[kind](fleet, { name: "check", set, request: { branch, api } });
+  const apply = async (name: Job["name"]) => {
+    const result = await RUNNERS[kind](fleet, { name, set });
+    expect(result.passed, result.log).toBe(true);
+    return result;
+  };
+  const plans = () => comments.filter(({ by }) => by !== "eve").map(({ body }) => body);
+
+  await propose(fleet, "label", "sites/s-1.yaml", fleet.read("sites/s-1.yaml").replace("store", "store, ring: lab"));
+  await propose(fleet, "tills", TILL, "replicas: [\n");
+  expect(() => fleet.git("push", "--quiet", "origin", "HEAD:main")).toThrow("main is protected");
+  expect((await check("tills")).passed).toBe(false);
+  expect(plans()).toEqual([expect.stringContaining("till.yaml")]);
+  await propose(fleet, "tills", TILL, TILL_YAML.replace("replicas: 2", "replicas: 3"));
+  expect((await check("tills")).passed).toBe(true);
+  expect(plans()).toEqual([expect.stringMatching(/replicas:? 2 -> 3/)]);
+  squashMerge(fleet, "tills");
+  const merge = fleet.git("rev-parse", "HEAD").trim();
+  const released = await apply("release");
+  expect(fleet.pushed("main", "rollouts/pos.yaml")).toContain("version: 1.4.3");
+  fleet.git("pull", "--quiet");
+  expect(fleet.git("log", "-1", "--format=%B", "rollouts/pos.yaml")).toContain(`Skerry-Cause: pos ${merge}`);
+  if (kind === "github") expect(released.read("../output")).toBe("");
+
+  // This branch is older than the release, which its plan must not take back.
+  expect((await check("label")).passed).toBe(true);
+  expect(plans()).toEqual([expect.stringContaining("ring")]);
+  expect(plans().join()).not.toContain("replicas");
+  squashMerge(fleet, "label");
+  const withoutKey = await apply("release");
+  expect(fleet.pushed("main", "sites/s-1.json")).not.toContain('lab"');
+  if (kind === "github") expect(withoutKey.read("../output")).toBe("differs=true\n");
+  await apply("sites");
+  expect(JSON.parse(fleet.pushed("main", "sites/s-1.json")).labels).toEqual({ role: "store", ring: "lab" });
+  expect(comments.slice(0, 100)).toEqual(others);
+});
+
+test("a pull request from a fork has its plan in the summary of the job", async () => {
+  const fleet = await releaseFleet();
+  await fleet.ok("release", "pos", ...ADA);
+  await fleet.ok("init", "--pipeline", "github");
+  await fleet.write(FILES.github, fleet.read(FILES.github).replace("${{ vars.SKERRY_PACKAGE }}", PACKAGE));
+  await propose(fleet, "tills", TILL, TILL_YAML.replace("replicas: 2", "replicas: 3"));
+  const request = { branch: "tills", api: await serveComments("github", []), isFork: true };
+  const { passed, log, read } = await RUNNERS.github(fleet, { name: "check", set: {}, request });
+  expect(passed, log).toBe(true);
+  expect(read("../summary")).toMatch(/replicas:? 2 -> 3/);
 });
 
 test("files of people are not replaced", async () => {

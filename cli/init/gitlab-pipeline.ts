@@ -1,0 +1,92 @@
+import {
+  APPLY,
+  GIT_LOGIN,
+  INSTALL,
+  LOGIN,
+  PACKAGE,
+  type PipelineTemplate,
+  postComment,
+  READ_ONLY_LOGINS,
+  RELEASE_TOKEN,
+  script,
+  withoutPlan,
+} from "./pipeline-steps.ts";
+
+const PLAN_FILE = "skerry-plan.md";
+
+const COMMENT = [
+  `[ -f ${PLAN_FILE} ] || ${withoutPlan(PLAN_FILE)}`,
+  'export TOKEN="${SKERRY_COMMENT_TOKEN:?set this variable to show the plan in the merge request}"',
+  'export COMMENTS="$CI_API_V4_URL/projects/$CI_MERGE_REQUEST_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"',
+  `export PLAN=${PLAN_FILE} NODE_EXTRA_CA_CERTS="\${NODE_EXTRA_CA_CERTS:-$CI_SERVER_TLS_CA_FILE}"`,
+  ...postComment({
+    me: '(await call("GET", process.env.CI_API_V4_URL + "/user")).username',
+    author: "each.author.username",
+    replace: '"PUT", COMMENTS + "/" + old.id',
+  }),
+];
+
+const PUSH_LOGIN = [
+  "# The token stays out of .git/config, because a runner may give this clone to a merge request.",
+  "export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=remote.origin.pushurl",
+  'export GIT_CONFIG_VALUE_0="${CI_PROJECT_URL%%://*}://oauth2:${SKERRY_PUSH_TOKEN:?}@${CI_PROJECT_URL#*://}.git"',
+];
+
+const text = `# Shows the plan in each merge request, and applies main: after a merge, and on a schedule for tag policies.
+.skerry:
+  image: node:24 # add helm or kustomize if your bundles need them
+  variables: { GIT_DEPTH: "0", GIT_STRATEGY: clone }
+  before_script:
+    - ${INSTALL}
+    - ${LOGIN}
+    - ${GIT_LOGIN}
+    - git fetch origin +refs/heads/main:refs/remotes/origin/main # the newest commit, also if this job had to wait
+    - git checkout -B main origin/main
+skerry-check:
+  extends: .skerry
+  interruptible: true
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_TARGET_BRANCH_NAME == "main"
+  script:
+    # GitLab checks out only the source branch, but the plan is about the result of the merge.
+    - git -c user.name=skerry -c user.email=skerry@localhost merge --no-ff --no-edit "$CI_COMMIT_SHA"
+    - skerry plan --base origin/main --markdown ${PLAN_FILE}
+  after_script:
+    - ${script(6, ['[ "$CI_JOB_STATUS" != canceled ] || exit 0', ...COMMENT])}
+  artifacts: { when: always, expose_as: plan, paths: [${PLAN_FILE}] }
+.skerry-apply:
+  extends: .skerry
+  stage: deploy
+  resource_group: skerry-release
+  script:
+    - ${script(6, [...PUSH_LOGIN, 'KEY="$(cat "$(printenv "$KEY_VARIABLE")")"', ...APPLY])}
+skerry-release:
+  extends: .skerry-apply
+  variables: { KEY_VARIABLE: SKERRY_RELEASE_KEY }
+  rules:
+    - if: $CI_COMMIT_BRANCH == "main"
+skerry-sites:
+  extends: .skerry-apply
+  variables: { KEY_VARIABLE: SKERRY_SITE_KEY }
+  environment: sites # a protected environment can require an approval
+  rules:
+    - if: $CI_COMMIT_BRANCH == "main" && $SKERRY_SIGNS_SITES == "true" && $CI_PIPELINE_SOURCE != "schedule"
+      changes: [sites/*.yaml]
+`;
+
+export const GITLAB: PipelineTemplate = {
+  file: ".gitlab/skerry.yml",
+  text,
+  todo: [
+    "Create a pipeline schedule for main, and let merges require a successful pipeline. Set these CI/CD variables:",
+    `  SKERRY_PACKAGE: ${PACKAGE}`,
+    "  SKERRY_RELEASE_KEY: protected, of the type File; the private key that signs bundles",
+    "  SKERRY_PUSH_TOKEN: protected; an access token with write_repository that may push to main",
+    `  SKERRY_RELEASE_TOKEN: protected; ${RELEASE_TOKEN}`,
+    "  SKERRY_COMMENT_TOKEN: an access token with the role Reporter and the scope api, to post the plan",
+    ...READ_ONLY_LOGINS,
+    "Do not protect the other variables, because merge requests need them.",
+    "To let merges change labels and values of sites, set SKERRY_SIGNS_SITES to true, and set SKERRY_SITE_KEY",
+    "like SKERRY_RELEASE_KEY, but only for the environment `sites`.",
+  ],
+};
