@@ -1,6 +1,6 @@
 import { percentToFraction } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import { formatRef, identityOf, isJob, type LiveView } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, isJob, type LiveView } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import type { Kube } from "../kube/kube.ts";
 import type { PlanInput } from "../plan/apply-plan.ts";
@@ -176,7 +176,8 @@ async function prunedObjects(plan: PlanInput, context: DryRunContext): Promise<D
     outcomes.push({ object: formatRef(ref), action: "change", fields: [], warnings });
   }
   for (const ref of deleted) {
-    const problem = plan.history?.newReleases.includes(identityOf(ref)) ? null : await volumeClaimProblem(ref, context);
+    const isNewRelease = steps.some((step) => step.ref === ref && "isNewRelease" in step);
+    const problem = isNewRelease ? null : await volumeClaimProblem(ref, context);
     if (problem === null) outcomes.push({ object: formatRef(ref), action: "delete", fields: [], warnings: [] });
     else if ("again" in problem) outcomes.push(problem);
   }

@@ -8,8 +8,8 @@ import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { BundleState, InventoryRow, Takeover } from "../store/store.ts";
 import { objectsOf } from "./ownership.ts";
 
-/** At a site with several nodes, the states of all bundles must fit into one Secret. */
-const MAX_SAVED_CHARACTERS = 64_000;
+/** The limit is for the whole site, whose state must fit into one Secret for a failover. */
+const MAX_SAVED_CHARACTERS = 256_000;
 
 /** What the site found before it first applied an object. */
 export type Origin =
@@ -48,7 +48,12 @@ function isUndone({ after }: Takeover, { running }: BundleState): boolean {
 }
 
 /** Returns `state` itself if there is nothing to note, which is the case for most objects. */
-export function withOrigin(state: BundleState, ref: ObjectRef, origin: Origin): BundleState {
+export function withOrigin(
+  state: BundleState,
+  ref: ObjectRef,
+  origin: Origin,
+  ofSite: () => readonly BundleState[],
+): BundleState {
   const object = identityOf(ref);
   const { takeovers = [], newReleases = [] } = state;
   const known = takeovers.find((each) => each.object === object);
@@ -58,7 +63,8 @@ export function withOrigin(state: BundleState, ref: ObjectRef, origin: Origin): 
   if (origin.is === "new") return newReleases.includes(object) ? { ...state, newReleases: otherReleases } : state;
   // An interrupted attempt has saved the object already, and may have changed it since.
   if (known !== undefined && !known.isCommitted && origin.isTouched) return state;
-  const size = [...others, origin].reduce((sum, { values }) => sum + (values?.length ?? 0), 0);
+  const elsewhere = ofSite().flatMap((each) => (each.bundle === state.bundle ? [] : (each.takeovers ?? [])));
+  const size = [...elsewhere, ...others, origin].reduce((sum, { values }) => sum + (values?.length ?? 0), 0);
   const values = size > MAX_SAVED_CHARACTERS ? null : origin.values;
   const takeover: Takeover = {
     object,

@@ -11,7 +11,7 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { scaleTargetOf, setsReplicas } from "../../shared/kubernetes/replicas.ts";
-import { isProtected, isSelected } from "../../shared/render/data-protection.ts";
+import { isProtected, isSelected, VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
 import type { InventoryRow, Takeover } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
@@ -197,9 +197,17 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   const resident = objectToKeepIn(ref, input);
   if (resident !== null) return wait("protected", `is kept: it contains ${resident}`);
   const releases = releasedWorkload(observed.scaleTarget, input);
-  const isNewRelease = history?.newReleases.includes(identityOf(ref));
+  const isNewRelease = history?.newReleases.includes(identityOf(ref)) && !addsClaim(input);
   const details = { ...(releases && { releases }), ...(isNewRelease && { isNewRelease }) };
   return afterBackoff({ do: "delete", stage, ref, uid: observed.uid, because: "pruned", ...details }, input);
+}
+
+/**
+ * A failed first version stays in the cluster, and may have collected data for weeks. A claim that
+ * the next version adds could be that of its Helm release.
+ */
+function addsClaim({ desired, committed }: PlanInput): boolean {
+  return desired.objects.some(({ ref }) => ref.kind === VOLUME_CLAIM.kind && committed?.has(formatRef(ref)) !== true);
 }
 
 function takeoverToUndo(ref: ObjectRef, { history }: PlanInput): Takeover | undefined {

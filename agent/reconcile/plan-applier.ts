@@ -127,7 +127,7 @@ export class PlanApplier {
             ({ step, outcome }) => isHealing(step) && outcome === "applied",
           ).length;
       },
-      recordOrigin: (ref, origin) => update((current) => withOrigin(current, ref, origin)),
+      recordOrigin: (ref, origin) => update((current) => withOrigin(current, ref, origin, () => store.bundleStates())),
       recordJobs: (jobs) => update((current) => withJobUpdates(current, jobs)),
       recordPruned: (rows) => {
         if (store.diskFailure() === null) update((current) => withPruned(current, rows, clock.now()));

@@ -1,11 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { expect, it } from "vitest";
+import { dryRunBundle } from "../../../agent/dry-run/dry-run-bundle.ts";
+import type { BundleState, Takeover } from "../../../agent/store/store.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { deployment, labSite } from "./lab-site.ts";
-import { createAs, defineHelmKinds, helmChart, read, WITH_HELM } from "./next-to-k3s.ts";
+import { createAs, defineHelmKinds, helmChart, installed, read, WITH_HELM } from "./next-to-k3s.ts";
 import { gone, map, ORDER_ROOT } from "./order.ts";
-import { reach, rollBack, untilSays } from "./recovery.ts";
+import { claim, reach, rollBack, untilSays } from "./recovery.ts";
 
 const NAMESPACE = "u-shop";
 const OPTIONS = { namespace: NAMESPACE, root: ORDER_ROOT("u") };
@@ -23,6 +25,40 @@ it("a HelmChart stays as long as the agent may not look for its claims", async (
   site.lab.forbid.length = 0;
   site.skip(60_000);
   await gone(site, refOf(CHART));
+});
+
+it("the HelmChart of a failed first version stays if the next version takes its claim over", async () => {
+  const site = await labSite(undefined, OPTIONS);
+  await defineHelmKinds(site);
+  await reach(site, "verifying", 1, [CHART]);
+  site.skip(60_000);
+  await site.until("failed", () => site.state() === "failed 1.0.0");
+  await installed(site, "ledger", claim(NAMESPACE));
+  await reach(site, "committed", 2, [claim(NAMESPACE)]);
+  await read(site, CHART);
+});
+
+it("a dry run shows the removal of a field that k3s owns too", async () => {
+  const site = await labSite(undefined, OPTIONS);
+  const whole = { ...CONF, data: { v: "1", old: "1" } };
+  await createAs(site, "deploy@node-1", whole);
+  await reach(site, "committed", 1, [whole]);
+  const next = site.reconciler().resolver.content({ ...site.shelve(2, [CONF]), values: "", given: {} }, site.trust);
+  if (next === null || "renderError" in next) throw new Error("the version cannot be rendered");
+  const { changes } = await dryRunBundle({
+    manifest: next.manifest,
+    desired: next.rendered,
+    running: null,
+    committed: null,
+    live: site.live().view(),
+    inventory: site.cache.inventory("pos"),
+    jobs: { run: true, records: [] },
+    others: new Map(),
+    kube: site.kube,
+    isCancelled: () => false,
+  });
+  expect(changes[0]?.fields).toEqual([{ path: "/data/old", from: '"1"' }]);
+  expect(await site.data("conf")).toEqual(whole.data);
 });
 
 it("a chart that k3s cannot install fails with the cause, and with the log of Helm", async () => {
@@ -53,10 +89,12 @@ it("a chart that k3s cannot install fails with the cause, and with the log of He
   });
 });
 
-it("an object that is too large to be saved is kept and reported", async () => {
+it("an object is kept and reported if other bundles have left no room to save it", async () => {
   const site = await labSite(undefined, OPTIONS);
   await site.edit(map(NAMESPACE, "large", randomBytes(100_000).toString("hex")));
   await reach(site, "committed", 1, [CONF]);
+  const saved: Takeover = { object: "", uid: "", values: "x".repeat(200_000), after: [1, 1], isCommitted: true };
+  site.cache.saveBundleState({ ...(site.hold() as BundleState), bundle: "till", takeovers: [saved] });
   await reach(site, "verifying", 2, [CONF, map(NAMESPACE, "large"), BROKEN]);
   await rollBack(site);
   await untilSays(site, "the site has no copy of its earlier values");

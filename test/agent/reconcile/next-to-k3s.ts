@@ -71,7 +71,7 @@ export function helmChart(name: string, targetNamespace: string, kind = HELM_CHA
   return { ...kind, metadata: { name, namespace: "kube-system" }, spec: { chart: "ledger", targetNamespace } };
 }
 
-function installed(site: OrderSite, release: string, object: KubeObject): Promise<KubeObject> {
+export function installed(site: OrderSite, release: string, object: KubeObject): Promise<KubeObject> {
   const annotations = {
     "meta.helm.sh/release-name": release,
     "meta.helm.sh/release-namespace": refOf(object).namespace,
