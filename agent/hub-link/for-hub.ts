@@ -23,6 +23,7 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = hub === null ? withUntestedAsVerifying(report) : report;
+  if (!isAtLeast(hub ?? "", "0.9.0")) known = withoutItemField(known, "lostClaim");
   if (!isAtLeast(hub ?? "", "0.8.0")) known = withoutOwner(itemsBefore080(withoutDiskWaits(known)));
   if (!isAtLeast(hub ?? "", "0.7.0")) known = before070(withoutNetworkCauses(withoutItemField(known, "crashes")));
   if (!isAtLeast(hub ?? "", "0.6.0")) known = before060(known);
@@ -32,12 +33,13 @@ export function reportForHub(report: UnnumberedReport, hub: HubVersion): Unnumbe
 }
 
 /**
- * The first report of a connection cannot say yet that the Pods of a version have not run. A wave
- * would pass on that report alone, so it does not call the version committed.
+ * The first report of a connection cannot say yet that the Pods of a version have not run, or that
+ * a claim was lost. A wave would pass on that report alone, so it does not call the version
+ * committed.
  */
 function withUntestedAsVerifying(report: UnnumberedReport): UnnumberedReport {
-  const isUntested = ({ state, scaled }: ReportItem) =>
-    state === "committed" && scaled?.some(({ untested }) => untested);
+  const isUntested = ({ state, scaled, lostClaim }: ReportItem) =>
+    state === "committed" && (lostClaim !== undefined || scaled?.some(({ untested }) => untested));
   if (!report.items.some(isUntested)) return report;
   return { ...report, items: report.items.map((item) => (isUntested(item) ? { ...item, state: "verifying" } : item)) };
 }
@@ -125,7 +127,7 @@ function before040(report: UnnumberedReport): UnnumberedReport {
   return facts === undefined && blocked === undefined ? report : known;
 }
 
-function withoutItemField(report: UnnumberedReport, field: "awaitedNode" | "crashes"): UnnumberedReport {
+function withoutItemField(report: UnnumberedReport, field: "awaitedNode" | "crashes" | "lostClaim"): UnnumberedReport {
   if (report.items.every((item) => item[field] === undefined)) return report;
   const items = report.items.map((item) => {
     const { [field]: _, ...known } = item;

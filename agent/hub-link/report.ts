@@ -187,7 +187,7 @@ export function withoutHealth(items: readonly ReportItem[], problem: AgentProble
 function itemOf(input: BundleReportInput, failedBefore: FailedEntry | undefined): ReportItem {
   const { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode, crashes } = input;
   const scaled = input.scaled?.slice(0, MAX_SCALED_WORKLOADS) ?? [];
-  const { running, previous } = bundleState;
+  const { running, previous, lostClaim } = bundleState;
   // While a revision is being retried, its earlier failure is not reported.
   const isMoving = bundleState.state === "applying" || bundleState.state === "verifying";
   // Without its content, a version has no objects to count. "0 of 0" would be read as healthy.
@@ -214,6 +214,7 @@ function itemOf(input: BundleReportInput, failedBefore: FailedEntry | undefined)
     ...(isCounted && { objects: { total: summary.total, healthy: summary.healthy, drifted } }),
     ...unhealthyField(summary),
     ...(scaled.length > 0 && { scaled }),
+    ...(lostClaim && { lostClaim: { ...lostClaim, digest: shortenDigest(lostClaim.digest) } }),
     ...(crashes !== undefined && { crashes }),
   };
 }

@@ -201,6 +201,7 @@ function limitReason(why: PauseReason, limits: StatusLimits): PauseReason {
       };
     }
     case "nobody": {
+      if (why.lostClaims) return { ...why, lostClaims: why.lostClaims.filter((site) => run.sites.has(site)) };
       const unhealthyBefore = why.unhealthyBefore?.filter((site) => run.sites.has(site));
       return { ...why, sites: sites.of(...NEVER_COUNTED).count, ...(unhealthyBefore && { unhealthyBefore }) };
     }

@@ -92,6 +92,11 @@ const reportItem = z.strictObject({
   /** Only hubs from 0.8.0 on get this field. */
   scaled: z.optional(z.array(scaledWorkload).check(z.maxLength(MAX_SCALED_WORKLOADS))),
   /**
+   * The version under which the site has lost a volume claim that `prune.allow` does not select.
+   * It stays until the next update. Only hubs from 0.9.0 on get this field.
+   */
+  lostClaim: z.optional(z.strictObject({ digest: shortDigest, values: valuesHash })),
+  /**
    * A message for people. It says what is wrong with the running version, or else repeats
    * `blocked`.
    */

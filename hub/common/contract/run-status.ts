@@ -56,8 +56,14 @@ const pauseReason = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("notReady"), failed: ordered(failure), counted: count, needed: count }),
   // All sites of the wave are ahead, skipped or ineligible. Before the first wave, this refers to
   // all sites of the run. With `unhealthyBefore`, the wave instead lacks its quorum, because it
-  // does not count these sites.
-  z.object({ kind: z.literal("nobody"), wave: z.nullable(dnsLabel), sites: count, unhealthyBefore: excused }),
+  // does not count these sites. With `lostClaims`, the cause is that these sites have lost data.
+  z.object({
+    kind: z.literal("nobody"),
+    wave: z.nullable(dnsLabel),
+    sites: count,
+    unhealthyBefore: excused,
+    lostClaims: z.optional(ordered(siteId)),
+  }),
   // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),
   // A pause for crashes is not a kind of its own, because released versions of `skerry` refuse

@@ -129,7 +129,11 @@ function checkNotBlocked({ owner: { run, blockers: all }, site, isFirstInstall }
 }
 
 function isForLackOfSites(blocker: Blocker): boolean {
-  return blocker.kind === "gate" && blocker.verdict.kind === "nobody" && blocker.verdict.unhealthyBefore === undefined;
+  return (
+    blocker.kind === "gate" &&
+    blocker.verdict.kind === "nobody" &&
+    (blocker.verdict.unhealthyBefore ?? blocker.verdict.lostClaims) === undefined
+  );
 }
 
 function checkNotGivenUp({ progress, isAskedAgain }: Applicant): Wait | null {

@@ -15,6 +15,7 @@ import { missingApproval } from "../requests/approvals.ts";
 import { withRevert } from "../requests/record-revert.ts";
 import { guardsTakeovers } from "../requests/takeover.ts";
 import { releasedReason } from "../status/released-names.ts";
+import { pausedForLostClaims } from "./lost-claims.ts";
 import { passedGate } from "./passed-gate.ts";
 import { readyGate } from "./ready-gate.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
@@ -74,6 +75,8 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
   const verdict = isJudged ? judgeWaves(seen, stage.wave, counts) : null;
   const judged = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
   if (judged !== run) return { run: judged };
+  const paused = isJudged ? pausedForLostClaims(run, counts) : run;
+  if (paused !== run) return { run: paused };
   if (blockers.length > 0) return { status: blockedStatus(seen, counts, facts) };
   if (reconnecting !== null) return { status: waitingForSites(reconnecting, run) };
   if (stage.kind === "preparing") return leavePreparing(run, counts, facts.now);

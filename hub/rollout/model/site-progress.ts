@@ -33,6 +33,8 @@ export interface SiteProgress {
   unhealthyBefore?: EarlierTrouble;
   /** Is set while nothing fails at the site but the workload in `unhealthyBefore`. */
   isExcusable?: true;
+  /** Is set if the site has lost a volume claim with this version before its wave had passed. */
+  hasLostClaim?: true;
 }
 
 /** Says what was unhealthy at a site when the run gave it the version. */

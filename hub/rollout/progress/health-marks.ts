@@ -1,7 +1,10 @@
 import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/report.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import { assignmentOfRun, type SiteState } from "../facts/evidence.ts";
 import { offlineAfterDisconnectAt } from "../facts/offline.ts";
+import { openWave } from "../model/run.ts";
 import { FAILURES, NEVER_COUNTED, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import { withVerdict } from "./deadline.ts";
 import { assignedAs } from "./follow-assignment.ts";
@@ -10,7 +13,8 @@ import { isSameTrouble, troubleBefore } from "./unhealthy-before.ts";
 
 /**
  * Applies a verdict, and marks what the gates must know beyond the outcome: whether the site has
- * broken, and whether it was unhealthy before. Returns `before` itself if nothing has changed.
+ * broken or lost data, and whether it was unhealthy before. Returns `before` itself if nothing has
+ * changed.
  */
 export function withHealthMarks(
   before: SiteProgress,
@@ -22,7 +26,8 @@ export function withHealthMarks(
   const unhealthyBefore = troubleBefore(before, verdict, site, context);
   const isSame = unhealthyBefore && sent ? isSameTrouble(unhealthyBefore, verdict, site, sent) : false;
   // The gate has to wait for the explanation, which arrives just after the report of the failure.
-  const after = withVerdict(before, isSame === "unknown" ? assignedAs("verifying") : verdict, site, context);
+  const judged = withVerdict(before, isSame === "unknown" ? assignedAs("verifying") : verdict, site, context);
+  const after: SiteProgress = losesClaim(judged, site, context) ? { ...judged, hasLostClaim: true } : judged;
   const isBroken = hasBroken(after, sent, site, context) || undefined;
   const hasEnded = FAILURES.has(after.outcome) || (after.outcome === "verifying" && hasCommitted(site, sent));
   const isExcusable = (isSame === true && hasEnded) || undefined;
@@ -35,6 +40,12 @@ export function withHealthMarks(
     ...(isExcusable && { isExcusable }),
     ...(unhealthyBefore && { unhealthyBefore }),
   };
+}
+
+/** A site that had the version before this run may have lost its claim long ago. */
+function losesClaim({ wave, hasLostClaim }: SiteProgress, { item, member }: SiteState, { run }: SiteContext): boolean {
+  if (item?.lostClaim === undefined || hasLostClaim || wave !== openWave(run)) return false;
+  return versionKey(item.lostClaim) === versionKey(run.target) && ownValue(run.plan.had, member.id) === undefined;
 }
 
 /** A broken site stays broken through a retry or a redeploy, until it is healthy. */

@@ -280,6 +280,6 @@ function copyInto<T extends Uint8Array | Uint16Array | Int16Array>(to: T, from: 
 
 /** The gates must know more about these sites than their outcome. */
 function isMarked(progress: SiteProgress): boolean {
-  const { isWaived, isExcusable, why } = progress;
-  return isWaived || isExcusable || why === CONFLICT || awaitsRetry(progress);
+  const { isWaived, isExcusable, hasLostClaim, why } = progress;
+  return isWaived || isExcusable || hasLostClaim || why === CONFLICT || awaitsRetry(progress);
 }

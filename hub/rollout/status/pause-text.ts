@@ -83,7 +83,15 @@ const TOO_FEW_WITNESSES: PauseText<Extract<PauseReason, { kind: "nobody" }>> = {
     `Repair these sites. Then run \`skerry rollout retry ${rollout} --reason TEXT\` if they have rolled back, and otherwise \`skerry rollout resume ${rollout} --reason TEXT\``,
 };
 
+const LOST_CLAIMS: typeof TOO_FEW_WITNESSES = {
+  cause: ({ wave }, version) => `because a volume claim was deleted with its data while wave "${wave}" ran ${version}`,
+  sites: ({ lostClaims = [] }) => [aboutSites(lostClaims, (names) => `The claim was created again at ${names}`)],
+  next: ({ lostClaims: [site = "SITE"] = [] }, rollout) =>
+    `To see which claim it was, run \`skerry fleet events --site ${site}\`, and restore its data. If the version did not cause the loss, run \`skerry rollout resume ${rollout} --reason TEXT\``,
+};
+
 function textOf(why: PauseReason): PauseText<PauseReason> {
+  if ("lostClaims" in why) return LOST_CLAIMS as PauseText<PauseReason>;
   return ("unhealthyBefore" in why ? TOO_FEW_WITNESSES : PAUSES[why.kind]) as PauseText<PauseReason>;
 }
 

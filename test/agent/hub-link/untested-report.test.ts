@@ -4,6 +4,14 @@ import { reportOf } from "../../hub/rollout/samples.ts";
 
 const STOPPED = { object: "apps/v1 Deployment shop/db", replicas: 0, wanted: 1 };
 
+test("only a hub from 0.9.0 on learns of a lost claim, and no wave passes before it does", () => {
+  const lostClaim = { digest: "e".repeat(32), values: "" };
+  const sent = (hub: string | null) => reportForHub(reportOf({ lostClaim }, undefined), hub).items[0];
+  expect(sent("0.9.0")).toMatchObject({ state: "committed", lostClaim });
+  expect(sent(null)?.state).toBe("verifying");
+  for (const hub of [null, "0.8.0"]) expect(sent(hub)).not.toHaveProperty("lostClaim");
+});
+
 test("no wave can pass on the first report of a connection while a version's Pods have not run", () => {
   const sent = (hub: string | null, untested?: true) =>
     reportForHub(reportOf({ scaled: [{ ...STOPPED, ...(untested && { untested }) }] }, undefined), hub).items[0];

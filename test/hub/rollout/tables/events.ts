@@ -57,6 +57,11 @@ const OF_SITE: Events<TableSite> = {
     const scaled = [{ ...STOPPED_WORKLOAD, ...(state === "untested" && { untested: true as const }) }];
     site.accept({ items: site.disk.item(86_400, 0).map((item) => ({ ...item, scaled })) });
   },
+  "loses a claim with (\\S+)": (site, name) => {
+    const { digest, values } = site.hub.version(name);
+    const lostClaim = { digest: digest.slice(0, 32), values };
+    site.accept({ items: site.disk.item(86_400, 0).map((item) => ({ ...item, lostClaim })) });
+  },
   "is ready": (site) => site.accept({ prepared: [site.wanted()] }),
   "would change (\\d) values?": (site, count) =>
     site.accept({ prepared: [{ ...site.wanted(), diff: count.repeat(16), ...(count === "0" && { harmless: true }) }] }),
