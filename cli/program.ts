@@ -9,6 +9,7 @@ import { VERSION } from "../shared/version.ts";
 import { COMMANDS, type Loader, type Sections } from "./command-list.ts";
 import type { CliContext, CliEnvironment } from "./context.ts";
 import { explainError } from "./error-details.ts";
+import { inGitSession } from "./git/git-session.ts";
 import { EXAMPLES } from "./help/examples.ts";
 import { GUIDES } from "./help/guides.ts";
 import { fromKubectlWords } from "./help/kubectl-words.ts";
@@ -68,7 +69,7 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
         writeErr: (text) => environment.printError(text.trimEnd()),
       });
     }
-    await program.parseAsync(args, { from: "user" });
+    await inGitSession(() => program.parseAsync(args, { from: "user" }));
     return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;

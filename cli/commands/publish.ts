@@ -33,7 +33,7 @@ export async function publishAndPrint(
   if (staged !== null) await publishImagesOf(context, repository.folder, staged.manifest, options);
   const publish = () =>
     to === undefined
-      ? publishToGit(repository, roots, staged, context.journal)
+      ? publishToGit(repository, roots, staged, context.journal, undefined, true)
       : publishToMirror(repository, context.path(to), roots, staged, context.journal);
   const {
     branches,

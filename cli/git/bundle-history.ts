@@ -10,7 +10,8 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import { unpackDocument } from "../../shared/source/packed-document.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
-import { branchHead, findBlobs, type Repository, readFiles } from "./repository.ts";
+import { readObjects, remembered } from "./git-session.ts";
+import { branchHead, findBlobs, type Repository, readFiles, readTree, treeEntries } from "./repository.ts";
 import { reservationFiles } from "./reserved-versions.ts";
 import { gitText } from "./run-git.ts";
 
@@ -58,14 +59,18 @@ export async function readHistory(repository: Repository, name: string): Promise
   const head = await branchHead(repository, `bundles/${name}`);
   if (head === null) return { head, versions: [], archived: [] };
   const { folder } = repository;
+  return remembered([folder, "history", name, head], () => readHistoryAt(folder, name, head));
+}
+
+async function readHistoryAt(folder: string, name: string, head: string): Promise<BundleHistory> {
   const commits = (await gitText(folder, ["rev-list", "--first-parent", head])).split("\n");
   const manifests = await findBlobs(
     folder,
     commits.map((commit) => `${commit}:bundle.json`),
   );
   const versions = manifests.map((body, index) => parsePublished(commits[index] ?? head, body, name));
-  const message = await gitText(folder, ["show", "-s", "--format=%b", commits.at(-1) ?? head]);
-  return { head, versions, archived: parseArchived(message) };
+  const [first] = await readObjects(folder, commits.slice(-1));
+  return { head, versions, archived: parseArchived(first?.bytes.toString() ?? "") };
 }
 
 /**
@@ -163,7 +168,7 @@ function parsePublished(commit: string, body: Buffer | null, name: string): Publ
 }
 
 export async function readSignedManifest(folder: string, commit: string): Promise<SignedDocument> {
-  const names = (await gitText(folder, ["ls-tree", "--full-tree", "--name-only", commit])).split("\n");
+  const names = treeEntries(await readTree(folder, commit)).map(({ path }) => path);
   const signatures = names.filter((name) => /^bundle\.json\.[^.]+\.sig$/.test(name));
   const [body, ...texts] = await findBlobs(
     folder,

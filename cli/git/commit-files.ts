@@ -1,8 +1,9 @@
 import { runWithHooks } from "./hooks.ts";
-import type { Repository } from "./repository.ts";
+import { objectId, type Repository } from "./repository.ts";
 import { gitText, runGit } from "./run-git.ts";
 import { fullMessage, missingUser } from "./write-commit.ts";
 
+const NAMED_PATHS = 50;
 const PATHS_FROM_INPUT = ["--pathspec-from-file=-", "--pathspec-file-nul"];
 
 /**
@@ -23,7 +24,11 @@ export async function commitFiles(
   if (!staged.some((file) => wanted.has(file))) return null;
   const env = await missingUser(folder);
   const by = env === null || author === undefined ? [] : [`--author=${author}`];
-  const commit = ["commit", "--quiet", "--only", ...by, "-m", fullMessage(commitMessage, message), ...PATHS_FROM_INPUT];
+  // Git compares every file with every path, so many paths are named only if others are staged too.
+  const needsPaths = files.length <= NAMED_PATHS || staged.some((file) => file !== "" && !wanted.has(file));
+  // With paths, Git refuses to commit during a merge. Without them, it would conclude the merge.
+  const only = needsPaths || (await objectId(folder, "MERGE_HEAD")) !== null ? ["--only", ...PATHS_FROM_INPUT] : [];
+  const commit = ["commit", "--quiet", ...by, "-m", fullMessage(commitMessage, message), ...only];
   await runWithHooks(folder, commit, { input, env: { ...env, GIT_LITERAL_PATHSPECS: "1" } });
   return gitText(folder, ["rev-parse", "--short", "HEAD"]);
 }

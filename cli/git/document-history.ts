@@ -1,8 +1,9 @@
 /** This file reads signed documents from the commits of the fleet repository. */
 import { signedDocuments } from "../../hub/common/repository/document-files.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { readObjects } from "./git-session.ts";
 import { filesAt, findBlobs, readFiles } from "./repository.ts";
-import { gitText, gitTextOrNull } from "./run-git.ts";
+import { gitText, nullIfGitFailed, startGit } from "./run-git.ts";
 
 /** Limits the memory that a long history needs. */
 const BLOBS_AT_ONCE = 500;
@@ -39,40 +40,62 @@ function documentOf(file: string): string {
 
 /** Returns the commits at the tips of these branches. Branches that do not exist are left out. */
 export async function commitsOf(folder: string, branches: readonly string[]): Promise<string[]> {
-  const found = await gitTextOrNull(folder, ["cat-file", "--batch-check"], { input: `${branches.join("\n")}\n` });
-  return found?.match(/^[0-9a-f]+(?= commit )/gm) ?? [];
+  const found = (await readObjects(folder, branches).catch(nullIfGitFailed)) ?? [];
+  return found.flatMap((object) => (object?.type === "commit" ? object.oid : []));
 }
 
 /**
- * Returns the changes of the documents whose paths begin with one of `prefixes`, newest first. It
- * searches the history of `tips` without the history of `excluded`, and reads every side of a
- * merge.
+ * Yields, commit by commit, the changes of the documents whose paths begin with one of `prefixes`,
+ * newest first. It searches the history of `tips` without the history of `excluded`, and reads
+ * every side of a merge.
  */
-export async function documentChanges(
+export async function* changesByCommit(
   folder: string,
   tips: readonly string[],
   prefixes: readonly string[],
   excluded: readonly string[] = [],
-): Promise<DocumentChange[]> {
-  if (tips.every((tip) => excluded.includes(tip))) return [];
+): AsyncGenerator<DocumentChange[]> {
+  if (tips.every((tip) => excluded.includes(tip))) return;
   const commits = await gitText(folder, ["rev-list", "--ignore-missing", ...tips, "--not", ...excluded, "--"]);
-  if (commits === "") return [];
+  if (commits === "") return;
   const patterns = prefixes.map((prefix) => (prefix.endsWith("/") ? prefix : `${prefix}*`));
   const diff = ["diff-tree", "--stdin", "-r", "-m", "--root", "--no-renames", "--diff-filter=AMT", "--", ...patterns];
   const changes = new Map<string, DocumentChange>();
   let commit = "";
-  for (const line of (await gitText(folder, diff, { input: `${commits}\n` })).split("\n")) {
+  const git = startGit(folder, diff);
+  git.input.end(`${commits}\n`);
+  for await (const line of linesOf(git.output)) {
     const [, oid, file] = /^:\d+ \d+ \w+ (\w+) \w\t(.+)$/.exec(line) ?? [];
     if (oid === undefined || file === undefined) {
+      // Git names a merge once for each of its parents.
+      if (line === commit) continue;
+      if (changes.size > 0) yield [...changes.values()];
+      changes.clear();
       commit = line;
       continue;
     }
     const path = documentOf(file);
-    const key = `${commit} ${path}`;
-    if (!path.endsWith(".json") || (path !== file && changes.has(key))) continue;
-    changes.set(key, { commit, path, oid: path === file ? oid : null });
+    if (!path.endsWith(".json") || (path !== file && changes.has(path))) continue;
+    changes.set(path, { commit, path, oid: path === file ? oid : null });
   }
-  return [...changes.values()];
+  if (changes.size > 0) yield [...changes.values()];
+}
+
+/** Returns all changes at once. The history of all site records may be too large for that. */
+export async function documentChanges(...search: Parameters<typeof changesByCommit>): Promise<DocumentChange[]> {
+  const changes: DocumentChange[][] = [];
+  for await (const ofCommit of changesByCommit(...search)) changes.push(ofCommit);
+  return changes.flat();
+}
+
+async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+  const decoder = new TextDecoder();
+  let rest = "";
+  for await (const chunk of chunks) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+    rest = lines.pop() ?? "";
+    yield* lines;
+  }
 }
 
 /** Yields the content that each of these changes wrote, in the same order. */

@@ -1,7 +1,10 @@
+import { posix } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { requireFileSize } from "../../shared/files/file-size.ts";
-import { type GitOptions, gitText, gitTextOrNull, runGit, withoutCredentials } from "./run-git.ts";
+import { forgetAnswers, readObjects, remembered } from "./git-session.ts";
+import type { StoredObject } from "./object-reader.ts";
+import { type GitOptions, gitText, gitTextOrNull, nullIfGitFailed, runGit, withoutCredentials } from "./run-git.ts";
 
 /** Describes the fleet repository, which is a Git work tree on the operator's machine. */
 export interface Repository {
@@ -33,14 +36,28 @@ export async function openWorkTree(folder: string): Promise<WorkTree> {
 
 export async function openRepository(folder: string): Promise<Repository> {
   const { folder: top, origin } = await openWorkTree(folder);
-  // Some users configure `git show` to print signatures.
-  const log = ["-c", "log.showSignature=false", "show", "-s", "--format=%H %ct", "HEAD"];
-  const head = await gitTextOrNull(top, log);
+  const head = await findObject(top, "HEAD");
   if (head === null) {
     throw new AppError("config", "the Git repository has no commit", { where: top, fix: "commit your files" });
   }
-  const [commit = "", seconds = ""] = head.split(" ");
-  return { folder: top, commit, committedAt: Number(seconds), origin };
+  const [, seconds] = /^committer .*> (\d+) /m.exec(head.bytes.toString()) ?? [];
+  return { folder: top, commit: head.oid, committedAt: Number(seconds), origin };
+}
+
+async function findObject(folder: string, name: string): Promise<StoredObject | null> {
+  return (await readObjects(folder, [name]).catch(nullIfGitFailed))?.[0] ?? null;
+}
+
+/** Returns the id for a name such as `HEAD` or `<commit>:<path>`, or null if there is none. */
+export async function objectId(folder: string, name: string): Promise<string | null> {
+  return (await findObject(folder, name))?.oid ?? null;
+}
+
+/** Throws `storage` if there is no such commit or tree. */
+export async function readTree(folder: string, treeish: string): Promise<StoredObject> {
+  const [tree] = await readObjects(folder, [`${treeish}^{tree}`]);
+  if (tree == null) throw new AppError("storage", `Git has no object ${treeish}`, { where: folder });
+  return tree;
 }
 
 /** Returns the repository at the current branch's last commit that changed the path. */
@@ -75,7 +92,7 @@ export interface BundleFolder {
 
 /** Returns the id of the folder's tree, or null if the folder or the commit does not exist. */
 export function treeAt({ folder, treeish, path }: BundleFolder): Promise<string | null> {
-  return gitTextOrNull(folder, ["rev-parse", "--verify", "--quiet", `${treeish}:${path}`]);
+  return objectId(folder, `${treeish}:${path}`);
 }
 
 /** Throws if files are not committed, because a manifest names the commit of its sources. */
@@ -89,6 +106,9 @@ export async function requireClean({ folder }: Repository, path: string): Promis
   });
 }
 
+const FOLDER_MODE = "040000";
+const SUBMODULE_MODE = "160000";
+
 export interface CommittedFile {
   /** The path is relative to the top of the repository. */
   path: string;
@@ -99,33 +119,45 @@ export interface CommittedFile {
 
 /** Lists the files below a folder at a commit or tree, sorted by path. */
 export async function filesAt(folder: string, treeish: string, path: string): Promise<CommittedFile[]> {
-  const listing = (await runGit(folder, ["ls-tree", "-r", "-z", "--full-tree", treeish, "--", path])).toString();
-  const files = listing.split("\0").flatMap((line) => {
-    const [, mode, oid, name] = /^(\d+) blob ([0-9a-f]+)\t(.+)$/s.exec(line) ?? [];
-    return mode === undefined || oid === undefined || name === undefined ? [] : [{ path: name, mode, oid }];
-  });
+  const wanted = posix.normalize(path).replace(/^\.\/?$/, "");
+  const inside = wanted.replace(/[^/]$/, "$&/");
+  const files: CommittedFile[] = [];
+  const folders = [{ oid: treeish, prefix: "" }];
+  for (const { oid, prefix } of folders) {
+    for (const entry of treeEntries(await readTree(folder, oid), prefix)) {
+      const isInside = entry.path.startsWith(inside);
+      if (entry.mode === FOLDER_MODE) {
+        if (isInside || inside.startsWith(`${entry.path}/`)) folders.push({ oid: entry.oid, prefix: `${entry.path}/` });
+      } else if (entry.mode !== SUBMODULE_MODE && (isInside || entry.path === wanted)) files.push(entry);
+    }
+  }
   return files.toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Each entry of a tree is its mode, a space, its name, a zero byte and its binary id. */
+export function treeEntries({ oid, bytes }: StoredObject, prefix = ""): CommittedFile[] {
+  const entries: CommittedFile[] = [];
+  for (let start = 0; start < bytes.length; ) {
+    const [space, zero] = [bytes.indexOf(32, start), bytes.indexOf(0, start)];
+    if (space === -1 || zero < space) throw new AppError("storage", `the Git tree ${oid} is damaged`);
+    const mode = bytes.toString("latin1", start, space).padStart(6, "0");
+    start = zero + 1 + oid.length / 2;
+    entries.push({
+      path: prefix + bytes.toString("utf8", space + 1, zero),
+      mode,
+      oid: bytes.toString("hex", zero + 1, start),
+    });
+  }
+  return entries;
 }
 
 /** Each name is an object id or `<commit>:<path>`. The result has null for each missing file. */
 export async function findBlobs(
   folder: string,
   names: readonly string[],
-  options: GitOptions = {},
+  options?: GitOptions,
 ): Promise<(Buffer | null)[]> {
-  if (names.length === 0) return [];
-  const input = names.map((name) => `${name}\n`).join("");
-  const output = await runGit(folder, ["cat-file", "--batch"], { ...options, input });
-  let at = 0;
-  return names.map(() => {
-    const end = output.indexOf("\n", at);
-    const [, type, size] = /^[0-9a-f]+ (\w+) (\d+)$/.exec(output.toString("utf8", at, end)) ?? [];
-    at = end + 1;
-    if (size === undefined) return null;
-    const bytes = output.subarray(at, at + Number(size));
-    at += bytes.length + 1;
-    return type === "blob" ? bytes : null;
-  });
+  return (await readObjects(folder, names, options)).map((object) => (object?.type === "blob" ? object.bytes : null));
 }
 
 export async function readFiles(
@@ -178,7 +210,7 @@ export function missingPath(path: string, where: string): AppError {
  */
 export function branchHead({ folder, origin }: Repository, branch: string): Promise<string | null> {
   const ref = origin === "" ? `refs/heads/${branch}` : `refs/remotes/origin/${branch}`;
-  return gitTextOrNull(folder, ["rev-parse", "--verify", "--quiet", ref]);
+  return objectId(folder, ref);
 }
 
 export async function fetchOrigin({ folder, origin }: WorkTree): Promise<void> {
@@ -188,7 +220,8 @@ export async function fetchOrigin({ folder, origin }: WorkTree): Promise<void> {
       fix: "add the repository that sites pull from: `git remote add origin ADDRESS`",
     });
   }
-  if ((await gitText(folder, ["rev-parse", "--show-object-format"])) === "sha256") {
+  const { format, isShallow } = await cloneFacts(folder);
+  if (format === "sha256") {
     throw new AppError("unsupported", "sites cannot read Git repositories with SHA-256 object ids", {
       where: folder,
       fix: "create the fleet repository with `git init --object-format=sha1`",
@@ -197,9 +230,10 @@ export async function fetchOrigin({ folder, origin }: WorkTree): Promise<void> {
   const refspec = "+refs/heads/*:refs/remotes/origin/*";
   // A shallow clone is completed, because a new version's number depends on its branch's whole
   // history.
-  const depth = (await isShallow(folder)) ? ["--unshallow"] : [];
+  const depth = isShallow ? ["--unshallow"] : [];
   const fetch = ["fetch", "--quiet", "--no-tags", "--prune", ...depth, "origin", refspec];
   await gitText(folder, fetch, { failure: "unreachable" });
+  if (isShallow) forgetAnswers();
 }
 
 /**
@@ -208,9 +242,11 @@ export async function fetchOrigin({ folder, origin }: WorkTree): Promise<void> {
 export async function isIncomplete({ folder, origin }: Repository): Promise<boolean> {
   if (origin === "") return false;
   const refspecs = await gitTextOrNull(folder, ["config", "--get-all", "remote.origin.fetch"]);
-  return refspecs?.includes("refs/heads/*") !== true || isShallow(folder);
+  return refspecs?.includes("refs/heads/*") !== true || (await cloneFacts(folder)).isShallow;
 }
 
-async function isShallow(folder: string): Promise<boolean> {
-  return (await gitText(folder, ["rev-parse", "--is-shallow-repository"])) === "true";
+async function cloneFacts(folder: string): Promise<{ format: string; isShallow: boolean }> {
+  const args = ["rev-parse", "--show-object-format", "--is-shallow-repository"];
+  const [format = "", isShallow] = (await remembered([folder, ...args], () => gitText(folder, args))).split("\n");
+  return { format, isShallow: isShallow === "true" };
 }

@@ -1,5 +1,7 @@
+import { spawn } from "node:child_process";
+import type { Writable } from "node:stream";
 import { AppError, type ErrorCode } from "../../shared/errors.ts";
-import { inOneLine, runProcess } from "../run-process.ts";
+import { inOneLine, type ProcessResult, runProcess } from "../run-process.ts";
 
 export interface GitOptions {
   input?: string | Uint8Array;
@@ -14,16 +16,56 @@ export interface GitOptions {
  * error.
  */
 export async function runGit(folder: string, args: readonly string[], options: GitOptions = {}): Promise<Buffer> {
-  const { input = "", failure = "storage" } = options;
-  const env = { ...process.env, LC_ALL: "C", GIT_NO_REPLACE_OBJECTS: "1", ...options.env };
-  const { error, stdout, stderr } = await runProcess("git", ["-C", folder, ...args], { env, input });
+  const { input = "" } = options;
+  return outputOf(
+    await runProcess("git", ["-C", folder, ...args], { env: envOf(options), input }),
+    folder,
+    args,
+    options,
+  );
+}
+
+export interface RunningGit {
+  input: Writable;
+  /** At its end, this throws the same errors as `runGit`. */
+  output: AsyncGenerator<Buffer, void>;
+}
+
+/** Starts git for a dialogue, or for output that may not fit into memory. */
+export function startGit(folder: string, args: readonly string[], options: GitOptions = {}): RunningGit {
+  const child = spawn("git", ["-C", folder, ...args], { env: envOf(options) });
+  let stderr = "";
+  child.stderr.on("data", (chunk: Buffer) => void (stderr += chunk.toString()));
+  // If git exits before it has read its input, its own message says why.
+  child.stdin.on("error", () => {});
+  const ended = new Promise<Error | null>((resolve) => {
+    child.on("error", resolve).on("close", (code) => resolve(code === 0 ? null : new Error(`exit code ${code}`)));
+  });
+  async function* output(): AsyncGenerator<Buffer, void> {
+    if (child.pid !== undefined) yield* child.stdout;
+    const error = await ended;
+    outputOf({ error, stdout: Buffer.alloc(0), stderr }, folder, args, options);
+  }
+  return { input: child.stdin, output: output() };
+}
+
+function envOf({ env }: GitOptions): NodeJS.ProcessEnv {
+  return { ...process.env, LC_ALL: "C", GIT_NO_REPLACE_OBJECTS: "1", ...env };
+}
+
+function outputOf(
+  { error, stdout, stderr }: ProcessResult,
+  folder: string,
+  args: readonly string[],
+  { failure = "storage" }: GitOptions,
+): Buffer {
   if (error === null) return stdout;
   if (typeof error.code === "string") {
     throw new AppError("config", "git cannot be started", { fix: "install git 2.30 or later", cause: error });
   }
   // A hook that refuses a push may give its reason on stdout.
   const said = args[0] === "push" ? `${stdout}${stderr}` : stderr;
-  const message = `git ${args[0]} failed: ${withoutCredentials(inOneLine(said))}`;
+  const message = `git ${args[args[0] === "-c" ? 2 : 0]} failed: ${withoutCredentials(inOneLine(said))}`;
   throw new AppError(failure, message, { where: folder });
 }
 
@@ -38,12 +80,12 @@ export async function gitTextOrNull(
   args: readonly string[],
   options: GitOptions = {},
 ): Promise<string | null> {
-  try {
-    return await gitText(folder, args, options);
-  } catch (error) {
-    if (error instanceof AppError && error.code === "storage") return null;
-    throw error;
-  }
+  return gitText(folder, args, options).catch(nullIfGitFailed);
+}
+
+export function nullIfGitFailed(error: unknown): null {
+  if (error instanceof AppError && error.code === "storage") return null;
+  throw error;
 }
 
 export function withoutCredentials(text: string): string {

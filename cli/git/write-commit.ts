@@ -2,13 +2,15 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Repository } from "./repository.ts";
+import { remembered } from "./git-session.ts";
+import { type Repository, readTree } from "./repository.ts";
 import { gitText, gitTextOrNull, runGit } from "./run-git.ts";
 
-export interface TreeFile {
-  path: string;
-  oid: string;
-}
+/** Describes a file by its content, or by the id of that. The content null deletes the file. */
+export type TreeFile = { path: string; bytes: string | Uint8Array | null } | { path: string; oid: string };
+
+/** `git fast-import` builds trees only for a commit on some ref. This ref is never written. */
+const SCRATCH_REF = "refs/skerry/scratch";
 
 /** Describes the push of one branch to `origin`. */
 export interface BranchUpdate {
@@ -20,61 +22,56 @@ export interface BranchUpdate {
   expected: string | null;
 }
 
-/** Stores the content of files as Git objects. */
-export async function writeBlobs(
+/**
+ * Returns the id of a tree with these files, and with the other files of the commit or tree `base`.
+ */
+export async function writeTree(
   folder: string,
-  files: readonly { path: string; bytes: Uint8Array }[],
-): Promise<TreeFile[]> {
-  const blobs = files.map(({ bytes }, index) =>
-    Buffer.concat([Buffer.from(`blob\nmark :${index + 1}\ndata ${bytes.length}\n`), bytes, Buffer.from("\n")]),
-  );
-  const marks = files.map((_, index) => `get-mark :${index + 1}\n`).join("");
-  const input = Buffer.concat([...blobs, Buffer.from(`${marks}done\n`)]);
-  const oids = (await gitText(folder, ["fast-import", "--quiet", "--done", "--cat-blob-fd=1"], { input })).split("\n");
-  return files.map(({ path }, index) => ({ path, oid: oids[index] ?? "" }));
+  files: readonly TreeFile[],
+  base: string | null = null,
+): Promise<string> {
+  const parts = [
+    `commit ${SCRATCH_REF}\ncommitter skerry <skerry@localhost> 0 +0000\ndata 0\n`,
+    base === null ? "" : `M 040000 ${(await readTree(folder, base)).oid} ""\n`,
+    ...files.flatMap(importCommand),
+    `ls ""\n\nreset ${SCRATCH_REF}\ndone\n`,
+  ];
+  const input = Buffer.concat(parts.map((part) => Buffer.from(part)));
+  // On macOS and Windows, Git would otherwise take paths that differ only in case for one file.
+  const args = ["-c", "core.ignoreCase=false", "fast-import", "--quiet", "--done", "--cat-blob-fd=1"];
+  const entry = await gitText(folder, args, { input });
+  return entry.slice("040000 tree ".length);
 }
 
-/** Returns the id of a tree with exactly these files. */
-export function writeTree(folder: string, files: readonly TreeFile[]): Promise<string> {
-  const input = files.map(({ path, oid }) => `100644 ${oid}\t${path}\0`).join("");
-  return treeOfNewIndex(folder, (env) => runGit(folder, ["update-index", "-z", "--index-info"], { input, env }));
-}
-
-/** Returns the id of the tree that results from committing the current changes below a path. */
-export function writeWorkTree({ folder, commit }: Repository, path: string): Promise<string> {
-  return treeOfNewIndex(folder, async (env) => {
-    await runGit(folder, ["read-tree", commit], { env });
-    await runGit(folder, ["add", "--all", "--", path], { env });
-  });
+function importCommand(file: TreeFile): (string | Uint8Array)[] {
+  const path = `"${file.path.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+  if ("oid" in file) return [`M 100644 ${file.oid} ${path}\n`];
+  if (file.bytes === null) return [`D ${path}\n`];
+  return [`M 100644 inline ${path}\ndata ${Buffer.byteLength(file.bytes)}\n`, file.bytes, "\n"];
 }
 
 /** Returns the id of a tree in which these files have other content. Null deletes a file. */
-export async function writeEditedTree(
+export function writeEditedTree(
   folder: string,
   tree: string,
   edits: ReadonlyMap<string, string | Uint8Array | null>,
 ): Promise<string> {
-  const written = [...edits].flatMap(([path, content]) =>
-    content === null ? [] : [{ path, bytes: Buffer.from(content) }],
+  // Deletions come first, because a folder may take the place of a file.
+  const files = [...edits].map(([path, bytes]) => ({ path, bytes }));
+  return writeTree(
+    folder,
+    files.toSorted((a, b) => Number(b.bytes === null) - Number(a.bytes === null)),
+    tree,
   );
-  const input = [
-    ...[...edits].flatMap(([path, content]) => (content === null ? [`0 ${"0".repeat(40)}\t${path}\0`] : [])),
-    ...(await writeBlobs(folder, written)).map(({ path, oid }) => `100644 ${oid}\t${path}\0`),
-  ].join("");
-  return treeOfNewIndex(folder, async (env) => {
-    await runGit(folder, ["read-tree", tree], { env });
-    await runGit(folder, ["update-index", "-z", "--index-info"], { input, env });
-  });
 }
 
-async function treeOfNewIndex(
-  folder: string,
-  fill: (env: Record<string, string>) => Promise<unknown>,
-): Promise<string> {
+/** Returns the id of the tree that results from committing the current changes below a path. */
+export async function writeWorkTree({ folder, commit }: Repository, path: string): Promise<string> {
   const scratch = await mkdtemp(join(tmpdir(), "skerry-index-"));
   try {
     const env = { GIT_INDEX_FILE: join(scratch, "index") };
-    await fill(env);
+    await runGit(folder, ["read-tree", commit], { env });
+    await runGit(folder, ["add", "--all", "--", path], { env });
     return await gitText(folder, ["write-tree"], { env });
   } finally {
     await rm(scratch, { recursive: true });
@@ -93,10 +90,14 @@ const NO_USER = {
 export async function missingUser(folder: string): Promise<Record<string, string> | null> {
   const idents = await Promise.all(
     ["GIT_AUTHOR_IDENT", "GIT_COMMITTER_IDENT"].map((name) =>
-      gitTextOrNull(folder, ["-c", "user.useConfigOnly=true", "var", name]),
+      readSetting(folder, ["-c", "user.useConfigOnly=true", "var", name]),
     ),
   );
   return idents.includes(null) ? NO_USER : null;
+}
+
+function readSetting(folder: string, args: readonly string[]): Promise<string | null> {
+  return remembered([folder, ...args], () => gitTextOrNull(folder, args));
 }
 
 /** The user's text comes first, because the rules of companies are about the subject line. */
@@ -114,11 +115,12 @@ export async function writeCommit(
 ): Promise<string> {
   const [user, signs] = await Promise.all([
     missingUser(folder),
-    gitTextOrNull(folder, ["config", "--type=bool", "commit.gpgSign"]),
+    readSetting(folder, ["config", "--type=bool", "commit.gpgSign"]),
   ]);
   const env = { ...user, GIT_AUTHOR_DATE: commit.at, GIT_COMMITTER_DATE: commit.at };
   const sign = signs === "true" ? "--gpg-sign" : "--no-gpg-sign";
   const parent = commit.parent === null ? [] : ["-p", commit.parent];
-  const message = fullMessage(commitMessage, commit.message);
-  return gitText(folder, ["commit-tree", sign, ...parent, "-m", message, commit.tree], { env });
+  // A message may list thousands of versions, which is more than an argument can hold.
+  const input = `${fullMessage(commitMessage, commit.message)}\n`;
+  return gitText(folder, ["commit-tree", sign, ...parent, commit.tree], { env, input });
 }

@@ -60,6 +60,26 @@ export class Progress {
     }
   }
 
+  /**
+   * Yields the items, and shows how many are done. It needs no timer, which a busy loop would
+   * block.
+   */
+  *over<T>(label: string, items: readonly T[]): Generator<T> {
+    let drawAt = performance.now() + SHOW_AFTER_MS;
+    try {
+      for (const [done, item] of items.entries()) {
+        if (this.#write !== undefined && performance.now() >= drawAt) {
+          drawAt = performance.now() + REDRAW_MS;
+          this.#write(`${CLEAR_LINE}${label}, ${done} of ${items.length}`);
+          this.#isShown = true;
+        }
+        yield item;
+      }
+    } finally {
+      this.clear();
+    }
+  }
+
   /** Shows a bar until the work of `during` ends. `share` ranges from 0 to 1. */
   showBar(share: number, text: string): void {
     const done = Math.min(1, share || 0);

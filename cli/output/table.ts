@@ -23,7 +23,9 @@ const COLOURS = { good: "green", bad: "red", warn: "yellow", moving: "cyan", qui
  */
 export function formatTable(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
   const texts = rows.map((row) => row.map((cell) => plainText(textOf(cell))));
-  const natural = (rows[0] ?? []).map((_, column) => Math.max(...texts.map((row) => displayWidth(row[column] ?? ""))));
+  const natural = (rows[0] ?? []).map((_, column) =>
+    texts.reduce((widest, row) => Math.max(widest, displayWidth(row[column] ?? "")), 0),
+  );
   const widths = terminal === undefined ? natural : fit(natural, terminal.columns);
   return texts.map((row, index) => {
     const cells = row.map((text, column) => {

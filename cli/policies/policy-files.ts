@@ -6,7 +6,7 @@ import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { MANIFEST_MAX_BYTES, requireFileSize } from "../../shared/files/file-size.ts";
 import { ErrorList } from "../build/error-list.ts";
-import { type CommittedFile, type Repository, readFiles } from "../git/repository.ts";
+import { type CommittedFile, objectId, type Repository, readFiles } from "../git/repository.ts";
 import { runGit } from "../git/run-git.ts";
 import { writeWorkTree } from "../git/write-commit.ts";
 import { readBytes } from "../sign/signed-files.ts";
@@ -97,7 +97,9 @@ async function listFiles(
 ): Promise<{ entries: (CommittedFile & { size: number })[]; changed: string[]; ignored: string[] }> {
   const list = async (...args: string[]): Promise<string[]> =>
     (await runGit(repository.folder, [...args, "--", folder])).toString().split("\0").filter(Boolean);
-  const exists = existsSync(join(repository.folder, folder)) || (await list("ls-tree", repository.commit)).length > 0;
+  const exists =
+    existsSync(join(repository.folder, folder)) ||
+    (await objectId(repository.folder, `${repository.commit}:${folder}`)) !== null;
   if (!exists) return { entries: [], changed: [], ignored: [] };
   const status = await list("status", "--porcelain", "-z", "--no-renames", "--untracked-files=all", "--ignored");
   const ignored = status.flatMap((line) => (line.startsWith("!!") ? line.slice(3) : []));

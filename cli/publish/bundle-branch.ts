@@ -18,7 +18,7 @@ import {
 } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
-import { type BranchUpdate, writeBlobs, writeCommit, writeTree } from "../git/write-commit.ts";
+import { type BranchUpdate, writeCommit, writeTree } from "../git/write-commit.ts";
 import { versionTaken } from "./trust-documents.ts";
 
 /**
@@ -65,7 +65,7 @@ export async function prepareBundleBranch(
     ...documentFiles({ path: "bundle.json", signed: document }),
     ...files.map(({ path, bytes }) => ({ path: `files/${path}`, bytes })),
   ];
-  const tree = await writeTree(folder, await writeBlobs(folder, content));
+  const tree = await writeTree(folder, content);
   const restarts = mayRestart && all.versions.length >= VERSIONS_PER_BRANCH;
   const parent = restarts ? await restartBranch(repository, all) : all.head;
   const commit = await writeCommit(repository, { tree, parent, message: manifest.version, at: manifest.createdAt });

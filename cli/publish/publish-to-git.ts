@@ -24,11 +24,12 @@ export async function publishToGit(
   staged: StagedBundle | null,
   journal: Journal,
   includes?: DocumentFilter,
+  checksAll = false,
 ): Promise<PublishResult> {
   const publish = async (mayRestart: boolean): Promise<PublishResult> => {
     await fetchOrigin(repository);
     journal("publish.commit", "before");
-    const { updates, leftOut } = await prepareTrustBranches(repository, roots, includes);
+    const { updates, leftOut } = await prepareTrustBranches(repository, roots, { includes, checksAll });
     const bundle = staged === null ? null : await prepareBundleBranch(repository, staged, roots.chain, mayRestart);
     if (bundle !== null) updates.push(bundle);
     journal("publish.commit", "after");

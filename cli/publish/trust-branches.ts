@@ -1,21 +1,46 @@
 import { documentFiles, type TrustDocument } from "../../hub/common/mirror/document-files.ts";
+import { idOf } from "../../shared/source/git-object.ts";
+import { recordBranch } from "../../shared/source/source.ts";
+import { rootPath } from "../../shared/verify/root.ts";
 import { branchHead, filesAt, findBlobs, type Repository } from "../git/repository.ts";
-import { gitText } from "../git/run-git.ts";
-import { type BranchUpdate, writeBlobs, writeCommit, writeTree } from "../git/write-commit.ts";
+import { type BranchUpdate, type TreeFile, writeCommit, writeTree } from "../git/write-commit.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { compareWithPublished, type DocumentFilter, type LeftOut, readTrustDocuments } from "./trust-documents.ts";
+
+const BRANCHES = ["trust", ...[..."0123456789abcdef"].map(recordBranch)];
+
+interface DocumentChoice {
+  includes?: DocumentFilter | undefined;
+  /** Also verifies the records that are published already, to name those that are not valid. */
+  checksAll?: boolean;
+}
+
+interface PublishedBranch {
+  head: string;
+  /** Has the Git id of each file, by path. */
+  oids: ReadonlyMap<string, string>;
+}
+
+interface BranchChange {
+  branch: string;
+  parent: string | null;
+  files: TreeFile[];
+}
 
 /** Creates new commits for the branches `trust` and `sites-<h>`. Invalid documents are left out. */
 export async function prepareTrustBranches(
   repository: Repository,
   roots: RootChain,
-  includes?: DocumentFilter,
+  choice: DocumentChoice,
 ): Promise<{ updates: BranchUpdate[]; leftOut: LeftOut }> {
-  const { branches, leftOut } = await readTrustDocuments(repository.folder, roots, includes);
-  const updates = await Promise.all(
-    [...branches].map(([branch, documents]) => prepareBranch(repository, branch, documents)),
-  );
-  return { updates: updates.filter((update) => update !== null), leftOut };
+  const { changes, leftOut } = await findChanges(repository, roots, choice);
+  const updates = changes.map(async ({ branch, parent, files }) => {
+    const tree = await writeTree(repository.folder, files, parent);
+    const message = `${branch}: ${files.filter(({ path }) => path.endsWith(".json")).length}`;
+    const commit = await writeCommit(repository, { tree, parent, message, at: `${repository.committedAt} +0000` });
+    return { branch, commit, expected: parent };
+  });
+  return { updates: await Promise.all(updates), leftOut };
 }
 
 /** Returns the branches that `skerry publish` would change. */
@@ -24,47 +49,61 @@ export async function unpublishedBranches(
   roots: RootChain,
   includes?: DocumentFilter,
 ): Promise<string[]> {
-  const branches = [...(await readTrustDocuments(repository.folder, roots, includes)).branches];
-  const trees = await Promise.all(branches.map(([branch, documents]) => nextTree(repository, branch, documents)));
-  return branches.flatMap(([branch], index) => (trees[index] === null ? [] : [branch]));
+  return (await findChanges(repository, roots, { includes })).changes.map(({ branch }) => branch);
 }
 
-async function prepareBranch(
+async function findChanges(
   repository: Repository,
-  branch: string,
-  documents: readonly TrustDocument[],
-): Promise<BranchUpdate | null> {
-  const next = await nextTree(repository, branch, documents);
-  if (next === null) return null;
-  const at = `${repository.committedAt} +0000`;
-  const commit = await writeCommit(repository, { ...next, message: `${branch}: ${documents.length}`, at });
-  return { branch, commit, expected: next.parent };
-}
-
-/** Returns null if the branch is up to date. */
-async function nextTree(
-  repository: Repository,
-  branch: string,
-  documents: readonly TrustDocument[],
-): Promise<{ tree: string; parent: string | null } | null> {
+  roots: RootChain,
+  { includes, checksAll = false }: DocumentChoice,
+): Promise<{ changes: BranchChange[]; leftOut: LeftOut }> {
   const { folder } = repository;
-  const head = await branchHead(repository, branch);
-  const published = head === null ? [] : await filesAt(folder, head, ".");
-  const oids = new Map(published.map(({ path, oid }) => [path, oid]));
-  const names = head === null ? [] : documents.map(({ path }) => `${head}:${path}`);
-  const bodies = await findBlobs(folder, names);
-  const changed: TrustDocument[] = [];
-  for (const [index, document] of documents.entries()) {
-    const result = compareWithPublished(document, bodies[index] ?? null);
-    if (result !== "stays") changed.push(document);
-    if (result !== "replaced") continue;
-    for (const path of oids.keys()) if (path.startsWith(`${document.path}.`)) oids.delete(path);
+  const published = new Map<string, PublishedBranch>();
+  for (const branch of BRANCHES) {
+    const head = await branchHead(repository, branch);
+    if (head === null) continue;
+    published.set(branch, {
+      head,
+      oids: new Map((await filesAt(folder, head, ".")).map(({ path, oid }) => [path, oid])),
+    });
   }
-  for (const { path, oid } of await writeBlobs(folder, changed.flatMap(documentFiles))) oids.set(path, oid);
-  const tree = await writeTree(
+  const isPublished = (branch: string, document: TrustDocument): boolean =>
+    documentFiles(document).every(
+      ({ path, bytes }) =>
+        published.get(branch)?.oids.get(path) === idOf({ type: "blob", content: Buffer.from(bytes) }),
+    );
+  // A new root may remove the key that signed the published records.
+  const isRootNew = published.get("trust")?.oids.has(rootPath(roots.newest.document.number)) !== true;
+  const skips = checksAll || isRootNew ? undefined : isPublished;
+  const { branches, leftOut } = await readTrustDocuments(folder, roots, includes, skips);
+  const changes: BranchChange[] = [];
+  for (const [branch, documents] of branches) {
+    const { head = null, oids = new Map<string, string>() } = published.get(branch) ?? {};
+    const files = await changedFiles(
+      folder,
+      oids,
+      documents.filter((document) => !isPublished(branch, document)),
+    );
+    if (files.length > 0) changes.push({ branch, parent: head, files });
+  }
+  return { changes, leftOut };
+}
+
+async function changedFiles(
+  folder: string,
+  oids: PublishedBranch["oids"],
+  documents: readonly TrustDocument[],
+): Promise<TreeFile[]> {
+  const bodies = await findBlobs(
     folder,
-    [...oids].map(([path, oid]) => ({ path, oid })),
+    documents.map(({ path }) => oids.get(path) ?? ""),
   );
-  if (head !== null && tree === (await gitText(folder, ["rev-parse", `${head}^{tree}`]))) return null;
-  return { tree, parent: head };
+  const results = Map.groupBy(documents, (document, index) => compareWithPublished(document, bodies[index] ?? null));
+  const replaced = results.get("replaced") ?? [];
+  const prefixes = new Set(replaced.map(({ path }) => `${path}.`));
+  const oldSignatures = [...oids.keys()].filter((path) => prefixes.has(/^.*?\.json\./.exec(path)?.[0] ?? ""));
+  return [
+    ...oldSignatures.map((path) => ({ path, bytes: null })),
+    ...[...replaced, ...(results.get("added") ?? [])].flatMap(documentFiles),
+  ];
 }

@@ -9,6 +9,7 @@ import { verifySiteRecord } from "../../shared/verify/site-record.ts";
 import { unverifiedNumber } from "../git/document-history.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";
+import { verifyOnce } from "../sign/verify-once.ts";
 
 /** Each line says what was not published, and why. */
 export type LeftOut = string[];
@@ -18,12 +19,13 @@ export type DocumentFilter = (path: string) => boolean;
 
 /**
  * Reads all valid roots, site records and the head, grouped by the branch that they are published
- * to.
+ * to. Records for which `skips` returns true are neither verified nor returned.
  */
 export async function readTrustDocuments(
   folder: string,
   roots: RootChain,
   includes: DocumentFilter = () => true,
+  skips: (branch: string, record: TrustDocument) => boolean = () => false,
 ): Promise<{ branches: Map<string, TrustDocument[]>; leftOut: LeftOut }> {
   const leftOut: LeftOut = roots.pending === undefined ? [] : [formatError(roots.pending)];
   const isValid = (verify: () => void): boolean => {
@@ -45,9 +47,11 @@ export async function readTrustDocuments(
   for (const file of names.filter((name) => includes(`sites/${name}`))) {
     const site = /^(.+)\.json$/.exec(file)?.[1];
     const signed = site === undefined ? null : await readSignedDocument(join(folder, "sites", file), names);
-    if (site === undefined || signed === null || !isValid(() => verifySiteRecord(signed, site, roots.newest))) continue;
-    const branch = recordBranch(sha256Hex(site));
-    branches.set(branch, [...(branches.get(branch) ?? []), { path: `sites/${file}`, signed }]);
+    if (site === undefined || signed === null) continue;
+    const [branch, record] = [recordBranch(sha256Hex(site)), { path: `sites/${file}`, signed }];
+    if (skips(branch, record) || !isValid(() => verifySiteRecord(signed, site, roots.newest, verifyOnce))) continue;
+    if (!branches.has(branch)) branches.set(branch, []);
+    branches.get(branch)?.push(record);
   }
   return { branches, leftOut };
 }

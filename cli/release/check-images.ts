@@ -20,6 +20,7 @@ import { readSiteRecords } from "../sign/write-site-records.ts";
 import { askHub } from "./ask-hub.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
+import { siteAgents } from "./site-agents.ts";
 import { contentWith } from "./site-content.ts";
 
 const ARCHITECTURE_LABEL = "kubernetes.io/arch";
@@ -123,16 +124,10 @@ async function usesOf({ context, checkout }: SigningContext, plan: ReleasePlan):
   );
   if (records.length === 0) return [];
   // Only the hub knows the nodes, and what runs on them.
-  const known = (await askHub(context, async (hub) => (await hub.sites()).sites)) || [];
-  const nodesOf = new Map(
-    known.map(({ id, facts }) => [id, (facts?.nodes ?? []).flatMap((node) => node.architecture || [])]),
-  );
+  const known = (await askHub(context, (hub) => siteAgents(hub, name))) || [];
+  const nodesOf = new Map(known.map(({ id, architectures }) => [id, architectures]));
   const current = new Set(
-    known.flatMap(({ id, bundles }) =>
-      bundles.some(({ digest, state }) => state === "committed" && digest && before?.digest.startsWith(digest))
-        ? id
-        : [],
-    ),
+    known.flatMap(({ id, committed }) => (committed && before?.digest.startsWith(committed) ? id : [])),
   );
   // Sites with the same overlays get the same images.
   const overlaysOf = ({ labels }: SiteRecord): string =>

@@ -3,7 +3,7 @@ import { shellLine } from "../../shared/shell-line.ts";
 import type { CliContext } from "../context.ts";
 import { commitFiles } from "../git/commit-files.ts";
 import { pushToOrigin } from "../git/push.ts";
-import { branchHead, fetchOrigin, openRepository, type Repository } from "../git/repository.ts";
+import { branchHead, fetchOrigin, objectId, openRepository, type Repository } from "../git/repository.ts";
 import { gitText, gitTextOrNull, runGit } from "../git/run-git.ts";
 
 const MAIN = "main";
@@ -48,7 +48,8 @@ export async function openCheckout(context: CliContext, options: CheckoutOptions
       fix: `run \`git switch main\`, or add --branch ${shellLine(current)}`,
     });
   }
-  const behind = Number(await gitText(folder, ["rev-list", "--count", `HEAD..${main}`]));
+  const behind =
+    main === repository.commit ? 0 : Number(await gitText(folder, ["rev-list", "--count", `HEAD..${main}`]));
   if (behind === 0) return checkout;
   throw new AppError("busy", `main of origin has ${behind} commit${behind === 1 ? "" : "s"} that this checkout lacks`, {
     fix: "run `git pull --rebase --autostash origin main`, and this command again",
@@ -113,7 +114,9 @@ export class Checkout {
   /** Returns the files below these paths that differ from the last commit. */
   async changedFiles(paths: readonly string[]): Promise<string[]> {
     const status = ["status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"];
-    const files = (await runGit(this.repository.folder, status)).toString().split("\0");
+    // Git need not look at the files of all sites, but a path for each site would slow it down.
+    const tops = new Set(paths.map((path) => `:(literal)${path.split("/", 1)[0]}`));
+    const files = (await runGit(this.repository.folder, [...status, "--", ...tops])).toString().split("\0");
     const wanted = new Set(paths);
     const isWanted = (file: string): boolean =>
       wanted.has(file) || (file.includes("/") && isWanted(file.slice(0, file.lastIndexOf("/"))));
@@ -155,7 +158,7 @@ export class Checkout {
     if (remote !== null && (await this.#isPushed(remote))) return;
     if (review !== undefined && remote !== null) await this.#requireReplaceable(remote, `origin/${review}`);
     const lease = review === undefined ? [] : [`--force-with-lease=refs/heads/${review}:${remote ?? ""}`];
-    const head = await gitText(folder, ["rev-parse", "HEAD"]);
+    const head = (await objectId(folder, "HEAD")) ?? "HEAD";
     await pushToOrigin(repository, [...lease, "origin", `HEAD:refs/heads/${branch}`], this.#context.journal, {
       busy: `run \`git pull --rebase --autostash origin ${shellLine(branch)}\`, and this command again`,
       config: `if ${branch} is protected, run this command again with --branch NAME`,
@@ -168,7 +171,8 @@ export class Checkout {
       throw error;
     });
     // A single-branch clone does not update the remote refs of other branches by itself.
-    await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);
+    if ((await branchHead(repository, branch)) !== head)
+      await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);
     this.#context.print(`pushed ${branch}`);
   }
 
@@ -224,8 +228,8 @@ export class Checkout {
    */
   async #isPushed(remote: string): Promise<boolean> {
     const part = this.review === undefined ? "" : "^{tree}";
-    const ids = await gitText(this.repository.folder, ["rev-parse", `${remote}${part}`, `HEAD${part}`]);
-    return new Set(ids.split("\n")).size === 1;
+    const { folder } = this.repository;
+    return (await objectId(folder, `${remote}${part}`)) === (await objectId(folder, `HEAD${part}`));
   }
 
   async #switchToReview(): Promise<void> {

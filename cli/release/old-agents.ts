@@ -8,6 +8,7 @@ import { withoutUnreadable } from "../error-details.ts";
 import { listBundles, readHistory } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
+import { type SiteAgent, siteAgents } from "./site-agents.ts";
 
 /** Signing needs no hub, so a hub that is down must not delay it for long. */
 export const ANSWER_MS = 5_000;
@@ -16,7 +17,7 @@ const LISTED_SITES = 20;
 export interface AgentNeed {
   /** This is the oldest agent version that is new enough. */
   needed: string;
-  isConcerned(site: SiteView): boolean | Promise<boolean>;
+  isConcerned(site: { id: string }): boolean | Promise<boolean>;
   /** Says what happens at sites with an older agent, as in `they keep their present version`. */
   effect: string;
 }
@@ -24,7 +25,7 @@ export interface AgentNeed {
 /** Names the sites whose agent is too old. */
 export function warnOfOldAgents(context: CliContext, need: AgentNeed): Promise<void> {
   const which = `with an agent before ${need.needed} (${need.effect})`;
-  return warnOfSites(context, which, (sites) => oldAgentWarnings(sites, need));
+  return warnWithHub(context, which, async (hub) => oldAgentWarnings(await siteAgents(hub), need));
 }
 
 /** Names the sites that run, or are to run, a version that this agent cannot render. */
@@ -66,18 +67,27 @@ export async function warnOfNewerBundles(
  * Only the hub knows the sites, so without the hub the warning says that they cannot be named.
  * `which` follows the words "the sites" in that warning.
  */
-export async function warnOfSites(
+export function warnOfSites(
   context: CliContext,
   which: string,
   warningsOf: (sites: readonly SiteView[]) => Promise<string[]>,
+): Promise<void> {
+  return warnWithHub(context, which, async (hub) =>
+    warningsOf((await hub.sites()).sites.filter(({ condition }) => condition !== "retired")),
+  );
+}
+
+async function warnWithHub(
+  context: CliContext,
+  which: string,
+  ask: (hub: HubClient) => Promise<string[]>,
 ): Promise<void> {
   const hub = new HubClient(context, {});
   const timer = setTimeout(() => void hub.close(), ANSWER_MS);
   try {
     // A machine that only signs may be unable to reach the hub.
     if (!(await hub.isInUse())) throw new AppError("usage", "run `skerry login`, or set SKERRY_HUB");
-    const { sites } = await hub.sites();
-    context.printNotes("warning", await warningsOf(sites.filter(({ condition }) => condition !== "retired")));
+    context.printNotes("warning", await ask(hub));
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     context.printNotes("warning", [`cannot name the sites ${which}: ${error.message}`]);
@@ -87,9 +97,9 @@ export async function warnOfSites(
   }
 }
 
-async function oldAgentWarnings(sites: readonly SiteView[], need: AgentNeed): Promise<string[]> {
+async function oldAgentWarnings(sites: readonly SiteAgent[], need: AgentNeed): Promise<string[]> {
   const { needed, isConcerned, effect } = need;
-  const old: SiteView[] = [];
+  const old: SiteAgent[] = [];
   for (const site of sites) {
     const isOld = site.agent !== null && !isAtLeast(site.agent, needed);
     if (isOld && (await isConcerned(site))) old.push(site);

@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import type { SiteView } from "../../hub/common/contract/fleet.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
@@ -41,7 +40,7 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   context.printNotes("warning", await hotfixWarnings(checkout, plan));
   context.printNotes("warning", await stepWarnings(context, checkout.repository, plan));
-  const isConcerned = async ({ id }: SiteView): Promise<boolean> => {
+  const isConcerned = async ({ id }: { id: string }): Promise<boolean> => {
     const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`)).catch(() => null);
     if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
     return scope.some(({ sites }) => matchesLabels(sites, record.labels));

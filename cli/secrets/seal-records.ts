@@ -30,7 +30,10 @@ export async function withCurrentValues(
   changes: readonly RecordChange[],
 ): Promise<RecordChange[]> {
   const { folder } = checkout.repository;
-  return sealChanges(sealerOf(context, await readValuesFile(folder, await readRootChain(folder))), changes);
+  return sealChanges(
+    sealerOf(context, await readValuesFile(folder, await readRootChain(folder))),
+    context.progress.over("sealing", changes),
+  );
 }
 
 /**
@@ -38,22 +41,22 @@ export async function withCurrentValues(
  */
 export async function changedRecords(
   sealer: Sealer,
-  sites: readonly SignedSite[],
+  sites: Iterable<SignedSite>,
   checksAll = false,
 ): Promise<RecordChange[]> {
-  const unchanged = sites.map((site) => ({ ...site, next: site.record }));
-  return pendingChanges(await sealChanges(sealer, unchanged, checksAll));
+  return pendingChanges(await sealChanges(sealer, sites, checksAll));
 }
 
 async function sealChanges(
   sealer: Sealer,
-  changes: readonly RecordChange[],
+  changes: Iterable<SignedSite & Partial<RecordChange>>,
   checksAll = false,
 ): Promise<RecordChange[]> {
   const sealed: RecordChange[] = [];
   for (const change of changes) {
-    const secrets = await sealer.secretsFor(change.next, change.record, checksAll);
-    sealed.push({ ...change, next: { ...change.next, values: withSecrets(change.next.values, secrets) } });
+    const { record, next = record } = change;
+    const secrets = await sealer.secretsFor(next, record, checksAll);
+    sealed.push({ ...change, next: { ...next, values: withSecrets(next.values, secrets) } });
   }
   return sealed;
 }

@@ -10,9 +10,9 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import {
+  changesByCommit,
   commitsOf,
   type DocumentChange,
-  documentChanges,
   documentsAt,
   unverifiedNumber,
   writtenContents,
@@ -83,18 +83,25 @@ export async function newerInHistory(
   const lowered = Object.entries(searched.numbers).flatMap(([path, number]) =>
     isInScope(path) && number > (present.get(path) ?? 0) ? path : [],
   );
-  const search = async (paths: readonly string[] | null, excluded: readonly string[]): Promise<DocumentChange[]> => {
-    if (paths?.length === 0) return [];
+  const newer = new Map<string, NewerDocument>();
+  const search = async (paths: readonly string[] | null, excluded: readonly string[]): Promise<void> => {
+    if (paths?.length === 0) return;
     const prefixes = paths === null || paths.length > NAMED_PATHS ? [kind.prefix] : paths;
     const wanted = paths && new Set(paths);
-    const changes = await Promise.all(tips.map((commits) => documentChanges(folder, commits, prefixes, excluded)));
-    return changes.flat().filter(({ path }) => wanted?.has(path) ?? true);
+    for (const group of tips) {
+      for await (const all of changesByCommit(folder, group, prefixes, excluded)) {
+        await addNewer(
+          folder,
+          kind,
+          all.filter(({ path }) => wanted?.has(path) ?? true),
+          present,
+          newer,
+        );
+      }
+    }
   };
-  const changes = [
-    ...(await search(lowered, [])),
-    ...(await search(scope === "all" ? null : [...present.keys()], searched.commits)),
-  ];
-  const newer = await newestSigned(folder, kind, changes, present);
+  await search(lowered, []);
+  await search(scope === "all" ? null : [...present.keys()], searched.commits);
   const commits = [...new Set(tips.flat())];
   const isNews = lowered.length > 0 || commits.join() !== searched.commits.join();
   // A shallow clone keeps no note, because it may get older commits later.
@@ -125,13 +132,13 @@ async function readSearched(file: string, { digest }: TrustedRoot): Promise<z.in
 }
 
 /** Signatures are checked last, so that an untampered history needs no verification. */
-async function newestSigned(
+async function addNewer(
   folder: string,
   kind: DocumentKind,
   changes: readonly DocumentChange[],
   present: ReadonlyMap<string, number>,
-): Promise<Map<string, NewerDocument>> {
-  const newer = new Map<string, NewerDocument>();
+  newer: Map<string, NewerDocument>,
+): Promise<void> {
   const highest = (path: string): number => newer.get(path)?.number ?? present.get(path) ?? 0;
   const unverifiedNumbers = new Map<DocumentChange, number>();
   for await (const [change, body] of writtenContents(folder, changes))
@@ -146,7 +153,6 @@ async function newestSigned(
       newer.set(path, { path, number, commit, document });
     }
   }
-  return newer;
 }
 
 /** Returns false if `verify` throws an `AppError`. */

@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-key.ts";
-import { verifySsh } from "../../shared/crypto/sshsig.ts";
 import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
@@ -11,6 +10,7 @@ import { relativePath } from "../relative-path.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
 import { signSsh } from "./sign-ssh.ts";
 import { readBytes, readText, writeInGroups, writeWhole } from "./signed-files.ts";
+import { verifyOnce } from "./verify-once.ts";
 
 export const AGENT_FIX = "start ssh-agent and add the private key with `ssh-add`, or name the private key with --key";
 
@@ -39,10 +39,14 @@ export async function signFiles(request: SignatureRequest, journal: Journal): Pr
   const { files, namespace, keyFile, keys } = request;
   const documents = await Promise.all(files.map(readBytes));
   const signatures = await createSignatures(documents, namespace, keyFile);
+  let signer: PublicKey | undefined;
+  let name = request.as;
   const signed = files.map((file, index) => {
     const armored = signatures[index] ?? "";
-    const signer = verifySsh(documents[index] ?? Buffer.alloc(0), armored, namespace);
-    return { path: `${file}.${request.as ?? keyName(signer, keys, keyFile)}.sig`, armored };
+    // One key has made all signatures, so it is parsed and looked up only once.
+    signer = verifyOnce(documents[index] ?? Buffer.alloc(0), armored, namespace, signer && [signer]);
+    name ??= keyName(signer, keys, keyFile);
+    return { path: `${file}.${name}.sig`, armored };
   });
   await writeInGroups(signed, async ({ path, armored }) => {
     journal("sign.write", "before");

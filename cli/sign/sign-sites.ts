@@ -13,6 +13,7 @@ import type { CliContext } from "../context.ts";
 import { schemaComment } from "./editor-schemas.ts";
 import { roleKeys, signFiles } from "./sign-file.ts";
 import { readSignedDocument, readTextOrEmpty, writeInGroups, writeJournaled } from "./signed-files.ts";
+import { verifyOnce } from "./verify-once.ts";
 import {
   differingKeys,
   draftRecord,
@@ -89,7 +90,7 @@ async function incompleteRecords(folder: string, ids: readonly string[], root: T
 /** Returns null unless the record has enough valid signatures. */
 export function validRecord(document: SignedDocument | null, site: string, root: TrustedRoot): SiteRecord | null {
   try {
-    return document === null ? null : verifySiteRecord(document, site, root);
+    return document === null ? null : verifySiteRecord(document, site, root, verifyOnce);
   } catch (error) {
     if (error instanceof AppError) return null;
     throw error;
@@ -109,6 +110,7 @@ export function updateDraft(present: string, draft: SiteDraft): string {
   // Formatting the file again would make a revert of the person's edit conflict.
   if (written !== undefined && differingKeys(written, draft).length === 0) return present;
   const after: Readonly<Record<string, unknown>> = draft;
+  if (equalJson(before, after)) return present;
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
     if (after[key] === undefined) document.delete(key);
     else if (!equalJson(after[key], before[key])) document.set(key, document.createNode(after[key], { flow: true }));

@@ -20,13 +20,24 @@ export async function readSignedDocument(file: string, fileNames?: readonly stri
   const body = await readBytesOrNull(file);
   if (body === null) return null;
   const prefix = `${basename(file)}.`;
-  const names = (fileNames ?? (await listFolder(dirname(file)))).filter(
+  const names = namesLike(prefix, fileNames ?? (await listFolder(dirname(file)))).filter(
     (name) => name.startsWith(prefix) && name.endsWith(".sig"),
   );
   const signatures = names.map((name): [string, string] => {
     return [name.slice(prefix.length, -".sig".length), readFileSync(join(dirname(file), name), "utf8")];
   });
   return { body, signatures: new Map(signatures) };
+}
+
+/** Without this index, reading each record of a folder would search all names again. */
+const namesByStem = new WeakMap<readonly string[], Map<string, string[]>>();
+
+/** Returns the names that equal this name up to the first dot. */
+function namesLike(name: string, names: readonly string[]): string[] {
+  const stemOf = (each: string) => each.slice(0, each.indexOf("."));
+  const index = namesByStem.get(names) ?? Map.groupBy(names, stemOf);
+  namesByStem.set(names, index);
+  return index.get(stemOf(name)) ?? [];
 }
 
 /** Returns null if the file does not exist. */

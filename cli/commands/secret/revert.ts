@@ -64,7 +64,7 @@ async function revertValues(signing: SigningContext, bundle: string, options: Hu
   }
   const file = best.file === before ? before : await withEarlierEntries(context, before, best.file, isInUse);
   // An interrupted call may have left records to publish, even if the file is unchanged.
-  const changes = await changedRecords(sealerOf(context, file), sites);
+  const changes = await changedRecords(sealerOf(context, file), context.progress.over("sealing", sites));
   if (file === before && changes.length === 0) return;
   await publishValues(signing, roots, nextDocument(file), changes, `Restore the secret values of ${bundle}`, false);
   // A run that is resumed before the hub has polled would still assign the rejected values.

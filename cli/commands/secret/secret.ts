@@ -64,6 +64,6 @@ async function signValues(signing: SigningContext): Promise<void> {
     file.entries.map((entry) => `  ${variableOf(entry)}: ${describeEntry(entry)}, set ${entry.setAt}`),
   );
   const sites = await readSignedSites(signing, roots.newest);
-  const changes = await changedRecords(sealerOf(context, file), sites, true);
+  const changes = await changedRecords(sealerOf(context, file), context.progress.over("sealing", sites), true);
   await publishValues(signing, roots, document, changes, "Sign the secret values");
 }

@@ -191,7 +191,10 @@ async function setValues(
   }
   if (file === start) file = before;
   else warnOfPartners(context, opened, changed, added);
-  const changes = await changedRecords(new Sealer(file, () => Promise.resolve(keys)), sites);
+  const changes = await changedRecords(
+    new Sealer(file, () => Promise.resolve(keys)),
+    context.progress.over("sealing", sites),
+  );
   // An interrupted call may have left records to publish, even if the file is unchanged.
   if (file === before && changes.length === 0) return;
   const ids = new Set(records.flatMap((record) => (entries.some((entry) => selects(entry, record)) ? record.id : [])));

@@ -11,7 +11,7 @@ import { neededRights } from "../../build/checks/needed-rights.ts";
 import { combineErrors } from "../../build/error-list.ts";
 import { PLACEHOLDER_DIGEST, unpinnedImages } from "../../build/images/lock-file.ts";
 import type { Repository } from "../../git/repository.ts";
-import { writeBlobs, writeTree } from "../../git/write-commit.ts";
+import { writeTree } from "../../git/write-commit.ts";
 import { namespacesOf } from "../../release/extend-root.ts";
 import { type Draft, filesOf } from "./draft.ts";
 import { asFile } from "./installed.ts";
@@ -61,7 +61,7 @@ export async function buildDraft(
     path: `${path}/${file}`,
     bytes: Buffer.from(content),
   }));
-  const treeish = await writeTree(folder, await writeBlobs(folder, blobs));
+  const treeish = await writeTree(folder, blobs);
   const noHistory = async () => ({ head: null, versions: [], archived: [], reserved: [] });
   const { built, faults } = await tryBuild(
     repository,

@@ -11,6 +11,7 @@ import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { compressZstdInBackground, decompressZstd } from "../../../shared/files/zstd.ts";
 import {
+  INDEX_MAX_BYTES,
   mirrorPath,
   packSignedDocument,
   readVersionList,
@@ -56,8 +57,17 @@ export async function writeVersion(mirror: MirrorFolder, added: CompleteVersion)
     ...deltas,
   ]);
   await mirror.sync();
-  await mirror.writeList(mirrorPath.versions(name), next);
+  await mirror.writeList(mirrorPath.versions(name), newestThatFit(next));
   return leftOut;
+}
+
+/** Sites refuse a longer list, and would then get no version at all. */
+function newestThatFit(list: VersionList): VersionList {
+  let bytes = "[]".length;
+  return list.filter((entry) => {
+    bytes += JSON.stringify(entry).length + ",".length;
+    return bytes <= INDEX_MAX_BYTES;
+  });
 }
 
 /** Writes only the blobs that the mirror does not have yet. */

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Progress } from "../../../cli/output/progress.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { waitUntil } from "../../support/wait.ts";
@@ -70,4 +70,13 @@ test("a bar fits into one line, and ends with its work", async () => {
   });
   expect(written.at(-1)).toBe("");
   expect(await progress.during("publishing", shown)).toMatch(/^publishing, \d+ s$/);
+});
+
+test("a loop that never waits shows how far it has come", () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const written: string[] = [];
+  const progress = new Progress((text) => written.push(text.slice(4)));
+  for (const ms of progress.over("sealing", [600, 1200, 1300, 1800, 1900])) now.mockReturnValue(ms);
+  expect(written).toEqual(["sealing, 2 of 5", "sealing, 4 of 5", ""]);
 });

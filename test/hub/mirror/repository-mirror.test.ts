@@ -7,7 +7,7 @@ import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { noJournal } from "../../../shared/ports.ts";
-import { mirrorPath, unpackSignedDocument } from "../../../shared/source/mirror-layout.ts";
+import { mirrorPath, readVersionList, unpackSignedDocument } from "../../../shared/source/mirror-layout.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { filesOfBundle, signedBundle, signedFiles, signedRoot, signedSite } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
@@ -76,4 +76,40 @@ test("a start writes the site records that are new, changed or lost, and does no
   onTestFinished(() => read.mockRestore());
   await runUntilMirrored({ same: 1, changed: 2, lost: 1, new: 1 });
   expect(read).not.toHaveBeenCalledWith("sites/same.zst");
+});
+
+test("a mirror takes more records than one batch, and more versions than its list can hold", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "skerry-mirror-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { source, commit } = fleetMemory();
+  const stored = { roots: [], records: new Map() };
+  const reader = new RepositoryReader({ source, journal: noJournal, digest: sha256Hex(ROOT.body), ...stored });
+  const mirror = new RepositoryMirror({ folder, source, log: quiet });
+  const list = mirrorPath.versions("pos");
+  const listed = () => readVersionList(readFileSync(join(folder, list)), list);
+  const publish = async (...numbers: number[]) => {
+    for (const seq of numbers)
+      commit("bundles/pos", filesOfBundle(signedBundle({ seq, version: `1.0.${seq}` })), `1.0.${seq}`);
+    await mirror.update(await reader.poll());
+  };
+  const ids = Array.from({ length: 2_000 }, (_, n) => `s-${n}`).filter((id) => sha256Hex(id).startsWith("0"));
+  expect(ids.length).toBeGreaterThan(100);
+  commit("trust", signedFiles("root/1.json", ROOT), "root 1");
+  commit(
+    "sites-0",
+    Object.assign({}, ...ids.map((id) => signedFiles(`sites/${id}.json`, signedSite({ id })))),
+    "sites",
+  );
+  await publish(20_001, 20_002, 20_003);
+  await waitFor(() =>
+    expect(readdirSync(join(folder, "sites"))).toEqual(expect.arrayContaining(ids.map((id) => `${id}.zst`))),
+  );
+
+  const entry = (age: number) => ({ digest: "a".repeat(64), pair: [1, 20_000 - age], version: `1.0.${20_000 - age}` });
+  const room = Math.floor(2 ** 20 / (JSON.stringify(entry(0)).length + 1));
+  const past = Array.from({ length: room - 3 }, (_, age) => entry(age));
+  await new MirrorFolder(folder, noJournal).writeList(list, [...listed(), ...past]);
+  await publish(20_004);
+  await mirror.stop();
+  expect([mirror.failure(), listed()[0]?.version, listed().length]).toEqual([null, "1.0.20004", room]);
 });
