@@ -92,11 +92,15 @@ function deletedFile({ rollout, bundle, stable, serves = new Set() }: Standing):
   };
 }
 
-function stoppedStable(standing: Standing): Warning {
+function stoppedStable(standing: Standing, { runs }: Snapshot): Warning {
   const { rollout, bundle, stable, candidate } = standing;
   if (stable?.isStopped !== true) return null;
   const isReplaced = candidate !== null && !standing.isStopped;
   const lift = candidate === null ? `, or lift the stop with ${command(`rollout start ${rollout}`)}` : "";
+  const isKept = candidate === null && runs.some(({ run, status }) => run.id === stable.run && "keeping" in status);
+  const advice = isKept
+    ? `To take it back here too, run ${command(`rollout revert ${rollout}`)}.`
+    : `Release a fix${lift}.`;
   return {
     code: "stable-stopped",
     title: `The stable version of rollout ${rollout} is stopped`,
@@ -105,7 +109,7 @@ function stoppedStable(standing: Standing): Warning {
       "Sites that run it keep it, and new sites get it, but no other site catches up to it",
       waitingSites(standing, "stopped"),
     ]),
-    next: isReplaced ? `Let ${targetName(candidate.target)} complete.` : `Release a fix${lift}.`,
+    next: isReplaced ? `Let ${targetName(candidate.target)} complete.` : advice,
   };
 }
 

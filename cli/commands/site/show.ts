@@ -86,7 +86,7 @@ export function siteShowCommand(context: CliContext): Command {
       context.printDetails(historyRows(site.changes, context.now));
     }
     if (site.completeSince !== undefined)
-      context.print(`${incompleteText("changes", site.completeSince, context.now)}.`);
+      context.print(`${incompleteText("site's events", site.completeSince, context.now)}.`);
     context.print("", last.length === 0 ? "no events" : "last events:");
     context.printDetails(last.map((event) => eventRow({ ...event, site: "" } satisfies EventView)));
   });

@@ -89,6 +89,8 @@ export const statusView = z.object({
   }).shape,
   /** Counts the sites by their state, with the most sites first. */
   states: z.array(z.object({ state: z.string(), count })),
+  /** Says how many of the sites that should be connected are offline. */
+  offline: z.object({ count, of: count }),
   /** Counts the sites that are connected without proof of their identity. */
   unproven: count,
   /** Is true if runs or sites wait for a person, because the hub was restored. */

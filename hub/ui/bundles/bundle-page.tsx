@@ -1,4 +1,5 @@
 import type { BundleDetails, BundleVersionView } from "../../common/contract/bundle.ts";
+import { BROKEN_SITES, failuresOfBrokenSite } from "../../common/findings/status/entries.ts";
 import { leadingStage } from "../../common/findings/status/stage-text.ts";
 import { formatCount, phaseLabel, resultLabel } from "../../common/texts/labels.ts";
 import { runHref, sitesHref } from "../../common/texts/links.ts";
@@ -22,6 +23,7 @@ export function BundlePage({ name }: { name: string }) {
   const fleet = fleetView.value;
   const row = fleetStatus.value?.bundles.find(({ bundle }) => bundle === name);
   const leading = row && leadingStage(row).version;
+  const isAtBrokenSite = fleet?.sites.flatMap(failuresOfBrokenSite).some(({ bundle }) => bundle === name);
   const crashes = fleet?.crashes?.filter(({ bundle }) => bundle === name) ?? [];
   return (
     <>
@@ -34,7 +36,9 @@ export function BundlePage({ name }: { name: string }) {
           <Stages row={row} isLarge />
         </section>
       )}
-      <Cards cards={cards.value.filter(({ bundle }) => bundle === name)} />
+      <Cards
+        cards={cards.value.filter(({ key, bundle }) => bundle === name || (key === BROKEN_SITES && isAtBrokenSite))}
+      />
       {data === null && refusal === null && <Loading what="the versions" />}
       {data !== null && (
         <>
@@ -62,7 +66,12 @@ export function BundlePage({ name }: { name: string }) {
 function Version({ details, version: entry }: { details: BundleDetails; version: BundleVersionView }) {
   const { version, digest, removes, published, refused, runs, sites, waiting } = entry;
   const name = version ?? digest?.slice(0, 8) ?? "unknown";
-  const [run] = runs;
+  // A version that has completed in staging may still be under way, or have failed, elsewhere.
+  const latest = runs.filter((each) => each === runs.find(({ rollout }) => rollout === each.rollout));
+  const run =
+    latest.find(({ phase }) => phase === "paused") ??
+    latest.find(({ phase, result }) => (result ?? phase) !== "completed") ??
+    latest[0];
   const current = fleetView.value?.runs.find(({ id }) => id === run?.id);
   return (
     <li>

@@ -48,7 +48,7 @@ export function SiteChanges({ changes = [], completeSince }: Pick<SiteDetails, "
           <ChangeList changes={changes.slice(LAST_CHANGES)} />
         </Fold>
       )}
-      <Incomplete what="changes" since={completeSince} />
+      <Incomplete what="site's events" since={completeSince} />
     </section>
   );
 }

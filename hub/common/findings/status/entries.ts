@@ -10,6 +10,7 @@ import { type Card, cardsOf } from "../cards.ts";
 import { type EntryContext, entryOf, siteEntry } from "./entry.ts";
 import { silenceEntries } from "./silence.ts";
 
+export const BROKEN_SITES = "broken-sites";
 const MIN_BUNDLES = 3;
 const MIN_ROLLOUTS = 3;
 const MAX_NAMES = 3;
@@ -76,7 +77,7 @@ function brokenSites(failures: readonly FindingView[], context: EntryContext): S
     ofSite.toSorted((a, b) => (a.since ?? "").localeCompare(b.since ?? "")).slice(-1),
   );
   return siteEntry(newest, context, ({ sites }) => ({
-    key: "broken-sites",
+    key: BROKEN_SITES,
     bundle: undefined,
     title: `Most bundles are unhealthy at ${formatCount(sites.length, "site")}`,
     next: `Look for a fault of the site itself with \`skerry site show ${sites[0]}\`.`,

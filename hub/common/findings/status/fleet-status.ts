@@ -3,6 +3,7 @@ import type { StatusView } from "../../contract/status.ts";
 import { isRestored } from "../../texts/freeze-text.ts";
 import { countStates } from "../site-state.ts";
 import { entriesOf, type StatusSite } from "./entries.ts";
+import { isExpected } from "./silence.ts";
 import { bundleStages } from "./stages.ts";
 
 /**
@@ -14,6 +15,7 @@ export function statusOf(view: Omit<FleetView, "sites"> & { sites: readonly Stat
   const context = { fleet: view, now: Date.parse(now) };
   const waitsAfterRestore = (site: StatusSite): boolean =>
     site.findings?.some(({ facts }) => facts?.["reason"] === "restore") === true;
+  const expected = sites.filter(isExpected);
   return {
     fleet,
     now,
@@ -24,6 +26,7 @@ export function statusOf(view: Omit<FleetView, "sites"> & { sites: readonly Stat
     joining,
     findings,
     states: countStates(sites).map(([state, count]) => ({ state, count })),
+    offline: { count: expected.filter(({ state }) => state === "offline").length, of: expected.length },
     unproven: sites.filter(({ unproven }) => unproven).length,
     isRestored: isRestored({ ...view, sites: [] }) || sites.some(waitsAfterRestore),
     entries: entriesOf(findings, sites, context),

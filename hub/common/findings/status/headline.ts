@@ -30,22 +30,35 @@ export function headline(entries: readonly StatusEntry[], status: StatusView): {
     ...all.filter((entry) => entry.key !== OUTAGE && (isFault(entry) || !all.some(isFault))),
   ].toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
   const effects = named.flatMap(({ explains }) => explains.filter((each) => each.sites.count > 0 && isFault(each)));
-  const more = named.length - MAX_TITLES;
+  const more = titlesOf(named).length - MAX_TITLES;
   const [first = "", ...rest] = [
-    ...[...named, ...effects].slice(0, MAX_TITLES).map(({ title }) => title),
-    ...(more > 0 ? [`${formatCount(more, "more thing")} ${more === 1 ? "needs" : "need"} you`] : []),
+    ...titlesOf([...named, ...effects]).slice(0, MAX_TITLES),
+    ...(more > 0
+      ? [`there ${isOrAre(more)} ${formatCount(more, all.some(isFault) ? "more fault" : "more warning")}`]
+      : []),
   ];
   const isAllOld = news.length === 0 && open.every((entry) => isOld(entry, now));
   const clauses = [isAllOld ? `Nothing is new, but ${lowerFirst(first)}` : first, ...rest.map(lowerFirst)];
-  return { text: `${joinClauses(clauses)}.`, severity: worst.severity };
+  // The colour is that of what the headline names, but losing sites must never make it milder.
+  const { severity } = named.some(({ cause }) => cause === "offline") ? worst : (all[0] ?? worst);
+  return { text: `${joinClauses(clauses)}.`, severity };
+}
+
+/** A version that is paused in several rollouts is named once. Its cards name the rollouts. */
+function titlesOf(entries: readonly Statement[]): string[] {
+  return [
+    ...new Set(
+      entries.map(({ title, run, rollout }) =>
+        run === undefined ? title : title.replace(` in rollout ${rollout}`, ""),
+      ),
+    ),
+  ];
 }
 
 /**
  * In the first minutes of an outage, and after a start of the hub, nobody knows that all is well.
  */
-function withoutTrouble({ states }: StatusView): { text: string; severity: Severity } {
-  const offline = states.find(({ state }) => state === "offline")?.count ?? 0;
-  const all = total(states.filter(({ state }) => state !== "retired"));
+function withoutTrouble({ offline: { count: offline, of: all } }: StatusView): { text: string; severity: Severity } {
   return 2 * offline > all
     ? {
         text: `${sitesOf(offline, all)} ${isOrAre(offline)} offline, and no other trouble is known.`,
@@ -67,14 +80,13 @@ function joinClauses(clauses: readonly string[]): string {
   return clauses.length === 1 ? clauses.join() : `${clauses.slice(0, -1).join(", ")}, and ${clauses.at(-1)}`;
 }
 
-function total(states: StatusView["states"]): number {
-  return states.reduce((sum, { count }) => sum + count, 0);
-}
-
 /** For example: `400 sites: 372 healthy, 18 offline, 6 rolled back, 4 unhealthy`. */
 export function stateCountsText({ states }: StatusView): string {
   const counts = states.map((each) => `${each.count.toLocaleString("en")} ${STATE_LABELS[shownState(each)].text}`);
   return states.length === 0
     ? "The fleet has no sites yet."
-    : `${formatCount(total(states), "site")}: ${counts.join(", ")}`;
+    : `${formatCount(
+        states.reduce((sum, { count }) => sum + count, 0),
+        "site",
+      )}: ${counts.join(", ")}`;
 }

@@ -24,15 +24,18 @@ interface SilentSite extends Silence, Pick<Site, "labels"> {
   isLong: boolean;
 }
 
+export function isExpected({ findings = [] }: Site): boolean {
+  return !findings.some(({ cause }) => NOT_EXPECTED.has(cause));
+}
+
 export function silenceEntries(sites: readonly Site[], context: EntryContext): StatusEntry[] {
-  const expected = sites.filter(({ findings = [] }) => !findings.some(({ cause }) => NOT_EXPECTED.has(cause)));
+  const expected = sites.filter(isExpected);
   const silent = expected.flatMap(({ labels, findings = [] }): SilentSite[] => {
     const finding = findings.find(({ cause }) => cause === "offline");
     if (finding === undefined) return [];
     const facts: Silence = finding.facts ?? {};
-    // An older hub only says which sites have been offline for a week.
-    const isLong =
-      facts.isOverdue ?? (facts.countedFrom === undefined && findings.some(({ cause }) => cause === "long-offline"));
+    // A week is long even if the hub was down for most of it, or is too old to count the silence.
+    const isLong = facts.isOverdue ?? findings.some(({ cause }) => cause === "long-offline");
     return [{ ...facts, labels, finding, isLong }];
   });
   const lasting = silent.filter(
