@@ -49,6 +49,9 @@ function limitCounts(status: RunStatus, limits: StatusLimits): RunStatus {
   if (status.kind === "after") return isVisibleRollout(status.rollout) ? status : { ...status, rollout: ANOTHER };
   if (status.kind === "queued") return limitQueued(status, limits);
   if (status.kind === "quorum" && status.returning) return limitReturning(status, limits);
+  // These figures cover all waves, and so may count sites of others.
+  if ("byDrive" in status && status.byDrive && !seesAll(limits, null))
+    return { ...status, byDrive: undefined, ...PARTIAL };
   if (seesAll(limits, "wave" in status ? status.wave : null)) return status;
   switch (status.kind) {
     case "preparing": {

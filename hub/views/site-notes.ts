@@ -3,7 +3,7 @@ import { suspensionsOf } from "../../shared/messages/suspension.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Failure, RunStatus, SiteNote, SiteSample } from "../common/contract/run-status.ts";
 import { isUnhealthy } from "../fleet/unhealthy-since.ts";
-import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
+import { holdOfBundle, holdReason, itemOf } from "../rollout/facts/evidence.ts";
 import type { FleetFacts } from "./run-summary.ts";
 
 /** Returns details about a site in a run that people need to know, but that no gate depends on. */
@@ -20,7 +20,10 @@ export function siteNotes(bundle: string, { members, healthOf }: Pick<FleetFacts
     const node = itemOf(site, bundle)?.awaitedNode;
     if (node !== undefined && (outcome === "applying" || outcome === "verifying")) return { note: "node-down", node };
     switch (outcome) {
+      case "ineligible":
+        return isTrue("drive", site.report?.imported === true);
       case "held":
+        if (site.report?.body.owner !== undefined && holdOfBundle(site, bundle) === null) return { note: "owner" };
         return isTrue("suspended", holdReason(site) === null && suspensionsOf(site.report?.body, bundle).length > 0);
       case "notified":
       case "preparing":

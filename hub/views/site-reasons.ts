@@ -9,12 +9,14 @@ import { targetName } from "../common/texts/labels.ts";
 import {
   describePin,
   REASON_IN_RUN,
+  reasonAtLastVisit,
   reasonByAssignment,
   reasonDuringRollback,
   staysOnReverted,
 } from "../common/texts/site-reason.ts";
-import { versionKey } from "../fleet/commits.ts";
+import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { FleetMember } from "../fleet/site.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
 import { historyOf, stopsOf } from "../rollout/facts/history.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { Run } from "../rollout/model/run.ts";
@@ -53,13 +55,18 @@ export function siteReasons({ runs, rollbacks, now }: Pick<FleetContext, "runs" 
     const ofRollback = rollbacks
       .map((run) => reasonInRollback(run, bundle, site))
       .findLast((reason) => reason !== null);
-    if (ofRollback !== undefined) return ofRollback;
+    if (ofRollback !== undefined && site.visitedAt === undefined) return ofRollback;
     const found = newestFirst.find(
       ({ run, excluded }) =>
         run.target.bundle === bundle.bundle &&
         (run.sites.has(site.id) || excluded.has(site.id)) &&
         matchesLabels(run.spec.sites, site.labels),
     );
+    if (site.visitedAt !== undefined && !found?.excluded.has(site.id)) {
+      const target = found && !found.isRollback && !keepsVersions(found.run) ? found.run.target : undefined;
+      const lacksIt = target !== undefined && !isSameVersion(itemOf(member.site, bundle.bundle), target);
+      return reasonAtLastVisit(bundle, site, lacksIt ? targetName(target) : null);
+    }
     if (found === undefined || found.isRollback) return reasonByAssignment(bundle, site);
     const { run, openWave, status, excluded } = found;
     if (isPinned(run.sites.get(site.id)))

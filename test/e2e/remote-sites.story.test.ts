@@ -225,7 +225,9 @@ describe("a ship and a plant", LONG, () => {
     await setPassword("second");
     await writeDrive("pos 1.2.0 (not its newest values");
     await skerry("rollout", "start", "pos", "--records-only", "--reason", "a new password");
-    await waitFor(async () => expect((await plant.status()).waiting).toMatchObject([{ waitsFor: "approval" }]));
+    await waitFor(async () =>
+      expect((await plant.status()).waiting).toMatchObject([{ kind: "secrets", waitsFor: "approval" }]),
+    );
     expect(await plant.runs()).toBe("1.2.0 first");
     await approveAtPlant("1.2.0");
     await waitFor(async () => expect(await plant.runs()).toBe("1.2.0 second"));
@@ -255,6 +257,10 @@ describe("a ship and a plant", LONG, () => {
     await release("1.4.0", { from: "1.3.0" });
     await untilCompleted("1.4.0");
     expect(await plant.runs()).toBe("1.2.0 second");
+    await waitFor(async () => {
+      const changes = expect.arrayContaining(["The site first installs 1.3.0."]);
+      expect((await plant.status()).waiting).toMatchObject([{ version: "1.4.0", changes, dryRun: null }]);
+    });
     await approveAtPlant("1.4.0");
     await waitFor(async () =>
       expect((await plant.status()).bundles).toMatchObject([{ committed: "1.4.0", previous: "1.3.0" }]),

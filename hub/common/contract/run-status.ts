@@ -18,6 +18,8 @@ export const outcome = z.enum(SITE_OUTCOMES);
 export type SiteNote =
   | "node-down" // the site is updating and waits for `node`, which is not ready
   | "suspended" // the site is `held` because the bundle is suspended
+  | "owner" // the site is `held` only because its owner has not let the version start
+  | "drive" // the site is `ineligible` because it is updated by USB drive
   // the site has no connection; if it has not begun, it turns `offline` after `offlineAfter`
   | "disconnected"
   | "unhealthy"; // the site is `verifying` because its committed version has become unhealthy
@@ -110,6 +112,12 @@ const blockingRun = z.object({ run: dnsLabel, rollout: dnsLabel, site: siteId, s
 /** How a run had ended before a newer one superseded it. Other runs leave it out. */
 export const runResult = z.optional(z.enum(["failed", "completed", "reverted"]));
 
+/**
+ * Is set if all sites of the run are updated by USB drive. `updated` counts those that had the
+ * version at their last visit.
+ */
+const byDrive = z.optional(z.object({ updated: count, of: count }));
+
 export const runStatus = z.discriminatedUnion("kind", [
   // Before the first wave: fewer than `needed` sites are ready.
   z.object({
@@ -135,6 +143,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     needed: count,
     /** The hub has restarted, and waits for the sites that were connected before. */
     returning: z.optional(z.literal(true)),
+    byDrive,
     excused,
     ...away,
   }),
@@ -175,6 +184,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     behind: some,
     excused,
     partial,
+    byDrive,
     fleetPaused: z.exactOptional(z.literal(true)),
     /** Another rollout has reverted or aborted the version, so no further site gets the version. */
     stopped: z.exactOptional(pauseReason),

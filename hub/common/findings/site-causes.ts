@@ -14,7 +14,7 @@ import { type Found, type SiteGroup, type Step, siteRow } from "./cause.ts";
  * `version` is the one that has failed, and `runs` is the one that the site has instead. `code` is
  * set if the site has refused the version.
  */
-type Failure = Release & { runs: string | null; code?: ErrorCode | undefined };
+type Failure = Release & { runs: string | null; code?: ErrorCode | undefined; byDrive?: true };
 
 export type Crashes = { count: number; last?: Crash & { at: string } };
 
@@ -61,7 +61,7 @@ export type Silence = {
 };
 
 const RETRY = ({ first }: SiteGroup<Failure>): string =>
-  `Release a fix, or repair the site and run ${command(`site retry ${first.site}`)}.`;
+  `Release a fix, or repair the site and ${first.facts.byDrive ? "adopt the drive again" : `run ${command(`site retry ${first.site}`)}`}.`;
 
 const UNHEALTHY = { severity: "error", state: "unhealthy", alert: "stuck" } as const;
 const UNKNOWN = { severity: "warning", state: "unknown", released: ["unknown", "no-report"] } as const;

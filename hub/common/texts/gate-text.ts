@@ -47,6 +47,7 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
       ];
     }
     case "quorum":
+      if (because.byDrive) return ["Reports from USB drives pass no gate, so a person must promote the wave."];
       return [
         `${because.counted} of ${formatCount(because.of, "site")} can be counted now; ${because.needed} ${isOrAre(because.needed)} needed to decide.`,
         ...notCounted(because),

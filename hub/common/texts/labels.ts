@@ -56,6 +56,8 @@ export const CONNECTION: Readonly<Record<Connection, string>> = {
 const NOTE: ReadonlyMap<string | undefined, Label> = new Map<SiteNote, Label>([
   ["node-down", { text: "waits for a node", icon: "away", tone: "away" }],
   ["suspended", { text: "suspended", icon: "pause", tone: "warn" }],
+  ["owner", { text: "waits for its owner", icon: "clock", tone: "none" }],
+  ["drive", { text: "by USB drive", icon: "away", tone: "away" }],
   ["disconnected", { text: "not connected", icon: "away", tone: "away" }],
   ["unhealthy", { text: "unhealthy", icon: "bang", tone: "bad" }],
 ]);

@@ -16,7 +16,8 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
   if (unhealthy === undefined) return null;
   const own = unhealthy.find((each) => each.bundle === bundle);
   const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}`;
-  const { done, failed, all } = runCounts(run);
+  const byDrive = "byDrive" in run.because ? run.because.byDrive : undefined;
+  const { done, failed, all } = byDrive ? { done: byDrive.updated, failed: 0, all: byDrive.of } : runCounts(run);
   const progress = removes
     ? `${bundle} is removed from ${sitesOf(done, all)}`
     : `${sitesOf(done, all)} ${isOrAre(done)} updated`;

@@ -32,6 +32,7 @@ interface RunFacts {
 }
 
 const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "bundle">) => {
+  if (site.owner !== undefined && !hasHold(site, bundle)) return `gets ${version} when its owner lets it start`;
   const suspension = site.held === null ? describeSuspensions(suspensionsOf(site, bundle.bundle)) : null;
   return suspension === null
     ? `is held, and gets ${version} after that${detail(site.cause?.code === "cloned" ? null : site.held)}`
@@ -124,6 +125,13 @@ export function reasonByAssignment(bundle: BundleView, site: SiteView): string |
   if (site.connection === "offline") return isAway(name);
   if (hasHold(site, bundle)) return isHeld({ version: name, site, bundle });
   return `has not started ${name}${detail(site.barred ?? waitingOn)}`;
+}
+
+/** `next` is the version that the site lacks, if there is one. */
+export function reasonAtLastVisit(bundle: BundleView, site: SiteView, next: string | null): string | null {
+  const { state, failed: last } = bundle;
+  if (state === "reverted" && last != null) return failedWith(nameOf(last), causeOf(last));
+  return reasonByAssignment({ ...bundle, wanted: null }, site) ?? (next && `gets ${next} by USB drive`);
 }
 
 function describeHealth(bundle: BundleView): string {

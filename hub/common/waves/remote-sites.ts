@@ -24,10 +24,12 @@ export function remoteSiteNotes(
     const ids = sites.map(({ id }) => id);
     return ids.length === 0 ? [] : [`${text}: ${listFirst(ids, 12)}`];
   };
-  const ofWaves = waves.flatMap(({ name, sites }) => {
+  const ofWaves = waves.flatMap(({ name, sites }, index) => {
     const connected = sitesOf(sites).filter(({ isVisited }) => !isVisited);
     if (connected.length === 0 && sites.length > 0)
-      return [`wave ${name} has only sites that are updated by USB drive, so the run will pause there`];
+      return index === waves.length - 1
+        ? []
+        : [`wave ${name} has only sites that are updated by USB drive, so you must promote it`];
     const free = connected.filter(({ owner }) => owner === undefined).length;
     const isShort = free < connected.length && free < quorumSize(spec.quorum, connected.length);
     return isShort ? [`wave ${name} reaches its quorum only if the owners of its sites let the version start`] : [];

@@ -82,7 +82,8 @@ export function versionsForDrive(reported: FleetMember, facts: BundleFacts): Dri
       .slice(-1)
       .map((move) => move.revision),
   ];
-  const note = noteOf(way.find(isRollback) ?? way.at(-1) ?? offered, target, record < valuesSince(site));
+  const note = noteOf(moves.find(isRollback) ?? moves.at(-1) ?? offered, target, record < valuesSince(site));
+  const ofGuess = guess && "a rollback, if the site still needs it";
   return {
     targets,
     record,
@@ -90,7 +91,11 @@ export function versionsForDrive(reported: FleetMember, facts: BundleFacts): Dri
     ...(!isKnownBack && guess !== null && { backFrom: guess.from }),
     stopped: stoppedVersions(rollout, targets, site.asked?.pin?.from, facts),
     entries: given.map(entryOf),
-    note: isStopped ? `${target.version} is stopped` : note,
+    note: isStopped
+      ? `${target.version} is stopped`
+      : owner?.run.revert && !isKnownBack
+        ? (ofGuess ?? note)
+        : (note ?? ofGuess),
   };
 }
 

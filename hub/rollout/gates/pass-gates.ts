@@ -15,6 +15,7 @@ import { missingApproval } from "../requests/approvals.ts";
 import { withRevert } from "../requests/record-revert.ts";
 import { guardsTakeovers } from "../requests/takeover.ts";
 import { releasedReason } from "../status/released-names.ts";
+import { countByDrive, driveGate } from "./drive-gate.ts";
 import { pausedForLostClaims } from "./lost-claims.ts";
 import { passedGate } from "./passed-gate.ts";
 import { readyGate } from "./ready-gate.ts";
@@ -72,14 +73,14 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
   if (stage.kind === "completed" && !hasPause(run, "restore")) return { status: completedStatus(seen, counts, facts) };
   // Failures count during a pause too, but not after a restore, when the reports may be outdated.
   const isJudged = stage.kind === "rolling" && reconnecting === null && !hasPause(run, "restore");
-  const verdict = isJudged ? judgeWaves(seen, stage.wave, counts) : null;
+  const verdict = isJudged ? (driveGate(run, stage.wave, counts, facts) ?? judgeWaves(seen, stage.wave, counts)) : null;
   const judged = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
   if (judged !== run) return { run: judged };
   const paused = isJudged ? pausedForLostClaims(run, counts) : run;
   if (paused !== run) return { run: paused };
   if (blockers.length > 0) return { status: blockedStatus(seen, counts, facts) };
   if (reconnecting !== null) return { status: waitingForSites(reconnecting, run) };
-  if (stage.kind === "preparing") return leavePreparing(run, counts, facts.now);
+  if (stage.kind === "preparing") return leavePreparing(run, counts, facts);
   const next = stage.kind === "rolling" ? stage.wave + 1 : 0;
   const status = verdict?.kind === "wait" ? verdict.because : missingApproval(run, next);
   const isStuck = status === null ? next === run.plan.waves.length : status.kind === "quorum";
@@ -93,7 +94,9 @@ function missingTakeovers(run: Run, counts: SiteCounts): RunStatus | null {
   return { kind: "approval", wave: null, takeovers: true, given: [], needed: 1, notBy: run.startedBy ?? null };
 }
 
-function leavePreparing(run: Run, counts: SiteCounts, now: number): Transition {
+function leavePreparing(run: Run, counts: SiteCounts, facts: BundleFacts): Transition {
+  const { now } = facts;
+  if (countByDrive(run, counts, facts) !== null) return { run: enterWave(run, 0, now) };
   const offline = tooManyOffline(run, counts);
   const verdict = offline === null ? readyGate(run, counts) : { kind: "pause" as const, because: offline };
   if (verdict.kind === "wait")
@@ -194,11 +197,13 @@ function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts:
   const behind = counts.sample(null, unfinished);
   const isHeldBack = behind.count > 0 && blockers.some(isOfFleet);
   const stop = blockers.filter(isPausing).find(isStop);
+  const byDrive = countByDrive(run, counts, facts);
   return {
     kind: "completed",
     healthy,
     of: healthy + behind.count,
     behind,
+    ...(byDrive && { byDrive }),
     ...(isHeldBack && { fleetPaused: true }),
     ...(stop !== undefined && { stopped: releasedReason(stop), ...sitesKeeping(run, counts, facts) }),
   };

@@ -1,7 +1,9 @@
 import { isAllowedByRecord, isOutOfScope } from "../../common/waves/eligibility.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Desired } from "../desired/desired-version.ts";
+import { asServedByDrive } from "../desired/drive-outcome.ts";
 import { lacksBundle, stableRunFor } from "../desired/membership.ts";
+import { offeredVersion } from "../desired/offered-version.ts";
 import { activePin } from "../desired/pin.ts";
 import { waitsAfterRestore } from "../desired/revert-destination.ts";
 import type { Wait } from "../desired/wait.ts";
@@ -71,6 +73,9 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
   const { rollout } = owner.run;
   const newest = newestOfFile(owner.rollout, facts);
   const stable = (stableRunFor(rollout, site, facts) ?? owner.rollout.stables[0])?.target;
+  // The hub plans no rollback for a visited site, but its next drive has one.
+  const isReverted = isVisited(site) && item !== undefined && owner.rollout.reverted.has(versionKey(item));
+  if (isReverted && isAllowedByRecord(member, bundle)) return revertedAtLastVisit(site, facts);
   if (item === undefined) {
     const versions = [newest.target, stable ?? newest.target];
     if (newest.target.removes || versions.every((target) => isOutOfScope(member, target))) return null;
@@ -80,8 +85,8 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
   if (!isAllowedByRecord(member, bundle)) return null;
   if (isVisited(site)) return { reason: "drive" };
   if (rollbackPlan?.kind === "stays") return { reason: "no-rollback", why: rollbackPlan.why };
-  if (rollbackPlan !== null)
-    return { reason: WHILE_ROLLING_BACK[rollbackPlan.waits?.reason ?? "pace"] ?? "rolling-back" };
+  if (rollbackPlan?.waits?.reason === "held") return heldBy(rollbackPlan.waits, site);
+  if (rollbackPlan !== null) return { reason: rollbackPlan.waits?.reason === "upgrade" ? "upgrade" : "rolling-back" };
   if (desired.climb !== undefined && desired.reason !== "pinned") return behindStep(desired.climb, catchUp, site);
   if (activePin(site) !== undefined && (desired.reason !== "admitted" || keepsVersions(owner.run)))
     return { reason: "pinned" };
@@ -98,7 +103,17 @@ export function whyBehind(site: SiteState, desired: Desired, facts: BundleFacts)
 }
 
 const UPDATING: Behind = { reason: "updating" };
-const WHILE_ROLLING_BACK: Partial<Record<Wait["reason"], BehindReason>> = { held: "held", upgrade: "upgrade" };
+
+/** A site also counts as held while it waits for its owner, but then nobody has a hold to end. */
+function heldBy({ why }: Wait, { member, bundle }: SiteState): Behind {
+  return { reason: holdOfBundle(member.site, bundle) === null ? "owner" : "held", why };
+}
+
+function revertedAtLastVisit({ member }: SiteState, facts: BundleFacts): Behind {
+  const { rollbackPlan } = offeredVersion(asServedByDrive(member, facts), facts, "drive");
+  if (rollbackPlan?.kind === "stays") return { reason: "no-rollback", why: rollbackPlan.why };
+  return { reason: "drive", why: "the version that it runs was reverted" };
+}
 
 function behindStep({ why }: Wait, step: Desired["catchUp"], site: SiteState): Behind {
   const behind = step === null ? UPDATING : behindRun(step.stable, step.waits, site);
@@ -116,7 +131,7 @@ function behindRun({ run, blockers }: RunFacts, waits: Wait | null, site: SiteSt
     case "gave-up":
       return { reason: "failed" };
     case "held":
-      return { reason: holdOfBundle(site.member.site, site.bundle) === null ? "owner" : "held", why };
+      return heldBy(waits, site);
     case "wave":
       return { reason: "candidate" };
     case "late":

@@ -44,7 +44,14 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     `Wave "${status.wave}" has soaked for ${formatProgress(status.shortestSeconds, status.soakSeconds)}`,
     ...waveProgress(status, "", details),
   ],
-  quorum: ({ wave, counted, of, needed, returning, partial, ...sites }) => {
+  quorum: ({ wave, counted, of, needed, returning, byDrive, partial, ...sites }) => {
+    if (byDrive) {
+      return [
+        `Wave "${wave}" is open for USB drives`,
+        atLastVisit(byDrive),
+        "When their reports are good, go on with `skerry rollout promote`",
+      ];
+    }
     if (returning) {
       return [
         "The hub has just started, and waits up to 1 min for the sites that were connected before",
@@ -84,9 +91,11 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
   ],
   reverting: (status, details) => rollback("Reverting", status, details),
   reverted: (status, details) => rollback("Reverted", status, details),
-  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, partial }, details) => [
+  completed: ({ healthy, of, behind, fleetPaused, stopped, keeping, excused, byDrive, partial }, details) => [
     // The run may have completed months ago, so it does not vouch for the health of its sites.
-    `Completed${healthy + details.unhealthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy + details.unhealthy, of, { ...details, hasOtherTrouble: true })}`,
+    byDrive
+      ? `Completed, and ready for USB drives. ${atLastVisit(byDrive)}`
+      : `Completed${healthy + details.unhealthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy + details.unhealthy, of, { ...details, hasOtherTrouble: true })}`,
     ...sitesBehind(without(behind, excused), fleetPaused || stopped ? null : details.version),
     fleetPaused && "The fleet is paused",
     stopped && `The version is stopped ${describePause(stopped, { version: details.version, partial })}`,
@@ -245,6 +254,10 @@ function sitesBehind(sites: SiteSample, promise: string | null): Sentence[] {
   ];
 }
 
+function atLastVisit(sites: { updated: number; of: number }): string {
+  return `${sitesOf(sites.updated, sites.of)} had the update at the last visit`;
+}
+
 function inWave(wave: string | null): string {
   return wave === null ? "Before the first wave" : `In wave "${wave}"`;
 }
@@ -270,7 +283,9 @@ function keepingIt(sites: SiteSample | undefined): Sentence {
 function notCounted({ offline, held, deferred }: NotCounted): Sentence[] {
   return [
     sitesAre(offline, withNote, "offline"),
-    sitesAre(held, withNote, "held"),
+    held.first.every(({ note }) => note === "owner") && held.first.length === held.count
+      ? sitesAre(held, ({ site }) => site, `waiting for ${held.count === 1 ? "its owner" : "their owners"}`)
+      : sitesAre(held, withNote, "held"),
     sitesAre(deferred, withWait, "deferred"),
   ];
 }
@@ -317,6 +332,7 @@ function withOutcome(progress: Failure): string {
   const { site, note, node, outcome } = progress;
   if (note === "node-down") return `${site} (its node ${node} is not ready)`;
   if (note === "disconnected") return `${site} (not connected${hasBegun(progress) ? "" : ", soon counted as offline"})`;
+  if (note === "owner") return `${site} (waiting for its owner)`;
   if (outcome === "timedOut") return `${site} (timed out)`;
   return `${site} (${note ?? (downloadsImages(progress) ? "downloading images" : outcome)})`;
 }

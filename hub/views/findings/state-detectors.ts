@@ -26,8 +26,8 @@ export const STATE_DETECTORS: readonly Detector[] = [
   noRollback,
   failures,
   silence,
-  ofThePresent(unfinishedUpdates),
-  ofThePresent(unhealthyObjects),
+  ofTheLastReport(unfinishedUpdates),
+  ofTheLastReport(unhealthyObjects),
   ofThePresent(missingBundles),
   troubledNode,
   ofThePresent(delayedUpdate),
@@ -52,13 +52,19 @@ function ofThePresent(detect: Detector): Detector {
   return (site) => (site.found.some(isSilence) ? NOTHING : detect(site));
 }
 
+/** A site that is served by drive has no newer report, so what its visitor saw stays. */
+function ofTheLastReport(detect: Detector): Detector {
+  const ifPresent = ofThePresent(detect);
+  return (site) => (site.member.site.report?.imported ? detect(site) : ifPresent(site));
+}
+
 function twoMachines({ member: { site } }: SiteFacts): readonly Finding[] {
   return site.cloned === undefined ? NOTHING : [{ cause: "cloned", since: formatTimestamp(site.cloned.since) }];
 }
 
 function agentProblem({ member, connection }: SiteFacts): readonly Finding[] {
   const problem = member.site.report?.body.problem;
-  return problem === undefined || connection === "offline"
+  return problem === undefined || (connection === "offline" && !member.site.report?.imported)
     ? NOTHING
     : [{ cause: problem.kind, words: problem.message }];
 }
@@ -88,7 +94,7 @@ function failures(site: SiteFacts): readonly Finding[] {
   const all = [
     ...site.items.filter(({ state }) => state === "failed" || state === "stuck"),
     ...wantedRefusals(site.member),
-    ...failedAssignments(site),
+    ...(site.member.site.report?.imported ? failedByDrive(site) : failedAssignments(site)),
   ];
   return all
     .filter((version) => version === all.find(({ bundle }) => bundle === version.bundle))
@@ -110,13 +116,31 @@ function failure({ bundle, digest }: FailedVersion, { member, items, context }: 
     (known && CODE_TEXT[known]);
   const runsNothing = items.length === 0 && Object.keys(member.assigned).length > 0;
   const running = item && releaseOf(item.digest, context);
-  const facts = { ...releaseOf(digest, context), runs: running && !running.removes ? running.version : null, code };
+  const facts = {
+    ...releaseOf(digest, context),
+    ...(member.site.report?.imported && { byDrive: true as const }),
+    runs: running && !running.removes ? running.version : null,
+    code,
+  };
   const found = { bundle, words, facts };
   if (item?.state === "stuck") return { ...found, cause: "stuck", since: item.since };
   if (item?.state === "failed") return { ...found, cause: "failed", since: item.since };
   if (item?.state === "reverting") return { ...found, cause: "failing", since: item.since };
   if (runsNothing) return { ...found, cause: "failed" };
   return hasRolledBack ? { ...found, cause: "rolled-back", since: item.since } : { ...found, cause: "refused" };
+}
+
+/** As at other sites, the failure of a version that people have reverted needs nobody. */
+function failedByDrive({ member: { site }, items, context }: SiteFacts): FailedVersion[] {
+  const rolledBack = items.flatMap(({ bundle, state, failed }) =>
+    failed !== undefined && (state === "reverted" || state === "reverting") ? { bundle, digest: failed.digest } : [],
+  );
+  const refused = (site.report?.body.refused ?? []).filter(
+    ({ bundle, digest }) => ownValue(site.onDrives, bundle)?.at(-1)?.digest === digest,
+  );
+  return [...rolledBack, ...refused].filter(
+    ({ digest }) => !context.rollbacks.some(({ target }) => target.digest.startsWith(digest)),
+  );
 }
 
 /** A failure counts as long as the failed revision is assigned to the site and is not running. */
@@ -139,7 +163,7 @@ function failedAssignments({ member: { id, site, assigned }, context: { runs } }
 }
 
 function whyNotStarted({ site, assigned }: FleetMember, bundle: string): string | undefined {
-  const wanted = ownValue(assigned, bundle);
+  const wanted = site.report?.imported ? undefined : ownValue(assigned, bundle);
   const obstacle = wanted === undefined ? null : obstacleOf(site, bundle, wanted);
   return obstacle === null ? undefined : describeBlocked(obstacle);
 }
@@ -168,7 +192,7 @@ function silence({ member: { site }, connection, isStale }: SiteFacts): readonly
 function unfinishedUpdates({ member, items, found }: SiteFacts): readonly Finding[] {
   const { site, assigned } = member;
   const bundles = items.filter(isMoving).map(({ bundle }) => bundle);
-  for (const bundle of assignedBundles(member)) {
+  for (const bundle of site.report?.imported ? [] : assignedBundles(member)) {
     const [item, wanted] = [itemOf(site, bundle), assigned[bundle] as Assigned];
     const hasBegun = item !== undefined && (isReportOf(item, wanted) || isMoving(item));
     if (!hasBegun && !isDelayed(site, bundle, wanted)) bundles.push(bundle);

@@ -95,9 +95,30 @@
     - rule: The pace does not apply to a drive
       when: north names v2 one-by-one
       expect: { b gets: nothing, c gets by drive: v2 }
-    - rule: A wave that has only sites with drives pauses its run, but its drives get the version
-      when: north names v2 only-c
-      expect: { north is: paused, c gets by drive: v2 }
+    - rule: A first wave that has only sites with drives pauses the others, but its drives get the version
+      when: a is visited, north names v2 canary
+      expect: { north is: paused, a gets by drive: v2, b gets: nothing }
+    - rule: A run that has only sites with drives completes
+      when: north names v2 only-c prepared
+      expect: { north is: completed, c gets by drive: v2 }
+    - rule: Its sites can climb
+      when: north names v2 only-c, v3 is from v2, north names v3 only-c
+      expect: { c gets by drive: v2 v3 }
+    - rule: Its later waves wait for a person, without a pause
+      when: a is visited, b is visited, north names v2 canary
+      expect: { north is: /^rolling/, a gets by drive: v2, c gets by drive: v1 }
+    - rule: It completes when a person has promoted the first wave
+      when: a is visited, b is visited, north names v2 canary, promote north --wave lab
+      expect: { north is: completed, c gets by drive: v2 }
+    - rule: It proves nothing to a rollout that waits for it
+      when: d opens in the south, d is visited, north names v2 after-south, south names v2
+      expect: { south is: /^rolling/, d gets by drive: v2, a gets: nothing }
+    - rule: A site that has reported a reverted version is behind
+      when: north names v2, c adopts its drive, revert north
+      expect: { c is behind: /^drive/ }
+    - rule: A rollback that waits for an owner is no hold
+      when: north completes v2, a has an owner, revert north, a waits for its owner's approval
+      expect: { a is behind: /^owner/ }
     - rule: A drive does not have a version that was aborted, although the site runs it
       when: north names v2, c adopts its drive, abort north
       expect: { c gets by drive: nothing, c has the drive note: 1.2.0 is stopped }
@@ -158,7 +179,7 @@
   rules:
     - rule: A drive takes a site back from a reverted version that it may have got
       when: c is sent a drive, revert north
-      expect: { c gets by drive: v1 back, c has the drive note: a rollback }
+      expect: { c gets by drive: v1 back, c has the drive note: 'a rollback, if the site still needs it' }
     - rule: A later report does not change that, because the drive may still be in the post
       when: c is sent a drive, revert north, c is visited
       expect: { c gets by drive: v1 back }

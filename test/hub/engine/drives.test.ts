@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { Visit } from "../../../shared/messages/drive.ts";
 import type { TopicKind } from "../../../shared/messages/protocol.ts";
+import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { ShopLab, SOAKING } from "../views/shop-lab.ts";
 
 async function onDrive(lab: ShopLab, site: string): Promise<string[]> {
@@ -44,15 +45,16 @@ test("the hub remembers what it has written to a drive, also after a restart", a
   await lab.kill();
   await lab.start();
   await lab.ask("revert", "pos-2");
-  expect(await onDrive(lab, "s-4")).toEqual(["1.0.0", "a rollback"]);
+  expect(await onDrive(lab, "s-4")).toEqual(["1.0.0", "a rollback, if the site still needs it"]);
 });
 
 /** Lets the site write its next report to a drive, and gives that to the hub. */
-async function importReportOf(lab: ShopLab, id: string): Promise<boolean> {
+async function importReportOf(lab: ShopLab, id: string, item: Partial<ReportItem> = {}): Promise<boolean> {
   const site = lab.site(id);
   const frames = new Map<TopicKind, string>();
   const say = vi.spyOn(site, "say").mockImplementation(async (kind, body) => {
-    frames.set(kind, Buffer.from(site.frame(kind, body)).toString("base64"));
+    const items = (body as Partial<Report>).items?.map((each) => ({ ...each, ...item }));
+    frames.set(kind, Buffer.from(site.frame(kind, { ...body, ...(items && { items }) })).toString("base64"));
   });
   await site.hello();
   await site.report();
@@ -81,4 +83,39 @@ test("imported reports pass no gate and leave the site offline, also after a res
   expect(ship()).toMatchObject({ visitedAt: visited.visitedAt, bundles: visited.bundles });
   expect(lab.site("s-2").version("pos")).toBe("1.0.0");
   expect(await onDrive(lab, "s-1")).toEqual(["1.1.0"]);
+});
+
+test("the trouble of the last visit stays until the next one, without an alert or a pause", async () => {
+  const lab = await ShopLab.running();
+  await lab.disconnect("s-4");
+  await importReportOf(lab, "s-4");
+  const ship = () => lab.fleet().sites.find(({ id }) => id === "s-4");
+  const causes = () => ship()?.findings?.map(({ cause }) => cause);
+  expect(causes()).toEqual(["visited"]);
+  expect(JSON.stringify(ship())).not.toContain("cannot run");
+
+  await lab.release("1.1.0");
+  const failed = { digest: lab.run("pos-2").run.target.digest.slice(0, 32), code: "unhealthy" } as const;
+  await importReportOf(lab, "s-4", {
+    state: "reverted",
+    failed,
+    healthyFor: 0,
+    objects: { total: 4, healthy: 3, drifted: 0 },
+  });
+  await lab.pass(30);
+  expect(causes()).toEqual(expect.arrayContaining(["rolled-back", "unhealthy"]));
+  expect(Object.values(lab.alerts()).filter((problems) => problems.has("s-4"))).toEqual([]);
+  expect(lab.view("pos-2")?.phase).toBe("completed");
+  await importReportOf(lab, "s-4");
+  expect(causes()).toEqual(["visited", "behind-drive"]);
+});
+
+test("a rollout with only ships says how many had the version at their last visit", async () => {
+  const lab = await ShopLab.running();
+  await lab.disconnect("s-1");
+  await importReportOf(lab, "s-1");
+  await lab.release("1.1.0", { sites: { ring: "lab" } });
+  expect(lab.view("pos-2")?.because).toMatchObject({ kind: "completed", byDrive: { updated: 0, of: 1 } });
+  await importReportOf(lab, "s-1", { digest: lab.run("pos-2").run.target.digest.slice(0, 32) });
+  expect(lab.view("pos-2")?.because).toMatchObject({ byDrive: { updated: 1, of: 1 } });
 });

@@ -72,7 +72,7 @@ export function progressText(stage: Stage): string {
   const sum = (key: "done" | "all"): string =>
     stage.waves.reduce((count, wave) => count + wave[key], 0).toLocaleString("en");
   const [counts, { text }] = [`${sum("done")} of ${sum("all")}`, stageLabel(stage)];
-  if (stage.state === "rolling") return counts;
+  if (stage.state === "rolling") return sum("all") === "0" ? text : counts;
   return ["failed", "approval", "paused"].includes(stage.state) ? `${counts} (${text})` : text;
 }
 

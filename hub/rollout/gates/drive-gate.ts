@@ -1,0 +1,43 @@
+/** No site can pass a gate in a run whose sites are all updated by USB drive. */
+import { isSettled } from "../../../shared/messages/report.ts";
+import { isSameVersion } from "../../fleet/commits.ts";
+import type { BundleFacts } from "../facts/bundle-facts.ts";
+import { isVisited, type SiteState, siteState, valuesSince } from "../facts/evidence.ts";
+import { keepsVersions } from "../model/purpose.ts";
+import type { Run } from "../model/run.ts";
+import type { SiteCounts } from "../progress/site-counts.ts";
+import { type GateVerdict, notCounted } from "./wave-gate.ts";
+
+/** Returns null if the run has a site with a connection, which should prove the version. */
+export function countByDrive(
+  run: Run,
+  counts: SiteCounts,
+  { hub, bundle }: BundleFacts,
+): { updated: number; of: number } | null {
+  if (counts.count(null, ["ineligible", "skipped"]) < run.sites.size) return null;
+  const members = counts.list(null, ["ineligible"]).flatMap(({ site }) => hub.members.get(site) ?? []);
+  const sites = members.filter(({ retired }) => !retired).map((member) => siteState(member, bundle));
+  if (sites.length === 0 || !sites.every(isVisited)) return null;
+  const isUpdated = ({ item, member }: SiteState): boolean =>
+    item !== undefined &&
+    isSettled(item) &&
+    (keepsVersions(run) ? item.record >= valuesSince({ member, bundle }) : isSameVersion(item, run.target));
+  return { updated: sites.filter(isUpdated).length, of: sites.length };
+}
+
+/**
+ * A wave passes at once if it protects nobody, so that its version can become stable and serve as
+ * a step. If another wave or rollout relies on it, a person must promote it.
+ */
+export function driveGate(run: Run, index: number, counts: SiteCounts, facts: BundleFacts): GateVerdict | null {
+  const byDrive = countByDrive(run, counts, facts);
+  if (byDrive === null) return null;
+  const isAwaited =
+    !keepsVersions(run) &&
+    facts.current.some((other) => other.run.spec.after?.some(({ rollout }) => rollout === run.rollout));
+  const { waves } = run.plan;
+  if (!isAwaited && waves.every((_, later) => later <= index || counts.count(later, ["ineligible"]) === 0))
+    return { kind: "pass" };
+  const figures = { counted: 0, of: 0, needed: 1, ...notCounted(index, counts) };
+  return { kind: "wait", because: { kind: "quorum", wave: waves[index]?.name ?? null, ...figures, byDrive } };
+}
