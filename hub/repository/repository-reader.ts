@@ -52,6 +52,7 @@ export class RepositoryReader {
   /** This is false if the last attempt to fetch the roots has failed, before any was verified. */
   private hasFetchedRoots = false;
   private lacksNewestRoot = false;
+  private lacksBranches: readonly string[] = [];
   private signedHead: AcceptedHead | null = null;
   private rollouts: ReadonlyMap<string, RolloutFile> | null = null;
   private mainCommits: RepositoryState["mainCommits"] = [];
@@ -98,10 +99,21 @@ export class RepositoryReader {
     // A missing `main` does not delete the rollouts.
     await this.readBranch("main", heads, (head) => this.readRollouts(head, root));
     await this.checkNamedVersions(root);
+    this.findMissingBranches(heads);
     return this.takeState(
       heads,
       recordBranches.every((branch) => this.readHeads.get(branch) === heads.get(branch)),
     );
+  }
+
+  /** People may delete the branch of a bundle that no rollout file names any more. */
+  private findMissingBranches(heads: ReadonlyMap<string, string>): void {
+    const named = [...(this.rollouts?.values() ?? [])].flatMap((file) =>
+      file.kind === "refused" ? [] : file.spec.bundle,
+    );
+    const missing = [...new Set(named)].filter((bundle) => !heads.has(`bundles/${bundle}`));
+    this.hasChanged ||= missing.join() !== this.lacksBranches.join();
+    this.lacksBranches = missing;
   }
 
   private takeState(heads: ReadonlyMap<string, string>, hasAllRecords: boolean): RepositoryState | null {
@@ -111,6 +123,7 @@ export class RepositoryReader {
     return {
       roots: this.roots,
       ...(this.lacksNewestRoot && { lacksNewestRoot: true }),
+      ...(this.lacksBranches.length > 0 && { lacksBranches: this.lacksBranches }),
       earlierRoots: this.earlierRoots,
       records: new Map(this.records),
       head: this.signedHead,

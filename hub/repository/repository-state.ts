@@ -37,6 +37,8 @@ export interface RepositoryState {
   roots: readonly AcceptedRoot[];
   /** Is set if the hub has accepted a newer root than the repository has now. */
   lacksNewestRoot?: true;
+  /** Lists the bundles that a rollout file names, but that have no branch, if there are any. */
+  lacksBranches?: readonly string[];
   /** The roots before the pinned root. See `rootsBefore`. */
   earlierRoots: readonly AcceptedRoot[];
   records: ReadonlyMap<string, AcceptedRecord>;

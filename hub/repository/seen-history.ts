@@ -7,7 +7,7 @@ import { writeDurably } from "../../shared/files/write-durably.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { lostHistoryText } from "../common/texts/lost-history-text.ts";
-import type { RepositoryState } from "./repository-state.ts";
+import type { BundleVersion, RepositoryState } from "./repository-state.ts";
 
 const lostHistory = z.object({
   branch: z.string(),
@@ -23,7 +23,7 @@ const seenFile = z.object({
   /** A new root may end versions, so `newest` holds only under this root. */
   root: z.number(),
   /** Holds the version of each bundle that was published last. */
-  newest: z.record(z.string(), z.object({ version: z.string(), pair: versionOrder })),
+  newest: z.record(z.string(), z.object({ version: z.string(), pair: versionOrder, digest: z.optional(z.string()) })),
   lost: z.array(lostHistory),
 });
 
@@ -98,18 +98,23 @@ function lostRoot({ roots, lacksNewestRoot }: RepositoryState): Omit<LostHistory
 }
 
 /** `skerry` drops old versions from a branch, so only the loss of the newest one counts. */
-function followVersions(seen: Seen, { roots, bundles }: RepositoryState) {
+function followVersions(seen: Seen, { roots, bundles, lacksBranches = [] }: RepositoryState) {
   const root = roots.at(-1)?.root.document.number ?? 0;
   const newest = root === seen.root ? { ...seen.newest } : {};
   const lacking: Omit<LostHistory, "at">[] = [];
-  for (const [bundle, versions] of bundles) {
+  const deleted = lacksBranches.map((bundle) => [bundle, new Map<string, BundleVersion>()] as const);
+  for (const [bundle, versions] of new Map([...bundles, ...deleted])) {
     for (const [version, found] of versions) {
       const known = ownValue(newest, bundle);
-      if (found.kind === "accepted" && (known === undefined || compareVersionOrder(found.pair, known.pair) >= 0))
-        newest[bundle] = { version, pair: found.pair };
+      if (found.kind === "accepted" && (known === undefined || compareVersionOrder(found.pair, known.pair) > 0))
+        newest[bundle] = { version, pair: found.pair, digest: found.digest };
     }
-    const lacks = ownValue(newest, bundle)?.version;
-    if (lacks !== undefined && !versions.has(lacks)) lacking.push({ branch: `bundles/${bundle}`, lacks });
+    const last = ownValue(newest, bundle);
+    if (last === undefined) continue;
+    const present = versions.get(last.version);
+    // After the loss, somebody may have signed other content under the same name.
+    const isReplaced = present?.kind === "accepted" && present.digest !== (last.digest ?? present.digest);
+    if (present === undefined || isReplaced) lacking.push({ branch: `bundles/${bundle}`, lacks: last.version });
   }
   return { root, newest, lacking };
 }

@@ -8,7 +8,7 @@ import { noJournal } from "../../../shared/ports.ts";
 import { commitFiles } from "../../lab/git/repository.ts";
 import { gitLab } from "../../shared/source/git-lab.ts";
 import { FakeClock } from "../../support/clock.ts";
-import { filesOfBundle, NOW, signedBundle, signedFiles, signedRoot } from "../../support/fleet.ts";
+import { configMap, filesOfBundle, NOW, signedBundle, signedFiles, signedRoot } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 
 const ROOT = signedRoot();
@@ -86,4 +86,23 @@ test("the loss of a bundle's newest version or of a root is noticed, and that of
   publish(3);
   commitFiles(repository, "trust", { "README.md": "" }, "empty", true);
   expect(await lost()).toEqual(["trust 1"]);
+});
+
+test("a deleted branch is noticed until it is back, even if its version is signed again", async () => {
+  const { repository, git, lost, restart } = await openFleet();
+  const publish = (greeting: string) =>
+    commitFiles(repository, "bundles/pos", filesOfBundle(signedBundle({}, [configMap("till", { greeting })])), "1.0.0");
+  const rollout = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\n";
+  commitFiles(repository, "main", { "rollouts/pos.yaml": rollout }, "pos");
+  expect(await lost()).toEqual([]);
+  publish("first");
+  expect(await lost()).toEqual([]);
+  git("branch", "--move", "bundles/pos", "backup");
+  expect(await lost()).toEqual(["bundles/pos 1.0.0"]);
+  restart();
+  expect(await lost()).toEqual(["bundles/pos 1.0.0"]);
+  publish("second");
+  expect(await lost()).toEqual(["bundles/pos 1.0.0"]);
+  git("branch", "--force", "bundles/pos", "backup");
+  expect(await lost()).toEqual([]);
 });
