@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { revertWarnings } from "../../hub/common/texts/verb-effect.ts";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
-import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
+import { type DailyFleet, dailyFleet, deploy } from "./daily-fleet.ts";
 
 const REVERT = ["rollout", "revert", "pos", "--reason", "wrong prices", "--who", "ada"];
 const WARNING = expect.stringMatching(/^warning: A revert deletes .* deployment\/spooler \(from printer, at 1 site\)/);
@@ -43,4 +43,18 @@ test("the warning does not name a bundle that a limited role hides", async () =>
     revertWarnings(limitedHub(lab.hub, [{ roles: ["operator"], bundles }]).previewRollback("pos-2") ?? {}).join();
   expect(warningFor("pos")).toContain("deployment/spooler (from another bundle, at 1 site)");
   expect(warningFor("pos", "printer")).toContain("deployment/spooler (from printer, at 1 site)");
+});
+
+test("a revert that moves no site says which version stays, and its advice works", async () => {
+  const fleet = await dailyFleet();
+  onTestFinished(() => fleet.end());
+  await fleet.skerry("fleet", "pause", "--reason", "stock-taking", "--who", "ada");
+  fleet.lab.publish(3);
+  deploy(fleet.lab, "1.2.0", "9a1b2c3");
+  await fleet.lab.pass(20);
+  const { err } = await fleet.skerry(...REVERT);
+  expect(err.join("\n")).toMatch(/moves no site, so pos 1.1.0 stays at 2 sites. .*rollout revert pos --run pos-2/);
+  expect(await versionInLab(fleet)).toBe("1.1.0");
+  await fleet.skerry(...REVERT, "--run", "pos-2");
+  expect(await versionInLab(fleet)).toBe("1.0.0");
 });
