@@ -11,7 +11,7 @@ export interface Daemon<Config> {
   readConfig(file: string): Config;
   /** An option of `run` that overrides the configuration file. */
   override?: { option: Option; apply(config: Config, options: OptionValues): Config };
-  /** With these options of `run` in place of `--config`, `write` creates the file and returns its path. */
+  /** These options replace `--config`. `write` then creates the file, and returns its path. */
   setUp?: { options: readonly Option[]; write(options: OptionValues): Promise<string> };
   /** `ended` rejects if the program fails while it runs. */
   start(config: Config): Promise<{ stop(): Promise<void>; ended?: Promise<void> }>;
