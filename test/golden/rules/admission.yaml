@@ -188,7 +188,7 @@
       expect: { b gets: nothing }
     - rule: A pause of the fleet is not mentioned if no site waits
       when: the fleet is paused
-      expect: { north says: /healthy.$/ }
+      expect: { north says: /updated.$/ }
     - rule: No run begins while a hub that has restarted waits for its sites
       when: the hub restarts, north names v2
       expect: { north is: planned, north says: /just started.*1 of 2 sites is back. b is missing/ }
