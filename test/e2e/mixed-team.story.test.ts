@@ -1,4 +1,4 @@
-/** One person has this `skerry`, and another still has the one of 0.7.0. */
+/** One person has this `skerry`, and another still has an older one. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -9,36 +9,49 @@ import { releasedPrograms } from "../support/released-programs.ts";
 
 const undo = new Undo();
 afterAll(() => undo.all());
-const OLD = join(releasedPrograms("0.7.0", undo), "skerry.js");
 /** The root names a hub that does not exist, and without a token nobody asks it. */
 const env = { PATH: process.env["PATH"], GIT_CONFIG_NOSYSTEM: "1" };
 
-function old(fleet: ReleaseFleet, ...args: string[]): { status: number | null; stderr: string } {
-  fleet.git("pull", "--quiet");
-  const { status, stderr } = spawnSync(process.execPath, [OLD, ...args], { cwd: fleet.folder, env, encoding: "utf8" });
-  return { status, stderr };
+function skerryOf(
+  release: string,
+): (fleet: ReleaseFleet, ...args: string[]) => { status: number | null; stderr: string } {
+  const program = join(releasedPrograms(release, undo), "skerry.js");
+  return (fleet, ...args) => {
+    fleet.git("pull", "--quiet");
+    const { status, stderr } = spawnSync(process.execPath, [program, ...args], {
+      cwd: fleet.folder,
+      env,
+      encoding: "utf8",
+    });
+    return { status, stderr };
+  };
 }
 
-test("0.7.0 reads what this release writes by itself, and adds the second signature", async () => {
-  const first = await releaseFleet(
-    ROOT_YAML.replace("root: { keys: [ada, bob], threshold: 2", "root: { keys: [ada], threshold: 1"),
-  );
-  const [ada, bob] = [first.clone("of-ada"), first.clone("of-bob")];
-  await ada.write("bundles/signage/screen.yaml", SIGNAGE_YAML);
-  await ada.ok("release", "signage", "-m", "OPS-1", ...ADA, ...BOB);
-  await addSites(ada, { "s-1": "ring: lab" });
-  expect((await ada.skerry("release", "pos", "-m", "OPS-2", ...ADA)).err.at(-1)).toContain("1 of 2");
-  const signed = ada.pushed("main", "signatures/pos/bundle.json");
+test.each(["0.7.0", "0.8.0"])(
+  "%s reads what this release writes by itself, and adds the second signature",
+  async (release) => {
+    const old = skerryOf(release);
+    const first = await releaseFleet(
+      ROOT_YAML.replace("root: { keys: [ada, bob], threshold: 2", "root: { keys: [ada], threshold: 1"),
+    );
+    const [ada, bob] = [first.clone("of-ada"), first.clone("of-bob")];
+    await ada.write("bundles/signage/screen.yaml", SIGNAGE_YAML);
+    await ada.ok("release", "signage", "-m", "OPS-1", ...ADA, ...BOB);
+    await addSites(ada, { "s-1": "ring: lab" });
+    expect((await ada.skerry("release", "pos", "-m", "OPS-2", ...ADA)).err.at(-1)).toContain("1 of 2");
+    const signed = ada.pushed("main", "signatures/pos/bundle.json");
 
-  const fine = { status: 0, stderr: "" };
-  expect(old(bob, "release", "pos", ...BOB)).toEqual(fine);
-  expect(bob.pushed("bundles/pos", "bundle.json")).toBe(signed);
-  const refs = bob.refs();
-  expect([old(bob, "release", "--all", ...BOB), bob.refs()]).toEqual([fine, refs]);
-  expect(old(bob, "site", "label", "s-1", "region=east", ...ADA)).toEqual(fine);
-});
+    const fine = { status: 0, stderr: "" };
+    expect(old(bob, "release", "pos", ...BOB)).toEqual(fine);
+    expect(bob.pushed("bundles/pos", "bundle.json")).toBe(signed);
+    const refs = bob.refs();
+    expect([old(bob, "release", "--all", ...BOB), bob.refs()]).toEqual([fine, refs]);
+    expect(old(bob, "site", "label", "s-1", "region=east", ...ADA)).toEqual(fine);
+  },
+);
 
 test("a signature of 0.7.0 counts if the bytes are the same, and otherwise its owner is told to upgrade @long", async () => {
+  const old = skerryOf("0.7.0");
   const ada = await releaseFleet(ROOT_YAML);
   const bob = ada.clone("of-bob");
   expect(old(bob, "release", "pos", ...BOB).stderr).toContain("1 of 2");
