@@ -81,6 +81,7 @@ describe("a violation", () => {
     ["in the command line", "cli/build/file.ts", 'import { draft } from "../release/draft.ts";\n'],
     ["of a listed file", "cli/git/file.ts", 'import { HubClient } from "../hub-client.ts";\n'],
     ["in hub/common", "hub/common/contract/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
+    ["in hub/rollout", "hub/rollout/facts/file.ts", 'import { begin } from "../gates/pass-gates.ts";\n'],
     ["a file outside of the modules", "agent/file.ts", "export const a = 1;\n"],
     ["a module that has no place yet", "agent/new-module/file.ts", "export const a = 1;\n"],
   ])("of layers is found: %s", (_title, path, text) => {

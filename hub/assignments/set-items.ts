@@ -8,13 +8,14 @@ import type { Assigned, FleetMember } from "../fleet/site.ts";
 import { mayGoDown, retryByStart } from "../rollout/desired/admission.ts";
 import { type Desired, preparingRun } from "../rollout/desired/desired-version.ts";
 import { isChange, offeredVersion } from "../rollout/desired/offered-version.ts";
-import type { Revision } from "../rollout/desired/revision.ts";
 import type { BundleFacts } from "../rollout/facts/bundle-facts.ts";
+import { retryName } from "../rollout/facts/dry-run.ts";
 import { isSent, originOf, type SiteState, siteState } from "../rollout/facts/evidence.ts";
 import { soakOf } from "../rollout/gates/wave-gate.ts";
+import type { Revision } from "../rollout/model/revision.ts";
 import { isUnderWay, openWave, type Run, rulesOf } from "../rollout/model/run.ts";
 import { rolloutOf } from "../rollout/model/run-id.ts";
-import { preparation, retryName } from "../rollout/progress/readiness.ts";
+import { preparation } from "../rollout/progress/readiness.ts";
 
 /**
  * This file compares a site's desired version with what the hub last sent to the site, and writes

@@ -1,7 +1,7 @@
-import { finalStatus } from "../rollout/gates/phase.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { runFromStore } from "../rollout/model/stored-run.ts";
+import { finalStatus } from "../rollout/status/phase.ts";
 import type { Store } from "../store/store.ts";
 import type { RunSnapshot } from "../views/snapshot.ts";
 import { withSummary } from "./earlier-releases.ts";

@@ -6,7 +6,7 @@ import type { Clock, Log } from "../../shared/ports.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { EngineState } from "../engine/engine-state.ts";
 import type { RepositoryMirror } from "../mirror/repository-mirror.ts";
-import { digestsInUse, expiredRuns, needsOfSites } from "../rollout/model/expired-runs.ts";
+import { digestsInUse, expiredRuns, needsOfSites } from "../rollout/retention/expired-runs.ts";
 import type { ExpiredRows } from "../store/store.ts";
 
 const INTERVAL_MS = 3_600_000;

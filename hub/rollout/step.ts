@@ -5,16 +5,17 @@ import type { Desired } from "./desired/desired-version.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
 import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./facts/bundle-facts.ts";
 import { siteState, valuesSince } from "./facts/evidence.ts";
+import type { SiteCounts } from "./facts/site-counts.ts";
 import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
-import { finalStatus, withPhase } from "./gates/phase.ts";
 import type { ReconnectStatus } from "./gates/reconnect-status.ts";
 import { withoutProof } from "./model/purpose.ts";
 import { hasPause, isFinal, openWave, type Run, servesOnlyLateSites, withPause } from "./model/run.ts";
 import { pendingProgress, type SiteProgress, UPDATING } from "./model/site-progress.ts";
-import type { SiteCounts } from "./progress/site-counts.ts";
-import { SiteEvaluator, type Tallies } from "./progress/site-evaluator.ts";
+import { standingsOf } from "./progress/behind.ts";
 import { statusAfterEnd, withEndOfRollout } from "./requests/deleted-files.ts";
-import { standingsOf } from "./status/behind.ts";
+import { SiteEvaluator, type Tallies } from "./site-evaluator.ts";
+import { finalStatus, withPhase } from "./status/phase.ts";
+import { releasedStatus } from "./status/released-names.ts";
 import type { Standing } from "./status/standing.ts";
 
 export interface StepInput {
@@ -113,7 +114,11 @@ function nextChange(context: GateContext, evaluator: SiteEvaluator): { run: Run 
   for (const seen of facts.runs.values()) {
     const found = transition(seen, evaluator.counts.get(seen.run.id), context);
     if ("run" in found) return found;
-    states.push({ run: withPhase(seen.run, found.status, facts.now), ...found, blockers: seen.blockers });
+    states.push({
+      run: withPhase(seen.run, found.status, facts.now),
+      status: releasedStatus(found.status),
+      blockers: seen.blockers,
+    });
   }
   return { states };
 }

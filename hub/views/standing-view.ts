@@ -8,7 +8,6 @@ import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
 import { isStopped } from "../rollout/model/run.ts";
 import { runNumber } from "../rollout/model/run-id.ts";
-import { isForCrashes } from "../rollout/status/released-names.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../rollout/status/sentences.ts";
 import type { BehindReason, Standing } from "../rollout/status/standing.ts";
 import { siteExplanation } from "./failure-reasons.ts";
@@ -53,10 +52,11 @@ function versionView(of: Standing["candidate"]): StandingView["candidate"] {
 export function pausedCatchUp(standing: Standing, { members }: Snapshot): Warning {
   const { rollout, bundle, stable } = standing;
   // The entry about the crashes already needs a person.
-  if (stable?.pausedBy == null || isForCrashes(stable.pausedBy)) return null;
+  if (stable?.pausedBy?.kind !== "gate") return null;
   const { digest, removes } = stable.target;
   const what = removes ? "The removal" : "The stable version";
-  const failed = "failed" in stable.pausedBy ? stable.pausedBy.failed.map(({ site }) => site) : [];
+  const { verdict } = stable.pausedBy;
+  const failed = "failed" in verdict ? verdict.failed.map(({ site }) => site) : [];
   const cause = siteExplanation(
     members.find(({ id }) => id === failed[0]),
     bundle,

@@ -83,9 +83,9 @@ export const BEHIND_CHECKS: readonly Check[] = [
     what: "sites that are behind after failures or an upgrade can be resumed from their completed run",
     run: async (stage) => {
       const failed = [{ site: "s-0012", outcome: "reverted", code: "unhealthy" } as const];
-      const pausedBy = { kind: "failures", wave: "rest", failed, ended: 1, over: "0%" } as const;
+      const verdict = { kind: "failures", wave: "rest", failed, ended: 1, over: "0%" } as const;
       for (const [name, scene] of [
-        ["failures", withLateShops({ "s-0010": "failures", "s-0012": "failed" }, pausedBy)],
+        ["failures", withLateShops({ "s-0010": "failures", "s-0012": "failed" }, { kind: "gate", verdict })],
         ["upgrade", withLateShops({ "s-0010": "upgrade", "s-0012": "pinned" })],
       ] as const) {
         stage.hub.show(scene);

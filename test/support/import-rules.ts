@@ -51,6 +51,9 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ).split(" "),
 };
 
+/** The folders of `hub/rollout` are layers too. The files directly in it come last. */
+const ROLLOUT_LAYERS = "model status facts desired progress requests gates retention".split(" ");
+
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
   /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!(?:store|roster|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
@@ -99,6 +102,8 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     if (BROWSER_SAFE.test(path) && !BROWSER_SAFE.test(to)) say("browser-safe", to);
     if ((module === "ui" || /^hub\/common\/(?:findings|texts)\//.test(path)) && !isForPage(to)) say("ui-is-light", to);
     if (ADAPTER.test(to) && !WIRING.test(path) && folderOf(path) !== folderOf(to)) say("adapters-at-the-edge", to);
+    if (module === "rollout" && other.module === module && rolloutLayerOf(to) > rolloutLayerOf(path))
+      say("layers", `${to}: it comes later in ROLLOUT_LAYERS`);
     if (program === other.program && module !== "" && other.module !== module) {
       if (other.module === "" ? to.endsWith("/main.ts") : layers.indexOf(other.module) > layers.indexOf(module))
         say("layers", `${to}: ${module} comes before ${other.module || "main.ts"}`);
@@ -119,6 +124,11 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
 function placeOf(path: string): { program: string; module: string } {
   const [, program = "", module = "", slash] = /^(hub\/common|[^/]+)\/([^/]+)(\/)?/.exec(path) ?? [];
   return { program, module: slash !== undefined || LAYERS[program]?.includes(module) ? module : "" };
+}
+
+function rolloutLayerOf(path: string): number {
+  const [, , folder = "", file] = path.split("/");
+  return file === undefined ? ROLLOUT_LAYERS.length : ROLLOUT_LAYERS.indexOf(folder);
 }
 
 function isForPage(to: string): boolean {

@@ -206,9 +206,9 @@ export type BlockingRun = z.infer<typeof blockingRun>;
 
 const WITH_EXCUSED = ["moving", "soaking", "quorum", "paused", "completed"] as const;
 
-export function namesExcusedSites(
-  status: RunStatus,
-): status is Extract<RunStatus, { kind: (typeof WITH_EXCUSED)[number] }> {
+export function namesExcusedSites<Status extends Pick<RunStatus, "kind">>(
+  status: Status,
+): status is Extract<Status, { kind: (typeof WITH_EXCUSED)[number] }> {
   return WITH_EXCUSED.some((kind) => kind === status.kind);
 }
 

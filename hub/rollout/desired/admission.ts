@@ -7,6 +7,7 @@ import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
 import { type Blocker, isStop } from "../facts/blockers.ts";
 import { type BundleFacts, contentOf, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
+import { isReady, preparesFirst } from "../facts/dry-run.ts";
 import {
   assignmentOfRun,
   failureOf,
@@ -20,19 +21,18 @@ import {
 } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
 import { isReturn, keepsVersions } from "../model/purpose.ts";
+import type { Revision } from "../model/revision.ts";
 import { lastOpenedWave, plannedSites, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
-import { isReady, preparesFirst } from "../progress/readiness.ts";
-import { takeoverWait } from "../requests/takeover.ts";
+import type { Wait } from "../model/wait.ts";
 import { compareRunning, exclusion, isOriginOf, lacksBundle } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { lastGoodCommit } from "./revert-destination.ts";
-import type { Revision } from "./revision.ts";
 import { waitForStep } from "./steps.ts";
-import type { Wait } from "./wait.ts";
 import { waitForOwner } from "./wait-for-owner.ts";
 import { waitForPace } from "./wait-for-pace.ts";
+import { takeoverWait } from "./wait-for-takeover.ts";
 
 /** Holds what the checks of a run's admission know about one of its sites. */
 interface Applicant {

@@ -12,6 +12,7 @@ import { type BundleFacts, lastRunOf, newestOfFile, type RunFacts } from "../fac
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "../facts/evidence.ts";
 import { comesAfter } from "../facts/lineage.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
+import type { LateResults, SiteCounts } from "../facts/site-counts.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import {
   isFinal,
@@ -22,11 +23,10 @@ import {
   servesOnlyLateSites,
   withLateSites,
 } from "../model/run.ts";
-import type { LateResults, SiteCounts } from "../progress/site-counts.ts";
+import type { Wait } from "../model/wait.ts";
 import { completedRecord, runsNothing } from "./admission.ts";
 import { compareRunning, isOriginOf, lacksBundle, selects, stableRunFor } from "./membership.ts";
 import { rolloutWithStep } from "./steps.ts";
-import type { Wait } from "./wait.ts";
 
 /** Returns the superseded or inherited run whose stable version the site lacks, if there is one. */
 export function missedRun(owner: RunFacts, site: SiteState, facts: BundleFacts): RunFacts | undefined {

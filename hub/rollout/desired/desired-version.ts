@@ -2,15 +2,15 @@ import { versionKey } from "../../fleet/commits.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
 import { assignmentOfRun, isUpdating, isVisited, requestFor, type SiteState } from "../facts/evidence.ts";
 import { keepsVersions } from "../model/purpose.ts";
+import type { Revision } from "../model/revision.ts";
+import type { Wait } from "../model/wait.ts";
 import { admission } from "./admission.ts";
 import { missedRun, runOfStep, whyNoCatchUp, whyNoStep } from "./catch-up.ts";
 import { ownerOf } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { activePin, hasReachedPin, pinnedRevision } from "./pin.ts";
 import { type RollbackPlan, rollbackPlan } from "./revert-destination.ts";
-import type { Revision } from "./revision.ts";
 import { presentRevision } from "./staying.ts";
-import type { Wait } from "./wait.ts";
 import { waitForOwner } from "./wait-for-owner.ts";
 import { waitForPace } from "./wait-for-pace.ts";
 

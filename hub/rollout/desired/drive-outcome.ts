@@ -12,10 +12,10 @@ import { itemOf, siteState } from "../facts/evidence.ts";
 import { comesAfter } from "../facts/lineage.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";
+import type { Revision } from "../model/revision.ts";
 import type { Desired } from "./desired-version.ts";
 import { ownerOf } from "./membership.ts";
 import { isChange, NO_REPORT, offeredVersion } from "./offered-version.ts";
-import type { Revision } from "./revision.ts";
 
 export type Move = Desired & { revision: Revision };
 

@@ -15,8 +15,8 @@ import type { AnyRun } from "../model/archived-run.ts";
 import { isStopped, isUnderWay, type Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
+import type { Wait } from "../model/wait.ts";
 import { waitForStep } from "./steps.ts";
-import type { Wait } from "./wait.ts";
 
 /**
  * Returns the newest run of the rollout to which the site belongs. Among the rollouts that select

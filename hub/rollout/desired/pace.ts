@@ -1,6 +1,6 @@
+import type { SiteCounts } from "../facts/site-counts.ts";
 import { type Run, rulesOf } from "../model/run.ts";
 import { UPDATING } from "../model/site-progress.ts";
-import type { SiteCounts } from "../progress/site-counts.ts";
 
 const MINUTE_MS = 60_000;
 

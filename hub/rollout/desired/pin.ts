@@ -4,10 +4,10 @@ import type { FleetMember, Pin, Site } from "../../fleet/site.ts";
 import { type BundleFacts, isFromBackup, lastRunOf } from "../facts/bundle-facts.ts";
 import { hasAcknowledged, hasBegun, holdOfBundle, itemOf, requestFor, type SiteState } from "../facts/evidence.ts";
 import { keepsVersions } from "../model/purpose.ts";
+import type { Revision } from "../model/revision.ts";
 import type { Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { usableRecord } from "./revert-destination.ts";
-import type { Revision } from "./revision.ts";
 
 export function activePin({ asked }: SiteState): Pin | undefined {
   return asked?.pin?.ended ? undefined : asked?.pin;

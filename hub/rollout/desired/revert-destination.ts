@@ -21,9 +21,9 @@ import type { AnyRun } from "../model/archived-run.ts";
 import { confirmedTerm, isReturn, keepsVersions, repeatsFor } from "../model/purpose.ts";
 import { isAutomatic, isWhollyReverted, type Run } from "../model/run.ts";
 import { rolloutOf, runNumber } from "../model/run-id.ts";
+import type { Wait } from "../model/wait.ts";
 import { isOriginOf, isPastRemoval, selects } from "./membership.ts";
 import { unmetRequirementAt } from "./requirements.ts";
-import type { Wait } from "./wait.ts";
 
 /** Says where the revert of `run` sends a site, or why the site stays and needs a person. */
 export type RollbackPlan = { run: AnyRun } & ((Destination & { waits: Wait | null }) | NoRollback);

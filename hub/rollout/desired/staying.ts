@@ -7,12 +7,12 @@ import type { Commit } from "../../fleet/site.ts";
 import { isOfFleet } from "../facts/blockers.ts";
 import { type BundleFacts, contentOf, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
 import { holdOfBundle, isUpdating, originOf, requestFor, type SiteState } from "../facts/evidence.ts";
+import type { Revision } from "../model/revision.ts";
 import { isStopped, type Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
+import type { Wait } from "../model/wait.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 import { lastGoodCommit, waitsAfterRestore } from "./revert-destination.ts";
-import type { Revision } from "./revision.ts";
-import type { Wait } from "./wait.ts";
 
 /**
  * Returns the revision that the site has or is installing, or null if the hub cannot name it.

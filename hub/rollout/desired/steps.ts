@@ -14,7 +14,7 @@ import { type SiteState, siteState } from "../facts/evidence.ts";
 import { type History, selectorOf, stopsOf } from "../facts/history.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
 import type { AnyRun } from "../model/archived-run.ts";
-import type { Wait } from "./wait.ts";
+import type { Wait } from "../model/wait.ts";
 
 /** The run has completed the step, and its target has the values for it. */
 interface Step extends PathVersion {

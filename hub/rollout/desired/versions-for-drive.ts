@@ -9,12 +9,12 @@ import type { DriveEntry, FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, contentOf, targetOf } from "../facts/bundle-facts.ts";
 import { siteState, valuesSince } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
+import type { Wait } from "../model/wait.ts";
 import type { Desired } from "./desired-version.ts";
 import { afterCommit, asServedByDrive, entryOf, type Move, movesOf, runOfEntry } from "./drive-outcome.ts";
 import { offeredVersion } from "./offered-version.ts";
 import { rollbackPlan as planRollback } from "./revert-destination.ts";
 import { pathTo } from "./steps.ts";
-import type { Wait } from "./wait.ts";
 
 export interface DriveVersions {
   /** The site should run the last of these versions. The list is empty if there is none for it. */

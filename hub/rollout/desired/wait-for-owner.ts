@@ -2,8 +2,8 @@ import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { OwnerWait } from "../../../shared/messages/owner.ts";
 import { isReportOf } from "../../../shared/messages/report.ts";
 import type { SiteState } from "../facts/evidence.ts";
-import type { Revision } from "./revision.ts";
-import type { Wait } from "./wait.ts";
+import type { Revision } from "../model/revision.ts";
+import type { Wait } from "../model/wait.ts";
 
 const WHY: Readonly<Record<OwnerWait, string>> = {
   hold: "its owner holds it",

@@ -3,11 +3,11 @@ import type { Assigned } from "../../fleet/site.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { hasAcknowledged, isDownloading, isSent, type SiteState } from "../facts/evidence.ts";
 import { offlineWithoutAnswerAt } from "../facts/offline.ts";
+import type { Revision } from "../model/revision.ts";
 import { type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
+import type { Wait } from "../model/wait.ts";
 import type { TakeSlot } from "./pace.ts";
-import type { Revision } from "./revision.ts";
-import type { Wait } from "./wait.ts";
 
 /** Returns null if the site has a slot in the run's pace, or can take one. */
 export function waitForPace(

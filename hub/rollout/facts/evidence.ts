@@ -6,8 +6,8 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { cloneProblem } from "../../fleet/clones.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned, FleetMember, Site } from "../../fleet/site.ts";
-import type { Revision } from "../desired/revision.ts";
 import { keepsVersions } from "../model/purpose.ts";
+import type { Revision } from "../model/revision.ts";
 import type { Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 

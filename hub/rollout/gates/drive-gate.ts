@@ -3,9 +3,9 @@ import { isSettled } from "../../../shared/messages/report.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { isVisited, type SiteState, siteState, valuesSince } from "../facts/evidence.ts";
+import type { SiteCounts } from "../facts/site-counts.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
-import type { SiteCounts } from "../progress/site-counts.ts";
 import { type GateVerdict, notCounted } from "./wave-gate.ts";
 
 /** Returns null if the run has a site with a connection, which should prove the version. */

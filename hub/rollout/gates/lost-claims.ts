@@ -1,5 +1,5 @@
+import type { SiteCounts } from "../facts/site-counts.ts";
 import { hasPause, type Run, withPause } from "../model/run.ts";
-import type { SiteCounts } from "../progress/site-counts.ts";
 
 /**
  * Pauses the run if a site has lost a volume claim. An application is usually healthy on an empty

@@ -1,20 +1,20 @@
 import { awaitsApproval, SITE_OUTCOMES } from "../../../shared/documents/rollout.ts";
-import { namesExcusedSites, type PauseReason, type RunStatus } from "../../common/contract/run-status.ts";
+import { namesExcusedSites, type PauseReason } from "../../common/contract/run-status.ts";
 import { exceeds } from "../../common/waves/percent.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Fleet } from "../../fleet/site.ts";
+import { guardsTakeovers } from "../desired/wait-for-takeover.ts";
 import { isOfFleet, isPausing, isStop } from "../facts/blockers.ts";
 import { type BundleFacts, isFromBackup, type RunFacts } from "../facts/bundle-facts.ts";
+import { preparesFirst } from "../facts/dry-run.ts";
 import { stopsOf } from "../facts/history.ts";
+import type { SiteCounts } from "../facts/site-counts.ts";
+import { type GateStatus } from "../model/gate-status.ts";
 import { hasSafeguard } from "../model/purpose.ts";
 import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from "../model/run.ts";
 import { NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
-import { preparesFirst } from "../progress/readiness.ts";
-import type { SiteCounts } from "../progress/site-counts.ts";
 import { missingApproval } from "../requests/approvals.ts";
 import { withRevert } from "../requests/record-revert.ts";
-import { guardsTakeovers } from "../requests/takeover.ts";
-import { releasedReason } from "../status/released-names.ts";
 import { countByDrive, driveGate } from "./drive-gate.ts";
 import { pausedForLostClaims } from "./lost-claims.ts";
 import { passedGate } from "./passed-gate.ts";
@@ -27,7 +27,7 @@ import { waveSites } from "./wave-sites.ts";
  * Holds either the run with one more fact, such as the next open wave, or the status in which the
  * run waits.
  */
-export type Transition = { run: Run } | { status: RunStatus };
+export type Transition = { run: Run } | { status: GateStatus };
 
 export interface GateContext {
   facts: BundleFacts;
@@ -53,7 +53,7 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
   return "status" in found ? { status: withExcusedSites(found.status, seen.run, counts) } : found;
 }
 
-function withExcusedSites(status: RunStatus, { plan }: Run, counts: SiteCounts): RunStatus {
+function withExcusedSites(status: GateStatus, { plan }: Run, counts: SiteCounts): GateStatus {
   if (!namesExcusedSites(status)) return status;
   const excused = plan.waves.flatMap((_, index) => waveSites(index, counts).excused.map(({ site }) => site));
   return excused.length === 0 ? status : { ...status, excused };
@@ -66,9 +66,7 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
   if (revert !== undefined) {
     const restore = run.pauses.find(({ kind }) => kind === "restore");
     const isWaiting = restore !== undefined && isFromBackup(revert.term, run.rollout, facts);
-    return isWaiting
-      ? { status: { kind: "paused", why: releasedReason(restore) } }
-      : followRevert(run, revert, counts, context);
+    return isWaiting ? { status: { kind: "paused", why: restore } } : followRevert(run, revert, counts, context);
   }
   if (stage.kind === "completed" && !hasPause(run, "restore")) return { status: completedStatus(seen, counts, facts) };
   // Failures count during a pause too, but not after a restore, when the reports may be outdated.
@@ -89,7 +87,7 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
 }
 
 /** Waves pass without the sites whose takeover lacks an approval, but the run does not complete. */
-function missingTakeovers(run: Run, counts: SiteCounts): RunStatus | null {
+function missingTakeovers(run: Run, counts: SiteCounts): GateStatus | null {
   if (!guardsTakeovers(run) || !counts.list(null, ["deferred"]).some(awaitsApproval)) return null;
   return { kind: "approval", wave: null, takeovers: true, given: [], needed: 1, notBy: run.startedBy ?? null };
 }
@@ -157,15 +155,13 @@ function afterFailures(run: Run, because: PauseReason, { facts, fleet }: GateCon
   return withRevert(run, { because, covers }, facts, fleet);
 }
 
-function blockedStatus(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): RunStatus {
+function blockedStatus(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): GateStatus {
   const waiting = seen.blockers.find((blocker) => "status" in blocker);
   // A run that waits for a rollout in `after` can continue by itself, even if that rollout has
   // stopped the version.
   const isSelfEnding = (kind: string) => kind === "stopped" && waiting?.kind === "after";
-  const [why, ...also] = seen.blockers.flatMap((each) =>
-    isPausing(each) && !isSelfEnding(each.kind) ? [releasedReason(each)] : [],
-  );
-  if (why === undefined) return waiting?.status as RunStatus;
+  const [why, ...also] = seen.blockers.filter(isPausing).filter(({ kind }) => !isSelfEnding(kind));
+  if (why === undefined) return waiting?.status as GateStatus;
   const finishing = counts.sample(null, ["applying", "verifying"]);
   const more = { ...(also.length > 0 && { also }), ...(finishing.count > 0 && { finishing }) };
   return { kind: "paused", why, ...more, ...sitesKeeping(seen.run, counts, facts) };
@@ -191,7 +187,7 @@ function followRevert(run: Run, revert: Revert, counts: SiteCounts, { facts }: G
   return { status: { kind, why: revert.because, ...figures, ...sitesKeeping(run, counts, facts) } };
 }
 
-function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts: BundleFacts): RunStatus {
+function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts: BundleFacts): GateStatus {
   const healthy = counts.count(null, ["succeeded"]);
   const unfinished = SITE_OUTCOMES.filter((outcome) => outcome !== "succeeded" && !NEVER_COUNTED.has(outcome));
   const behind = counts.sample(null, unfinished);
@@ -205,6 +201,6 @@ function completedStatus({ run, blockers }: RunFacts, counts: SiteCounts, facts:
     behind,
     ...(byDrive && { byDrive }),
     ...(isHeldBack && { fleetPaused: true }),
-    ...(stop !== undefined && { stopped: releasedReason(stop), ...sitesKeeping(run, counts, facts) }),
+    ...(stop !== undefined && { stopped: stop, ...sitesKeeping(run, counts, facts) }),
   };
 }

@@ -1,9 +1,9 @@
 import { minCount } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
+import { SAMPLE_SIZE, type SiteCounts } from "../facts/site-counts.ts";
 import { hasSafeguard } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 import { FAILURES } from "../model/site-progress.ts";
-import { SAMPLE_SIZE, type SiteCounts } from "../progress/site-counts.ts";
 import { type GateVerdict, notCounted, quorumOf, tooFewWitnesses } from "./wave-gate.ts";
 import { waveSites } from "./wave-sites.ts";
 

@@ -1,9 +1,9 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts";
 import { minCount, quorumSize } from "../../common/waves/percent.ts";
+import type { SiteCounts } from "../facts/site-counts.ts";
 import type { Run } from "../model/run.ts";
 import { NEVER_COUNTED } from "../model/site-progress.ts";
-import type { SiteCounts } from "../progress/site-counts.ts";
 import { notCounted, UNAVAILABLE } from "./wave-gate.ts";
 
 const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing"];

@@ -1,4 +1,4 @@
-import type { RunStatus } from "../../common/contract/run-status.ts";
+import { type GateStatus } from "../model/gate-status.ts";
 import type { Run } from "../model/run.ts";
 
 /**
@@ -11,7 +11,7 @@ export interface ReconnectStatus {
   missing: readonly string[];
 }
 
-export function waitingForSites({ reconnected, of, missing }: ReconnectStatus, { stage, plan }: Run): RunStatus {
+export function waitingForSites({ reconnected, of, missing }: ReconnectStatus, { stage, plan }: Run): GateStatus {
   const none = { count: 0, first: [] };
   const first = missing.map((site) => ({ site, outcome: "offline" as const, code: null }));
   const absent = { offline: { count: of - reconnected, first }, held: none, deferred: none };

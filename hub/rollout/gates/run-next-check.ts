@@ -1,9 +1,9 @@
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { nextFreeSlot } from "../desired/pace.ts";
 import { completedAt, type History } from "../facts/history.ts";
+import type { SiteCounts } from "../facts/site-counts.ts";
 import { changeOnWholeMinutes } from "../facts/windows.ts";
 import { type Run, rulesOf } from "../model/run.ts";
-import type { SiteCounts } from "../progress/site-counts.ts";
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;

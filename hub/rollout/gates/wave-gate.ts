@@ -2,10 +2,10 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { NotCounted, PauseReason, RunStatus } from "../../common/contract/run-status.ts";
 import { exceeds, minCount, quorumSize } from "../../common/waves/percent.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
+import type { SiteCounts } from "../facts/site-counts.ts";
 import { isProvenWave } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
 import { FAILURES, NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
-import type { SiteCounts } from "../progress/site-counts.ts";
 import { type WaveSites, waveSites } from "./wave-sites.ts";
 
 /** These settings of the rollout file apply to the gates of all waves. */

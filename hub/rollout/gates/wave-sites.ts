@@ -1,8 +1,8 @@
 import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
 import { tolerableUnhealthy } from "../../common/waves/percent.ts";
+import { type MarkedSite, SAMPLE_SIZE, type SiteCounts } from "../facts/site-counts.ts";
 import { awaitsRetry, CONFLICT, NEVER_COUNTED } from "../model/site-progress.ts";
-import { type MarkedSite, SAMPLE_SIZE, type SiteCounts } from "../progress/site-counts.ts";
 
 /** Answers questions about the sites of one wave, without the excused and the waived sites. */
 export interface WaveSites {

@@ -1,4 +1,5 @@
-import type { SiteProgress } from "./site-progress.ts";
+import type { Plan } from "../../common/waves/plan.ts";
+import { pendingProgress, type SiteProgress } from "./site-progress.ts";
 
 type Entry = readonly [site: string, progress: SiteProgress];
 
@@ -131,4 +132,12 @@ function append({ ids, indexes, progress }: Newest, site: string, added: SitePro
 function existing<T>(value: T | undefined, index: number): T {
   if (value === undefined) throw new RangeError(`no site has the index ${index}`);
   return value;
+}
+
+export function initialProgress({ waves }: Plan, startedAt: number): ProgressMap {
+  return ProgressMap.of(
+    waves.flatMap(({ sites }, wave) =>
+      sites.map((site): [string, SiteProgress] => [site, pendingProgress(wave, startedAt)]),
+    ),
+  );
 }

@@ -258,6 +258,11 @@ export function isFailure({ kind }: PauseReason): boolean {
   return kind === "failures" || kind === "cannotPass";
 }
 
+/** Returns true if the run is paused because its version fails or crashes. */
+export function blamesVersion(cause: PauseCause): boolean {
+  return cause.kind === "crashes" || (cause.kind === "gate" && isFailure(cause.verdict));
+}
+
 /** Returns true if `revertAll` or `revertWave` in the rollout file caused the revert. */
 export function isAutomatic({ because }: Pick<Revert, "because">): boolean {
   return isFailure(because);

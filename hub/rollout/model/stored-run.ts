@@ -1,4 +1,4 @@
-import { initialProgress } from "../requests/start-run.ts";
+import { initialProgress } from "./progress-map.ts";
 import { plannedSites, type Run } from "./run.ts";
 import type { SiteProgress } from "./site-progress.ts";
 

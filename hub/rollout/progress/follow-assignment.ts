@@ -5,7 +5,6 @@ import { describeScaled } from "../../../shared/messages/scaled-workloads.ts";
 import type { Target } from "../../common/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import type { Assigned } from "../../fleet/site.ts";
-import type { Revision } from "../desired/revision.ts";
 import {
   failureOf,
   hasAcknowledged,
@@ -16,6 +15,7 @@ import {
   type SiteState,
 } from "../facts/evidence.ts";
 import { offlineWithoutAnswerAt } from "../facts/offline.ts";
+import type { Revision } from "../model/revision.ts";
 import { isUnderWay, openWave, type Run } from "../model/run.ts";
 import { CONFLICT, NO_PODS, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";

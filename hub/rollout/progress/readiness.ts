@@ -1,27 +1,15 @@
 import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout.ts";
-import { compareVersionOrder, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { type PreparedRevision } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { RunFacts } from "../facts/bundle-facts.ts";
-import { holdOfBundle, isDownloading, refusalCode, type SiteState } from "../facts/evidence.ts";
-import { hasSafeguard } from "../model/purpose.ts";
-import { isStopped, type Run, rulesOf } from "../model/run.ts";
+import { answerOf, isReady, preparesFirst } from "../facts/dry-run.ts";
+import { holdOfBundle, isDownloading, type SiteState } from "../facts/evidence.ts";
+import { isStopped } from "../model/run.ts";
 import type { SiteProgress, SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
-
-/** An emergency run skips the preparation. */
-export function preparesFirst(run: Pick<Run, "spec" | "lateSites" | "purpose">): boolean {
-  const { prepare, lane } = rulesOf(run);
-  return prepare !== undefined && hasSafeguard(run, "prepare") && lane !== "emergency";
-}
 
 /** A site that did not answer gets this error code. */
 const NO_ANSWER = "unreachable";
 const KEPT_WHILE_PAUSED: ReadonlySet<SiteOutcome> = new Set(["preparing", "offline", "held"]);
-
-export function isReady(run: Run, progress: SiteProgress, site: SiteState): boolean {
-  return answerOf(run, progress, site) === null && !isDownloading(site.member.site, run.target.digest);
-}
 
 /**
  * Decides from the newest report whether the site can run the target. A site that does not answer
@@ -61,42 +49,6 @@ export function readiness(before: SiteProgress, site: SiteState, context: SiteCo
 
 function notReady(code: SiteVerdict["code"]): SiteVerdict {
   return { outcome: "ineligible", code, notReady: true };
-}
-
-/**
- * Returns null if the site is ready, an error code if it is not, and undefined if it has not
- * answered.
- */
-function answerOf({ target }: Run, progress: SiteProgress, site: SiteState): SiteVerdict["code"] | undefined {
-  const { member, item } = site;
-  const digest = shortenDigest(target.digest);
-  if (item?.digest === digest && item.values === target.values && item.state === "committed") return null;
-  if (awaitsNewDryRun(progress, site)) return undefined;
-  const prepared = dryRunOf({ target }, member);
-  const refused = refusalCode(member.site, target.bundle, target.digest);
-  return prepared === undefined ? refused : (prepared.code ?? (refused === "image" ? refused : null));
-}
-
-/** A dry run with an older site record does not count, because it rendered different objects. */
-export function dryRunOf({ target }: Pick<Run, "target">, member: SiteState["member"]): PreparedRevision | undefined {
-  const prepared = member.site.report?.body.prepared?.find(({ bundle }) => bundle === target.bundle);
-  const isOfTarget = prepared?.digest === shortenDigest(target.digest) && prepared.values === target.values;
-  return isOfTarget && prepared.record >= member.record ? prepared : undefined;
-}
-
-/**
- * After a retry, the site's reports contain the old answer until they acknowledge the new request.
- */
-function awaitsNewDryRun({ askedAgain, outcome }: SiteProgress, { member, bundle }: SiteState): boolean {
-  if (askedAgain === undefined || outcome === "ready" || outcome === "ineligible") return false;
-  const asked = ownValue(member.prepares, bundle);
-  const acknowledged = member.site.report?.body.assignment;
-  return asked?.run !== retryName(askedAgain) || !acknowledged || compareVersionOrder(acknowledged, asked.set) < 0;
-}
-
-/** Agents retry a version once for each run name, so each retry needs a name of its own. */
-export function retryName(retry: number): string {
-  return `again-${retry.toString(36)}`;
 }
 
 /** The run will not update sites with these outcomes, so they need not prepare. */

@@ -9,7 +9,6 @@ import { isSameVersion } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import { type Desired, isCatchingUp } from "../desired/desired-version.ts";
 import { exclusion, selects } from "../desired/membership.ts";
-import type { Wait } from "../desired/wait.ts";
 import {
   assignmentOfRun,
   hasAcknowledged,
@@ -21,6 +20,7 @@ import {
 } from "../facts/evidence.ts";
 import { isFinal, isUnderWay, type Run, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
+import type { Wait } from "../model/wait.ts";
 import type { SiteContext } from "./site-context.ts";
 
 export type EventName =

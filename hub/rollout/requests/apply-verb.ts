@@ -1,6 +1,7 @@
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Fleet } from "../../fleet/site.ts";
+import { isGuardedTakeover } from "../desired/wait-for-takeover.ts";
 import { type Blocker, isResumable } from "../facts/blockers.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { nextRetry, siteState } from "../facts/evidence.ts";
@@ -10,7 +11,7 @@ import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
 import { withApproval } from "./approvals.ts";
 import { scopeOfPerson, withRevert } from "./record-revert.ts";
 import { withoutRestorePause } from "./start-run.ts";
-import { approvesTakeovers, isGuardedTakeover, unapprovedSites, withApprovedTakeovers } from "./takeover.ts";
+import { approvesTakeovers, unapprovedSites, withApprovedTakeovers } from "./takeover.ts";
 import { canRetry, type VerbCommand } from "./verb-rules.ts";
 
 export interface Applied {

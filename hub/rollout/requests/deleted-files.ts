@@ -1,9 +1,9 @@
 /** This file says how long a rollout goes on after its file was deleted. */
-import type { RunStatus } from "../../common/contract/run-status.ts";
 import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import { claims, runsRemoval } from "../desired/membership.ts";
 import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import type { SiteState } from "../facts/evidence.ts";
+import { type GateStatus } from "../model/gate-status.ts";
 import { hasEnded, isStopped, type Run } from "../model/run.ts";
 import { supersededBy } from "./apply-verb.ts";
 
@@ -44,7 +44,7 @@ const UPDATED = new WeakMap<Run["sites"], number>();
  * A run that had completed stays completed when its rollout ends, because scripts read that from
  * the exit code of `skerry rollout status`. Returns null for every other run.
  */
-export function statusAfterEnd(run: Run): RunStatus | null {
+export function statusAfterEnd(run: Run): GateStatus | null {
   if (!hasEnded(run) || isStopped(run) || run.stage.kind !== "completed") return null;
   const healthy = UPDATED.get(run.sites) ?? [...run.sites].filter(([, each]) => each.outcome === "succeeded").length;
   UPDATED.set(run.sites, healthy);

@@ -9,7 +9,7 @@ import { type BundleFacts, lastRunOf, runOfFile } from "../facts/bundle-facts.ts
 import { itemOf, siteState } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
 import { withInherited } from "../facts/lineage.ts";
-import { ProgressMap } from "../model/progress-map.ts";
+import { initialProgress } from "../model/progress-map.ts";
 import { isReturn, keepsVersions, type Purpose, type Repeats, repeatsFor, withRepeats } from "../model/purpose.ts";
 import {
   isFinal,
@@ -21,7 +21,6 @@ import {
   withoutPauses,
 } from "../model/run.ts";
 import { nextRunId } from "../model/run-id.ts";
-import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
 import { stepsBack } from "./file-change.ts";
 import { withBrokenSitesKept } from "./keep-broken-sites.ts";
 import { planOwnSites } from "./planned-sites.ts";
@@ -203,12 +202,4 @@ export function withoutRestorePause(paused: Run, { history }: BundleFacts, fleet
   // The hub knows nothing about sites without a commit, so a revert leaves them as they are.
   const had = Object.fromEntries(sites.map(({ member, commit }) => [member.id, commit?.record ?? member.record]));
   return { ...run, purpose: withRepeats(run.purpose, "records"), plan: { ...plan, had } };
-}
-
-export function initialProgress({ waves }: Plan, startedAt: number): ProgressMap {
-  return ProgressMap.of(
-    waves.flatMap(({ sites }, wave) =>
-      sites.map((site): [string, SiteProgress] => [site, pendingProgress(wave, startedAt)]),
-    ),
-  );
 }

@@ -3,10 +3,21 @@
  * newer ones under an old name. This file has these translations.
  */
 
-import type { PauseReason } from "../../common/contract/run-status.ts";
-import type { Wait } from "../desired/wait.ts";
+import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts";
+import { type GateStatus } from "../model/gate-status.ts";
 import type { PauseCause } from "../model/run.ts";
 import { PENDING, type SiteVerdict } from "../model/site-progress.ts";
+import type { Wait } from "../model/wait.ts";
+
+export function releasedStatus(status: GateStatus): RunStatus {
+  if (status.kind === "paused") {
+    const { kind, why, also, ...rest } = status;
+    return { kind, why: releasedReason(why), ...(also && { also: also.map(releasedReason) }), ...rest };
+  }
+  if (status.kind !== "completed") return status;
+  const { stopped, ...rest } = status;
+  return { ...rest, ...(stopped && { stopped: releasedReason(stopped) }) };
+}
 
 export function releasedReason(cause: PauseCause): PauseReason {
   switch (cause.kind) {
@@ -29,8 +40,9 @@ export function releasedReason(cause: PauseCause): PauseReason {
   }
 }
 
-export function isForCrashes(why: PauseReason | null | undefined): boolean {
-  return why?.kind === "person" && why.crashes === true;
+/** The database has only the released reason of a phase, and of a pause for late sites. */
+export function isForCrashes(why: PauseReason): boolean {
+  return why.kind === "person" && why.crashes === true;
 }
 
 /** The API names this as the successor of a run whose rollout has ended. */

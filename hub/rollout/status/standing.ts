@@ -1,5 +1,5 @@
-import type { PauseReason } from "../../common/contract/run-status.ts";
 import type { Target } from "../../common/waves/plan.ts";
+import { type LateSites } from "../model/run.ts";
 
 /** Says which versions a rollout has at the moment, and which of its sites run neither of them. */
 export interface Standing {
@@ -28,8 +28,8 @@ export interface StableVersion {
   target: Target;
   /** Is true if the version is stopped, so that only sites that run nothing get it. */
   isStopped: boolean;
-  /** Names the failures that have paused the catching up, until `rollout resume`. */
-  pausedBy: PauseReason | null;
+  /** Names the failures or crashes that have paused the catching up, until `rollout resume`. */
+  pausedBy: LateSites["pause"];
 }
 
 /** Says why a site runs neither the stable version nor the candidate of its rollout. */

@@ -73,9 +73,9 @@ function explanationsOf(snapshot: Snapshot): Map<string, string> {
     if (finding?.cause === "version-crashes") explanations.set(`${view.digest} ${view.values}`, groupKey(finding));
   }
   for (const { rollout, bundle, stable } of snapshot.standings ?? []) {
-    if (stable?.pausedBy == null || !("failed" in stable.pausedBy)) continue;
+    if (stable?.pausedBy?.kind !== "gate" || !("failed" in stable.pausedBy.verdict)) continue;
     const key = groupKey({ cause: "catch-up-paused", rollout });
-    for (const { site } of stable.pausedBy.failed) explanations.set(`${bundle} at ${site}`, key);
+    for (const { site } of stable.pausedBy.verdict.failed) explanations.set(`${bundle} at ${site}`, key);
   }
   for (const { run, status, blockers = [] } of snapshot.runs) {
     const cause = causeOfRun({ because: status, blockers: [...blockers] });

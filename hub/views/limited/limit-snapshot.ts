@@ -74,9 +74,12 @@ function limitStanding(standing: Standing, { grants, members }: RunLimits): Stan
     grants.some((grant) => covers(grant, { bundle, labels: members.get(site)?.labels ?? null }));
   const behind = new Map([...standing.behind].filter(([site]) => isVisible(site)));
   const limited = { ...standing, behind, ...(serves && { serves: new Set([...serves].filter(isVisible)) }) };
-  if (stable?.pausedBy == null || !("failed" in stable.pausedBy)) return limited;
-  const failed = stable.pausedBy.failed.filter(({ site }) => isVisible(site));
-  return { ...limited, stable: { ...stable, pausedBy: { ...stable.pausedBy, failed } } };
+  if (stable?.pausedBy?.kind !== "gate" || !("failed" in stable.pausedBy.verdict)) return limited;
+  const failed = stable.pausedBy.verdict.failed.filter(({ site }) => isVisible(site));
+  return {
+    ...limited,
+    stable: { ...stable, pausedBy: { kind: "gate", verdict: { ...stable.pausedBy.verdict, failed } } },
+  };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Assigned, Site } from "../../../hub/fleet/site.ts";
+import { isReady } from "../../../hub/rollout/facts/dry-run.ts";
 import {
   failureOf,
   holdReason,
@@ -10,7 +11,6 @@ import {
   siteState,
 } from "../../../hub/rollout/facts/evidence.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { isReady } from "../../../hub/rollout/progress/readiness.ts";
 import { connectionOf } from "../../../hub/rollout/status/connection.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report } from "../../../shared/messages/report.ts";

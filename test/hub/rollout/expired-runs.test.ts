@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { versionKey } from "../../../hub/fleet/commits.ts";
-import { expiredRuns, needsOfSites } from "../../../hub/rollout/model/expired-runs.ts";
+import { expiredRuns, needsOfSites } from "../../../hub/rollout/retention/expired-runs.ts";
 import { fleetAfter } from "./tables/events.ts";
 import { nameOf } from "./tables/vocabulary.ts";
 

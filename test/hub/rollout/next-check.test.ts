@@ -1,8 +1,8 @@
 /** The hub must look at a site in time, and must not look at the whole fleet without a reason. */
 import { expect, it } from "vitest";
+import type { SiteCounts } from "../../../hub/rollout/facts/site-counts.ts";
 import { windowsAt } from "../../../hub/rollout/facts/windows.ts";
 import { nextRunCheck } from "../../../hub/rollout/gates/run-next-check.ts";
-import type { SiteCounts } from "../../../hub/rollout/progress/site-counts.ts";
 import { type Step, step } from "../../../hub/rollout/step.ts";
 import { fleetAfter } from "./tables/events.ts";
 import type { TableHub } from "./tables/table-hub.ts";

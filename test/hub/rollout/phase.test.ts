@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { phaseSince } from "../../../hub/rollout/gates/phase.ts";
 import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { withEndOfRollout, withoutEndOfRollout } from "../../../hub/rollout/requests/deleted-files.ts";
 import { noticesOf } from "../../../hub/rollout/status/notices.ts";
+import { phaseSince } from "../../../hub/rollout/status/phase.ts";
 import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
+import { DeadlineHeap } from "../../../hub/rollout/facts/deadline-heap.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
 import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { DeadlineHeap } from "../../../hub/rollout/progress/deadline-heap.ts";
 import { fc } from "../../support/property.ts";
 
 const changes = fc.array(fc.tuple(fc.constantFrom("a", "b", "c", "d", "e"), fc.nat(9)), { maxLength: 4 });

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
-import { runsToArchive } from "../../../hub/rollout/model/archived-run.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { stepsBack } from "../../../hub/rollout/requests/file-change.ts";
+import { runsToArchive } from "../../../hub/rollout/retention/runs-to-archive.ts";
 import { memberOf, runOf, targetOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
+import { DeadlineHeap } from "../../../hub/rollout/facts/deadline-heap.ts";
+import { SiteCounts } from "../../../hub/rollout/facts/site-counts.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { DeadlineHeap } from "../../../hub/rollout/progress/deadline-heap.ts";
-import { SiteCounts } from "../../../hub/rollout/progress/site-counts.ts";
 import { memberOf, reportOf, runOf, specOf, withReport } from "./samples.ts";
 
 const SOAK_SECONDS = 5_001;

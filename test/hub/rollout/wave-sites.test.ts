@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
+import { SiteCounts } from "../../../hub/rollout/facts/site-counts.ts";
 import { passedGate } from "../../../hub/rollout/gates/passed-gate.ts";
 import { waveSites } from "../../../hub/rollout/gates/wave-sites.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { SiteCounts } from "../../../hub/rollout/progress/site-counts.ts";
 import { memberOf, runOf, specOf } from "./samples.ts";
 
 type Marks = Partial<SiteProgress>;

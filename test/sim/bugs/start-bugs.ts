@@ -1,5 +1,6 @@
 import type * as changesOf from "../../../hub/engine/rollout-changes.ts";
 import type * as blockerOf from "../../../hub/rollout/facts/blockers.ts";
+import type * as dryRun from "../../../hub/rollout/facts/dry-run.ts";
 import type * as windowOf from "../../../hub/rollout/facts/windows.ts";
 import type * as prepareOf from "../../../hub/rollout/gates/ready-gate.ts";
 import type * as outcome from "../../../hub/rollout/progress/outcome.ts";
@@ -184,7 +185,7 @@ export const START_BUGS: readonly PlantedBug[] = [
     breaks: ["ready"],
     rollout: { prepare: { ready: "100%" } },
     functions: {
-      "hub/rollout/progress/readiness.ts isReady": (): typeof ready.isReady => () => true,
+      "hub/rollout/facts/dry-run.ts isReady": (): typeof dryRun.isReady => () => true,
       "hub/rollout/progress/readiness.ts readiness": (): typeof ready.readiness => () => ({
         outcome: "ready",
         code: null,

@@ -6,15 +6,14 @@ import { lacksBundle, stableRunFor } from "../desired/membership.ts";
 import { offeredVersion } from "../desired/offered-version.ts";
 import { activePin } from "../desired/pin.ts";
 import { waitsAfterRestore } from "../desired/revert-destination.ts";
-import type { Wait } from "../desired/wait.ts";
 import { type Blocker, isOfFleet, isOfMirror, isStop } from "../facts/blockers.ts";
 import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import { holdOfBundle, isUpdating, isVisited, type SiteState } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import { isFinal, isStopped, type Run, rulesOf } from "../model/run.ts";
-import { releasedReason } from "./released-names.ts";
-import type { Behind, BehindReason, Standing } from "./standing.ts";
+import type { Wait } from "../model/wait.ts";
+import type { Behind, BehindReason, Standing } from "../status/standing.ts";
 
 /** These maps have an entry for each rollout, and `served` only for those without a file. */
 interface SitesByRollout {
@@ -45,7 +44,7 @@ export function standingsOf(facts: BundleFacts, { behind, served, steps }: Sites
               run: stable.id,
               target: stable.target,
               isStopped: hasStop(stable),
-              pausedBy: pause && releasedReason(pause),
+              pausedBy: pause,
             },
       ...(otherStables.length > 0 && { otherStables }),
       ...(stepRuns.length > 0 && { steps: stepRuns }),

@@ -1,24 +1,24 @@
-import { durationMs } from "../../../shared/documents/schema-types.ts";
-import type { Fleet } from "../../fleet/site.ts";
-import { type Desired, desiredVersion } from "../desired/desired-version.ts";
-import { offeredVersion } from "../desired/offered-version.ts";
-import { freeSlots, recordAssignments, type TakeSlot } from "../desired/pace.ts";
-import { isStop } from "../facts/blockers.ts";
-import { type BundleFacts, deletedRollouts, type RunFacts } from "../facts/bundle-facts.ts";
-import { isVisited, siteState } from "../facts/evidence.ts";
-import type { ReconnectStatus } from "../gates/reconnect-status.ts";
-import { soakOf } from "../gates/wave-gate.ts";
-import { isReturn } from "../model/purpose.ts";
-import { isFinal, lastOpenedWave, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
-import { FAILURES, pendingProgress, type SiteProgress } from "../model/site-progress.ts";
-import { needsDeletedFile } from "../requests/deleted-files.ts";
-import { whyBehind } from "../status/behind.ts";
-import type { Behind } from "../status/standing.ts";
-import { nextProgress } from "./outcome.ts";
-import { preparesFirst } from "./readiness.ts";
-import type { SiteContext } from "./site-context.ts";
-import { SiteCounts } from "./site-counts.ts";
-import { nextSiteCheck } from "./site-next-check.ts";
+import { durationMs } from "../../shared/documents/schema-types.ts";
+import type { Fleet } from "../fleet/site.ts";
+import { type Desired, desiredVersion } from "./desired/desired-version.ts";
+import { offeredVersion } from "./desired/offered-version.ts";
+import { freeSlots, recordAssignments, type TakeSlot } from "./desired/pace.ts";
+import { isStop } from "./facts/blockers.ts";
+import { type BundleFacts, deletedRollouts, type RunFacts } from "./facts/bundle-facts.ts";
+import { preparesFirst } from "./facts/dry-run.ts";
+import { isVisited, siteState } from "./facts/evidence.ts";
+import { SiteCounts } from "./facts/site-counts.ts";
+import type { ReconnectStatus } from "./gates/reconnect-status.ts";
+import { soakOf } from "./gates/wave-gate.ts";
+import { isReturn } from "./model/purpose.ts";
+import { isFinal, lastOpenedWave, type Run, rulesOf, servesOnlyLateSites } from "./model/run.ts";
+import { FAILURES, pendingProgress, type SiteProgress } from "./model/site-progress.ts";
+import { whyBehind } from "./progress/behind.ts";
+import { nextProgress } from "./progress/outcome.ts";
+import type { SiteContext } from "./progress/site-context.ts";
+import { nextSiteCheck } from "./progress/site-next-check.ts";
+import { needsDeletedFile } from "./requests/deleted-files.ts";
+import type { Behind } from "./status/standing.ts";
 
 /**
  * Tracks a run whose sites can still change their outcome, with the changes of the current batch.

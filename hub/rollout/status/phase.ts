@@ -1,7 +1,8 @@
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { RunStatus } from "../../common/contract/run-status.ts";
-import { isFailure, type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
-import { isForCrashes, NO_SUCCESSOR } from "../status/released-names.ts";
+import { type GateStatus } from "../model/gate-status.ts";
+import { blamesVersion, type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
+import { NO_SUCCESSOR, releasedReason } from "./released-names.ts";
 
 const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
 
@@ -9,25 +10,25 @@ const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approva
  * Returns the run with the phase that shows this status, or the same object if the phase is
  * unchanged.
  */
-export function withPhase(run: Run, status: RunStatus, now: number): Run {
+export function withPhase(run: Run, status: GateStatus, now: number): Run {
   const [before, phase] = [run.phase, phaseOf(run, status, now)];
   const isSame =
     "since" in before && "since" in phase
       ? equalJson(before, { ...phase, since: before.since })
       : equalJson(before, phase);
   if (isSame) return run;
-  const reached = milestoneOf(phase);
+  const reached = milestoneOf(phase, status);
   const isFirst = reached !== null && run.milestones?.[reached] === undefined;
   return { ...run, phase, ...(isFirst && { milestones: { ...run.milestones, [reached]: now } }) };
 }
 
-function phaseOf(run: Run, status: RunStatus, now: number): Phase {
+function phaseOf(run: Run, status: GateStatus, now: number): Phase {
   const { stage, phase, superseded } = run;
   if (run.abort !== undefined) return { kind: "aborted", ...run.abort };
   if (superseded !== undefined && status.kind !== "completed")
     return { kind: "superseded", by: superseded.by ?? NO_SUCCESSOR, at: superseded.at };
-  if (status.kind === "paused" || status.kind === "reverting")
-    return { kind: status.kind, because: status.why, since: now };
+  if (status.kind === "paused") return { kind: "paused", because: releasedReason(status.why), since: now };
+  if (status.kind === "reverting") return { kind: status.kind, because: status.why, since: now };
   if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };
   if (stage.kind === "planned" || stage.kind === "completed") return stage;
   const wave = openWave(run);
@@ -39,9 +40,9 @@ function phaseOf(run: Run, status: RunStatus, now: number): Phase {
   return { kind: "rolling", wave, step: isJudged ? step : lastStep, since: now };
 }
 
-function milestoneOf(phase: Phase): keyof Milestones | null {
+function milestoneOf(phase: Phase, status: GateStatus): keyof Milestones | null {
   if (phase.kind === "completed" || phase.kind === "reverted") return phase.kind;
-  if (phase.kind === "paused") return isFailure(phase.because) || isForCrashes(phase.because) ? "failed" : null;
+  if (phase.kind === "paused") return status.kind === "paused" && blamesVersion(status.why) ? "failed" : null;
   return phase.kind === "reverting" || phase.kind === "aborted" ? "failed" : null;
 }
 
@@ -51,7 +52,10 @@ export function phaseSince({ phase, startedAt }: Pick<Run, "phase" | "startedAt"
 }
 
 /** Returns the status of a run that was aborted or superseded. */
-export function finalStatus({ abort, superseded }: Pick<Run, "abort" | "superseded">): RunStatus {
+export function finalStatus({
+  abort,
+  superseded,
+}: Pick<Run, "abort" | "superseded">): Extract<RunStatus, { kind: "aborted" | "superseded" }> {
   if (abort !== undefined) return { kind: "aborted", who: abort.who, reason: abort.reason };
   return { kind: "superseded", by: superseded?.by ?? NO_SUCCESSOR };
 }

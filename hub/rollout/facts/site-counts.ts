@@ -2,11 +2,11 @@ import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollo
 import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
 import type { PlannedWave } from "../../common/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import { itemOf } from "../facts/evidence.ts";
 import type { ProgressMap } from "../model/progress-map.ts";
 import type { Run } from "../model/run.ts";
 import { awaitsRetry, CONFLICT, type SiteProgress } from "../model/site-progress.ts";
 import { DeadlineHeap } from "./deadline-heap.ts";
+import { itemOf } from "./evidence.ts";
 
 /**
  * `out` means that the run brings the site the new version, `rollback` that the site rolls back,

@@ -8,9 +8,9 @@ import { precedingOf } from "../facts/blockers.ts";
 import type { HubFacts } from "../facts/bundle-facts.ts";
 import { historyOf } from "../facts/history.ts";
 import { positionOf } from "../facts/lineage.ts";
-import type { AnyRun } from "./archived-run.ts";
-import { keepsVersions } from "./purpose.ts";
-import { isStopped } from "./run.ts";
+import type { AnyRun } from "../model/archived-run.ts";
+import { keepsVersions } from "../model/purpose.ts";
+import { isStopped } from "../model/run.ts";
 
 export interface SiteNeeds {
   /**
