@@ -123,6 +123,7 @@ async function readVersion(
       images: manifest.images.map((image) => `${image.ref}@${image.digest}`),
       objects: manifest.files.flatMap((file) => /^(?:.*\/)?\d+-(.+)\.json$/.exec(file.path)?.[1] ?? []),
       pruneAllow: manifest.prune.allow,
+      recreate: manifest.recreate,
       removes: manifest.remove === true,
       noReturn: (manifest.phases ?? []).some(({ noReturn }) => noReturn === true),
       readsLabels:

@@ -104,6 +104,7 @@ export type BundleVersion =
        */
       objects?: readonly string[];
       pruneAllow?: BundleManifest["prune"]["allow"];
+      recreate?: BundleManifest["recreate"];
       /** The version deletes the bundle. */
       removes?: boolean;
       /** The version has a phase with `noReturn`. */

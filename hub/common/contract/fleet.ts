@@ -455,6 +455,11 @@ export const revertView = z.object({
    */
   olderValues: z.optional(count),
   /**
+   * Says at how many of the `sites` the rollback fails if a `recreate` rule has replaced an object.
+   * It is left out if there are none, and by hubs before 0.9.0.
+   */
+  mayFail: z.optional(count),
+  /**
    * Lists the objects, such as `deployment/spooler`, that have moved here from another bundle and
    * that sites would delete. It is left out if there are none, and by hubs before 0.8.0.
    */

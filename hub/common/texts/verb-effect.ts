@@ -35,7 +35,8 @@ export function revertEffect({
   to = [],
   alreadyBack = 0,
   left,
-}: Pick<RevertView, "sites" | "to" | "alreadyBack" | "left">): string {
+  mayFail,
+}: Pick<RevertView, "mayFail" | "sites" | "to" | "alreadyBack" | "left">): string {
   const back = `${formatCount(alreadyBack, "site")} ${alreadyBack === 1 ? "has" : "have"} rolled back already.`;
   const destinations =
     to.length > 1
@@ -44,7 +45,7 @@ export function revertEffect({
   const moving =
     sites + left.length === 0
       ? "No site has to roll back, so a revert only closes the run."
-      : `${formatCount(sites, "site")} would roll back${destinations}.`;
+      : `${formatCount(sites, "site")} would ${mayFail ? "try to " : ""}roll back${destinations}.`;
   return alreadyBack === 0 ? moving : `${back} ${moving}`;
 }
 
@@ -58,7 +59,8 @@ export function revertWarnings({
   migrated,
   olderValues,
   deletes = [],
-}: Pick<RevertView, "migrated" | "olderValues" | "deletes">): string[] {
+  mayFail,
+}: Pick<RevertView, "mayFail" | "migrated" | "olderValues" | "deletes">): string[] {
   const deleted = deletes.map(
     ({ object, movedFrom = "another bundle", sites }) =>
       `${object} (from ${movedFrom}, at ${formatCount(sites, "site")})`,
@@ -66,6 +68,8 @@ export function revertWarnings({
   return [
     deleted.length > 0 &&
       `A revert deletes these moved objects, because neither the earlier version nor their old bundle has them: ${listFirst(deleted, 10)}. To keep them, release a fix instead`,
+    mayFail !== undefined &&
+      `If a \`recreate\` rule has replaced an object, the rollback fails at ${formatCount(mayFail, "site")}. Agents before 0.9.0 cannot undo that, and no agent deletes the claims of a StatefulSet for it. Release the old content with the same rule instead`,
     migrated !== undefined &&
       `${formatCount(migrated, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`,
     olderValues !== undefined &&

@@ -1,3 +1,4 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { PruneAllow } from "../../../shared/render/data-protection.ts";
 import type { FleetMember } from "../../fleet/site.ts";
@@ -8,6 +9,7 @@ export interface VersionObjects {
   digest: string;
   objects: readonly string[];
   pruneAllow?: PruneAllow | undefined;
+  recreate?: BundleManifest["recreate"];
 }
 
 /** An object that a revert deletes, and the bundle that had it before it moved. */

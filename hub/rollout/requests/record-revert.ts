@@ -10,6 +10,7 @@ import { siteState } from "../facts/evidence.ts";
 import { isAboutRecords, isReturn, jobsOfReturn } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
 import { type OrphanedObject, orphanedObjects, type VersionObjects } from "./orphaned-objects.ts";
+import { cannotUndoRecreate } from "./recreated-objects.ts";
 
 /** Describes what a revert would do, for the people who decide about it. */
 export interface RollbackPreview {
@@ -25,6 +26,8 @@ export interface RollbackPreview {
   migrated?: number;
   /** Says how many of the `sites` would lose newer values of their site records. */
   olderValues?: number;
+  /** Says at how many of the `sites` the rollback fails if an object was recreated there. */
+  mayFail?: number;
   /** Lists the objects that have moved here from another bundle, and that sites would delete. */
   deletes?: readonly OrphanedObject[];
   /** Lists the sites that took the version and cannot roll back. */
@@ -113,6 +116,8 @@ function preview(
     else destinations.push(rollback.target.version);
   }
   const deletes = versions.length === 0 ? [] : orphanedObjects(bundle, rollbacks, versions);
+  const withRules = versions.filter((each) => each.bundle === bundle && each.recreate !== undefined);
+  const mayFail = rollbacks.filter((rollback) => cannotUndoRecreate(bundle, rollback, withRules)).length;
   const to = Array.from(Map.groupBy(destinations, String), ([version, same]) => ({ version, sites: same.length }));
   return {
     sites: destinations.length,
@@ -121,6 +126,7 @@ function preview(
     ...(deletes.length > 0 && { deletes }),
     ...(migrated > 0 && { migrated }),
     ...(olderValues > 0 && { olderValues }),
+    ...(mayFail > 0 && { mayFail }),
     left,
     jobs: finishedJobsAt(covered, bundle),
   };
