@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { AGENT_NAMESPACE } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
+import { SINCE } from "../../shared/features.ts";
 import { MIRROR_ENTRIES } from "./unpack-mirror.ts";
 
 /** Any Pod of the Service will do, because both agents have the same volume during an upgrade. */
@@ -49,7 +50,8 @@ export async function adoptInPod(kubeconfig: string, args: readonly string[], fo
   }
   const unknown = /unknown option '(--[a-z-]+)'/.exec(errors)?.[1];
   if (unknown !== undefined) {
-    const [release, task] = unknown === "--stdin" ? ["0.3.0", "receive a folder"] : ["0.8.0", `use ${unknown}`];
+    const [release, task] =
+      unknown === "--stdin" ? [SINCE.folderFromStdin, "receive a folder"] : [SINCE.drives, `use ${unknown}`];
     throw new AppError("unsupported", `the agent in this cluster is older than ${release}, and cannot ${task}`, {
       fix: "upgrade it with `skerry-agent install`, or with a new version of the bundle `agent`",
     });

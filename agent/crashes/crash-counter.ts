@@ -1,5 +1,6 @@
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
+import { SINCE } from "../../shared/features.ts";
 import { type CrashReason, describeCrash, type ReportedCrashes } from "../../shared/messages/crashes.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
@@ -180,7 +181,7 @@ export class CrashCounter {
     log.warn(details, "crashed");
     try {
       const at = formatTimestamp(clock.now());
-      const audience = series === "further" && { firstHub: "0.8.0" };
+      const audience = series === "further" && { firstHub: SINCE.furtherCrashes };
       store.addEvents([{ at, kind: "crashed", digest: shortenDigest(crash.digest), ...details, ...audience }]);
     } catch (error) {
       log.error({ words: formatError(error) }, "cannot store the event about a crash");

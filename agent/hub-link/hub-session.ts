@@ -3,6 +3,7 @@ import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { formatError, isRefusal } from "../../shared/errors.ts";
+import { SINCE } from "../../shared/features.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import { VISIT_MAX_EVENT_BATCHES, type Visit } from "../../shared/messages/drive.ts";
 import type { NewEvent, SiteEvent } from "../../shared/messages/event.ts";
@@ -27,7 +28,6 @@ import { openAck, openAsk, openIdentify, openTrust, type Sender, signFrame } fro
 import { isReportDue, type UnnumberedReport } from "./report.ts";
 
 const EVENTS_PER_MESSAGE = 100;
-const FIRST_HUB_WITH_DRIVES = "0.8.0";
 /** A hub that has not announced its version this long after the hello is taken for an old one. */
 const ANNOUNCE_WITHIN_MS = 60_000;
 const RETRY_MS = 5_000;
@@ -205,10 +205,10 @@ export class HubSession {
     const sign = (message: Parameters<typeof signFrame>[1]) =>
       Buffer.from(signFrame(sender, message)).toString("base64");
     const facts = this.deps.facts?.() ?? null;
-    const known = reportForHub({ ...report, ...(facts && { facts }) }, FIRST_HUB_WITH_DRIVES);
+    const known = reportForHub({ ...report, ...(facts && { facts }) }, SINCE.drives);
     const events = store
       .nextEventBatch(VISIT_MAX_EVENT_BATCHES * EVENTS_PER_MESSAGE)
-      .map((event) => eventForHub(event, FIRST_HUB_WITH_DRIVES));
+      .map((event) => eventForHub(event, SINCE.drives));
     const batches = Map.groupBy(events, (_, index) => Math.floor(index / EVENTS_PER_MESSAGE));
     const { root, record } = report;
     const visit: Visit = {

@@ -5,12 +5,12 @@ import {
   AS_INSTALLED,
   describeSettings,
   NETWORK_BUNDLE,
-  NETWORK_MIN_AGENT,
   NETWORK_VARIABLES,
   type NetworkSettings,
   SETTING_NAMES,
 } from "../../shared/documents/network-settings.ts";
 import { AppError } from "../../shared/errors.ts";
+import { SINCE } from "../../shared/features.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../shared/output/option.ts";
@@ -87,7 +87,7 @@ async function signSettings(
   const selection = sites.length > 0 ? { site: sites } : { selector: options.selector ?? "" };
   const signing = await openSigningContext(context, options);
   await setVariables(signing, variables, selection, {
-    needed: NETWORK_MIN_AGENT,
+    needed: SINCE.networkSettings,
     effect: "they keep their present network settings",
   });
   if (!signing.dryRun) context.print("`skerry network status` shows which sites use the settings");

@@ -1,7 +1,7 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { durationMs, formatTimestamp, type VersionOrder } from "../../shared/documents/schema-types.ts";
+import { supports } from "../../shared/features.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
-import { isAtLeast } from "../../shared/semver.ts";
 import type { Target } from "../common/waves/plan.ts";
 import { commitsOf, isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
@@ -68,14 +68,13 @@ function toRun(
   const isKept = before !== undefined && sent !== undefined && isIntroduced(desired, revision, before, site);
   const next = isKept ? { item: before, assigned: sent } : introduce(desired, revision, site, facts, set);
   const run = facts.runs.get(next.assigned.run)?.run;
-  // Released agents refuse a set with a field that they do not know.
-  const knows = (release: string) => isAtLeast(member.site.agent ?? "", release);
+  const { agent } = member.site;
   const changing = {
     record,
     ended: mayStart ? undefined : true,
     reportEvery: run && reportInterval(run, member.id),
-    emergency: run && rulesOf(run).lane === "emergency" && knows("0.3.0") ? true : undefined,
-    notAfter: startBefore !== undefined && knows("0.5.0") ? formatTimestamp(startBefore) : undefined,
+    emergency: run && rulesOf(run).lane === "emergency" && supports(agent, "emergencyLane") ? true : undefined,
+    notAfter: startBefore !== undefined && supports(agent, "endOfWindow") ? formatTimestamp(startBefore) : undefined,
   } satisfies Record<string, Assignment[keyof Assignment]>;
   if (isKept && CHANGING.every((key) => before[key] === changing[key])) return next;
   const item = Object.fromEntries(
@@ -202,7 +201,7 @@ function toPrepare(
   // request.
   const hasOldAnswer = member.site.report?.body.prepared?.some(({ bundle }) => bundle === facts.bundle) === true;
   const isRetry = name !== run.id && before?.run !== name;
-  if (isRetry && hasOldAnswer && !isAtLeast(member.site.agent ?? "", "0.5.0")) return undefined;
+  if (isRetry && hasOldAnswer && !supports(member.site.agent, "repeatedDryRuns")) return undefined;
   const next: Assignment = {
     ...itemFor(run.id, run.target, member.record, member, facts),
     mode: "prepare",

@@ -1,7 +1,7 @@
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import { supports } from "../../shared/features.ts";
 import { type Ack, topicOf } from "../../shared/messages/protocol.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
-import { isAtLeast } from "../../shared/semver.ts";
 import { VERSION } from "../../shared/version.ts";
 import { Outbox } from "../assignments/outbox.ts";
 import type { Bus } from "../broker/bus.ts";
@@ -15,10 +15,6 @@ import type { SiteAssignment } from "../store/store.ts";
 import type { EngineState } from "./engine-state.ts";
 import type { ProcessedMessages } from "./process-messages.ts";
 
-/**
- * Older agents refuse the announcement of the hub's version, and do not know the topic `down/news`.
- */
-const FIRST_AGENT_WITH_NEWS = "0.3.0";
 /** One site is enough to prove a loss, but some may not return in time. */
 const SITES_WITH_PROOF = 20;
 
@@ -144,7 +140,7 @@ export class Publisher {
   }
 
   private knowsNews(site: string): boolean {
-    return isAtLeast(this.options.state.site(site).agent ?? "", FIRST_AGENT_WITH_NEWS);
+    return supports(this.options.state.site(site).agent, "news");
   }
 
   ask(request: Question & { site: string; id: string; timeoutMs: number }): void {

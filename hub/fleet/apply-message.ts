@@ -1,12 +1,11 @@
+import { supports } from "../../shared/features.ts";
 import type { EventBatch, EventKind, SiteEvent } from "../../shared/messages/event.ts";
 import type { Answer, Hello, Presence } from "../../shared/messages/protocol.ts";
 import type { Report } from "../../shared/messages/report.ts";
-import { isAtLeast } from "../../shared/semver.ts";
-import { withBlockCodes, withBlocksOfEvents } from "./blocked.ts";
 import { rememberCommits } from "./commits.ts";
 import { rememberCrashes } from "./earlier-crashes.ts";
 import { withKnownCrashes } from "./known-crashes.ts";
-import { withTrueHealth } from "./older-health.ts";
+import { convertOldReport, withBlocksOfOldEvents } from "./old-agents.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
 import { unhealthySince } from "./unhealthy-since.ts";
@@ -39,33 +38,36 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
       return site.presence === "offline" ? site : { ...site, presence: "offline", offlineAt: at };
     case "hello":
       return { ...site, boot: message.body.boot, agent: message.body.agent, heardAt: at, presence: "online" };
-    case "report": {
+    case "report":
       if (!isNewer(message.body, site)) return { ...site, heardAt: at };
-      const complete = withKnownNetwork(withKnownFacts(message.body, site), site);
-      const sent = withTrueHealth(withBlockCodes(complete, site.report?.body), site);
-      const body = withKnownCrashes(sent, site, at);
-      const since = unhealthySince(body, site.report, at);
-      const report = {
-        body,
-        at,
-        ...(body !== sent && { hasOldCrashes: true as const }),
-        ...(since && { unhealthySince: since }),
-      };
-      const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
-      const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(site, body), body, at), body);
-      return withRefusals({ ...known, boot: body.boot, heardAt: at, presence: "online", report }, refusals);
-    }
+      return applyReport(site, convertOldReport(message.body, site), at);
     case "event": {
       const newEvents = message.body.events.filter(({ number }) => number > site.event);
       if (newEvents.length === 0) return { ...site, heardAt: at };
       const event = Math.max(...newEvents.map(({ number }) => number));
       const refusals = [...(site.refusals ?? []), ...newEvents.flatMap(refusalOf)];
       const heard = { ...site, boot: message.body.boot, heardAt: at, event };
-      return withRefusals(withBlocksOfEvents(heard, newEvents), refusals);
+      return withRefusals(withBlocksOfOldEvents(heard, newEvents), refusals);
     }
     case "answer":
       return { ...site, boot: message.body.boot, heardAt: at };
   }
+}
+
+function applyReport(site: Site, sent: Report, at: number): Site {
+  // A site leaves out what has not changed, and what it does not know the hub to accept.
+  const complete = withKnownNetwork(withKnownFacts(sent, site), site);
+  const body = withKnownCrashes(complete, site, at);
+  const since = unhealthySince(body, site.report, at);
+  const report = {
+    body,
+    at,
+    ...(body !== complete && { hasOldCrashes: true as const }),
+    ...(since && { unhealthySince: since }),
+  };
+  const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
+  const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(site, body), body, at), body);
+  return withRefusals({ ...known, boot: body.boot, heardAt: at, presence: "online", report }, refusals);
 }
 
 /**
@@ -74,7 +76,7 @@ export function applyMessage(site: Site, message: SiteMessage, at: number): Site
  */
 function withKnownFacts(report: Report, { report: last, agent }: Site): Report {
   if (report.facts !== undefined || last?.body.facts === undefined) return report;
-  const sendsFacts = report.boot === last.body.boot || isAtLeast(agent ?? "", "0.4.0");
+  const sendsFacts = report.boot === last.body.boot || supports(agent, "machineFacts");
   return sendsFacts ? { ...report, facts: last.body.facts } : report;
 }
 

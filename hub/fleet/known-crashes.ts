@@ -1,6 +1,6 @@
+import { supports } from "../../shared/features.ts";
 import type { CrashSeries } from "../../shared/messages/crashes.ts";
 import type { Report } from "../../shared/messages/report.ts";
-import { isAtLeast } from "../../shared/semver.ts";
 import { isSameVersion } from "./commits.ts";
 import type { Site } from "./site.ts";
 
@@ -12,7 +12,7 @@ import type { Site } from "./site.ts";
 export function withKnownCrashes(report: Report, site: Site, now: number): Report {
   const { report: last, agent } = site;
   const hasCounts = report.items.some(({ crashes }) => crashes !== undefined);
-  if (hasCounts || last === null || last.hasOldCrashes || !isAtLeast(agent ?? "", "0.7.0")) return report;
+  if (hasCounts || last === null || last.hasOldCrashes || !supports(agent, "crashes")) return report;
   const passed = Math.max(0, Math.floor((now - last.at) / 1000));
   const items = report.items.map((item) => {
     const before = last.body.items.find(({ bundle }) => bundle === item.bundle);

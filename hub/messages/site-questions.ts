@@ -1,21 +1,21 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { SINCE, supports } from "../../shared/features.ts";
 import type { Answer } from "../../shared/messages/protocol.ts";
 import type { LogQuery, SiteLogs } from "../../shared/messages/site-logs.ts";
 import { isActionRequest, type OperationRequest } from "../../shared/messages/site-operation.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { isAtLeast } from "../../shared/semver.ts";
 import type { Site } from "../fleet/site.ts";
 import type { OperationOutcome } from "../people/commands.ts";
 import type { ObjectsAnswer } from "../views/snapshot.ts";
 import type { Question } from "./ask-site.ts";
 
-/** The first agent version that knows each question. Older agents refuse the question. */
-const KNOWN_SINCE = {
-  objects: { agent: "0.2.0", task: "list its objects" },
-  logs: { agent: "0.3.0", task: "send logs" },
-  crashLogs: { agent: "0.7.0", task: "keep the log of a crash" },
-  repair: { agent: "0.4.0", task: "restart or suspend" },
-  action: { agent: "0.6.0", task: "run actions" },
+/** An agent refuses a question unless it has this feature. */
+const NEEDS = {
+  objects: { feature: "objectLists", task: "list its objects" },
+  logs: { feature: "logs", task: "send logs" },
+  crashLogs: { feature: "crashes", task: "keep the log of a crash" },
+  repair: { feature: "repair", task: "restart or suspend" },
+  action: { feature: "actions", task: "run actions" },
 } as const;
 const ANSWER_TIMEOUT_MS = 20_000;
 /**
@@ -23,7 +23,7 @@ const ANSWER_TIMEOUT_MS = 20_000;
  */
 const REUSE_MS = 10_000;
 
-type Topic = keyof typeof KNOWN_SINCE;
+type Topic = keyof typeof NEEDS;
 type Reply = Answer | { missing: string };
 
 /** Asks sites on behalf of people, and waits for the answers. */
@@ -111,8 +111,8 @@ export class SiteQuestions {
 function whyNotAsked({ agent, heardAt, presence }: Site, topic: Topic): string | null {
   if (heardAt === 0) return "the site has never connected";
   if (presence === "offline") return `the site is offline, last heard ${formatTimestamp(heardAt)}`;
-  const { agent: first, task } = KNOWN_SINCE[topic];
-  return isAtLeast(agent ?? "", first)
+  const { feature, task } = NEEDS[topic];
+  return supports(agent, feature)
     ? null
-    : `agent ${agent ?? "of unknown version"} cannot ${task}: upgrade it to ${first}`;
+    : `agent ${agent ?? "of unknown version"} cannot ${task}: upgrade it to ${SINCE[feature]}`;
 }

@@ -4,7 +4,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import type { AuditHead } from "../common/audit/chain.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
-import { withStoredBlockCodes } from "../fleet/blocked.ts";
+import { withStoredBlockCodes } from "../fleet/old-agents.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Site } from "../fleet/site.ts";

@@ -7,7 +7,6 @@ import type { SealedValue } from "./site-secrets.ts";
  * before 0.6.0 ignore them.
  */
 export const NETWORK_BUNDLE = "skerry-network";
-export const NETWORK_MIN_AGENT = "0.6.0";
 
 /** Maps each setting to the name of its secret variable. */
 export const NETWORK_VARIABLES = {

@@ -1,7 +1,7 @@
 import type { NotCounted, SiteSample } from "../../../hub/common/contract/run-status.ts";
 import type { Target } from "../../../hub/common/waves/plan.ts";
-import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
+import { withBlockCodes } from "../../../hub/fleet/old-agents.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";

@@ -1,5 +1,5 @@
 import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
-import { withBlockCodes } from "../../../hub/fleet/blocked.ts";
+import { withBlockCodes } from "../../../hub/fleet/old-agents.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
