@@ -11,14 +11,14 @@ const README_PICTURE = join(import.meta.dirname, "../../docs/fleet.png");
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 const undo = new Undo();
 try {
-  const fleet = await retailer({ sites: 300, rounds: 3, say }, undo);
+  const fleet = await retailer({ sites: 100, rounds: 3, say }, undo);
   await badVersion.play(fleet, say);
   const browser = await startChromium();
   undo.add(() => browser.close());
   const page = await openPage(browser, fleet.hub.url, { complaints: [], viewport: { width: 1280, height: 900 } });
   await page.locator(".map-land").waitFor();
-  // The picture ends below the last run that is under way.
-  const { y = 0, height = 0 } = (await page.locator(".run").last().boundingBox()) ?? {};
+  // The picture ends below the old trouble.
+  const { y = 0, height = 0 } = (await page.locator(".older").boundingBox()) ?? {};
   const clip = { x: 0, y: 0, width: 1280, height: y + height + 8 };
   await page.screenshot({ path: README_PICTURE, animations: "disabled", fullPage: true, clip });
 } finally {

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import Sqlite from "better-sqlite3";
 import { ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
 import { sealValue } from "../../../shared/crypto/sealed-value.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
@@ -109,6 +110,7 @@ http: { host: 127.0.0.1, port: ${httpPort} }
     restart: async (ms, online) => {
       await stop();
       agoMs = ms;
+      if (program !== undefined) skipTime(join(dir, "hub/hub.db"), clock.now(), online);
       const args = [join(DIST, "skerry-hub.js"), "run", "--config", configFile];
       const env = { SKERRY_TEST_CLOCK: `${clock.now()} ${Date.now()}` };
       program = startProgram("the hub", PAST_CLOCK, args, join(dir, "hub.log"), env);
@@ -145,6 +147,21 @@ http: { host: 127.0.0.1, port: ${httpPort} }
       commitFiles(bare, "main", files, "Roll out the new versions");
     },
   };
+}
+
+/**
+ * The hub is meant to have run all the time, and is only restarted to move its clock. So it must
+ * neither take the gap for its own outage, nor wait a minute for the sites that are gone.
+ */
+function skipTime(file: string, now: number, online: readonly SimulatedSite[]): void {
+  const database = new Sqlite(file);
+  database.prepare("UPDATE trouble SET body = json_set(body, '$.at', ?)").run(now);
+  database
+    .prepare(
+      "UPDATE sites SET body = json_set(body, '$.presence', 'offline') WHERE id NOT IN (SELECT value FROM json_each(?))",
+    )
+    .run(JSON.stringify(online.map(({ id }) => id)));
+  database.close();
 }
 
 function publishRecords(bare: string, count: number): void {

@@ -1,0 +1,148 @@
+/** These tests share one fleet with 15 bundles and 300 past releases, and run in this order. */
+import { join } from "node:path";
+import type { Browser, Locator, Page } from "playwright-core";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { runSkerry } from "../../cli/program.ts";
+import { breakAt, retailer } from "../lab/demo/retailer.ts";
+import type { SimulatedFleet } from "../lab/demo/simulated-fleet.ts";
+import { createToken } from "../lab/demo/token.ts";
+import { Undo } from "../lab/demo/undo.ts";
+import { waitFor } from "../support/wait.ts";
+import { axeViolations } from "./axe.ts";
+import { startChromium } from "./chromium.ts";
+import { openPage } from "./open-page.ts";
+
+const LAPTOP = { width: 1280, height: 720 };
+const PHONE = { width: 390, height: 844 };
+const undo = new Undo();
+let fleet: SimulatedFleet;
+let browser: Browser;
+
+beforeAll(async () => {
+  fleet = await retailer({ sites: 30 }, undo);
+  browser = await startChromium();
+  undo.add(() => browser.close());
+}, 1_800_000);
+afterAll(() => undo.all());
+
+async function skerry(...args: string[]): Promise<string[]> {
+  const lines: string[] = [];
+  const print = (line: string): void => void lines.push(line);
+  const terminal = { columns: 100, hasColour: false };
+  await runSkerry(args, {
+    folder: fleet.dir,
+    now: Date.now(),
+    env: { SKERRY_HUB: fleet.hub.url },
+    terminal,
+    print,
+    printError: print,
+  });
+  return lines;
+}
+
+async function open(path: string): Promise<Page> {
+  const complaints: string[] = [];
+  const page = await openPage(browser, fleet.hub.url + path, { complaints, viewport: LAPTOP });
+  page.setDefaultTimeout(120_000);
+  onTestFinished(async () => {
+    await page.context().close();
+    expect(complaints).toEqual([]);
+  });
+  return page;
+}
+
+async function expectOnFirstScreen(...parts: Locator[]): Promise<void> {
+  for (const part of parts) {
+    const { right, bottom } = await part.evaluate((element) => element.getBoundingClientRect().toJSON() as DOMRect);
+    expect([`${part}`, right <= LAPTOP.width, bottom <= LAPTOP.height]).toEqual([`${part}`, true, true]);
+  }
+}
+
+async function expectToFit(page: Page, name: string): Promise<void> {
+  for (const viewport of [LAPTOP, PHONE]) {
+    await page.setViewportSize(viewport);
+    await page.screenshot({ path: join(import.meta.dirname, `shots/retailer-${name}-${viewport.width}.png`) });
+    expect(await axeViolations(page)).toEqual([]);
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(viewport.width);
+  }
+}
+
+test("on a quiet day, the status fits 30 lines of 100 columns, and tells each trouble once", async () => {
+  await waitFor(async () => expect((await skerry("fleet", "status"))[0]).toContain("needs an approval"));
+  const lines = await skerry("fleet", "status");
+  expect(lines.length).toBeLessThanOrEqual(30);
+  expect(lines.filter((line) => line.length > 100 || /behind|backup/.test(line))).toEqual([]);
+  expect(lines).toContainEqual(expect.stringMatching(/^ {2}! 3 sites are offline \(for 2 to 29\d d\)$/));
+  expect(lines).toContain("13 other bundles are up to date.");
+  expect(lines.filter((line) => line.includes("-0013"))).toEqual([
+    expect.stringContaining("Most bundles are unhealthy"),
+  ]);
+});
+
+test("the lists of sites show what differs from the fleet, and why", async () => {
+  const [, row] = await skerry("site", "ls", "--state", "rolled-back");
+  expect(row).toMatch(/rolled back +warehouse-inventory.* has rolled back/);
+  const page = await open("/sites");
+  const cells = page.locator("#site-de-berlin-supermarket-0029 td");
+  await expectOnFirstScreen(cells.last());
+  expect((await cells.allInnerTexts()).map((text) => text.trim())).toEqual([
+    "rolled back",
+    "",
+    "5.19.0",
+    expect.stringContaining("from warehouse-inventory-sync 5.20.0"),
+  ]);
+  await expectToFit(page, "sites");
+});
+
+test("a site is found by its name, and its page begins with what is wrong and what has changed", async () => {
+  expect((await skerry("site", "show", "berlin 2"))[0]).toMatch(/^site +de-berlin-hypermarket-0013$/);
+  const page = await open("/sites/de-berlin-hypermarket-0013");
+  await expectOnFirstScreen(page.locator(".card"), page.getByRole("region", { name: "History" }));
+  await expectToFit(page, "site");
+});
+
+test("a bundle's page shows the commit of a version, and its way through the stages", async () => {
+  const page = await open("/bundles/self-checkout-kiosk");
+  const stages = page.getByRole("region", { name: "Stages of 3.21.0" });
+  await expectOnFirstScreen(stages.locator('a[href^="https://git.example.com/shops/commit/"]'), stages);
+  expect(await stages.innerText()).toMatch(
+    /Accept loyalty cards.* by Lab.*staging.*done.*north.*2 of 14.*south.*2 of 15/s,
+  );
+  await expectToFit(page, "bundle");
+});
+
+test("new trouble and all that is under way are on the first screen, without the whole fleet", async () => {
+  const page = await open("/");
+  const asked: string[] = [];
+  page.on("request", (request) => asked.push(new URL(request.url()).pathname));
+  await page.reload();
+  await breakAt(fleet.sites.slice(1, 6), "security-camera-recorder", "exited with code 3");
+  await page.locator(".health.tone-bad", { hasText: "security-camera-recorder is unhealthy at 5 sites." }).waitFor();
+  await expectOnFirstScreen(page.getByText("1 more for 40 d"), page.getByRole("region", { name: "Rollouts" }));
+  expect(asked.filter((path) => path.startsWith("/api/")).toSorted()).toEqual(["/api/v1/me", "/api/v1/status/changes"]);
+  await expectToFit(page, "fleet");
+});
+
+test("a revert can include other rollouts, and one card offers the rest", async () => {
+  const token = createToken(fleet.hub, "ada", "operator");
+  const page = await open("/rollouts/point-of-sale-north");
+  const dialog = page.getByRole("dialog");
+  const confirm = async (): Promise<void> => {
+    await dialog.getByLabel("Reason").fill("wrong VAT");
+    await dialog.getByLabel("Token", { exact: true }).fill(token);
+    await dialog.getByRole("button", { name: "Revert" }).click();
+    await dialog.waitFor({ state: "hidden" });
+  };
+  const keeping = (): string[] =>
+    fleet.sites.filter((site) => site.version("point-of-sale") === "1.20.0").map(({ id }) => id);
+  await page.getByRole("button", { name: "Revert" }).click();
+  await dialog.getByLabel("Also revert point-of-sale-south").check();
+  await expectToFit(page, "revert");
+  await confirm();
+  await page.goto(fleet.hub.url);
+  const card = page.locator(".card", { hasText: "point-of-sale 1.20.0 was reverted, but still runs at 1 site" });
+  await card.getByRole("button").first().click();
+  await confirm();
+  // This store has been offline for two days.
+  await waitFor(() => expect(keeping()).toEqual(["de-kiel-supermarket-0017"]));
+});
