@@ -3,6 +3,7 @@ import { diff } from "../../shared/messages/diff.ts";
 import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
 import type { Permission } from "../../shared/user-roles.ts";
 import { actionAnswer, actionResultRequest, actionRunRequest } from "../common/contract/actions.ts";
+import { agentList } from "../common/contract/agents.ts";
 import { driveContent, visitAnswer, visitRequest } from "../common/contract/drives.ts";
 import { fleetView, revertView } from "../common/contract/fleet.ts";
 import { fleetExport } from "../common/contract/fleet-export.ts";
@@ -55,6 +56,13 @@ export const API_ROUTES: readonly ApiRoute[] = [
     answer: statusView,
   },
   { name: "getFleet", path: "/api/v1/fleet", summary: "All sites, rollouts and current runs", answer: fleetView },
+  {
+    name: "listAgents",
+    path: "/api/v1/agents",
+    summary: "The sites, grouped by agent version, architectures, and the committed digest of `?bundle=`",
+    query: z.object({ bundle: z.optional(z.string()) }),
+    answer: agentList,
+  },
   {
     name: "exportFleet",
     path: "/api/v1/fleet/export",

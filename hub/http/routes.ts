@@ -5,6 +5,7 @@ import { stream } from "hono/streaming";
 import { formatError } from "../../shared/errors.ts";
 import type { RevertView } from "../common/contract/fleet.ts";
 import { jobsOfReturn } from "../rollout/model/purpose.ts";
+import { listAgents } from "../views/agent-list.ts";
 import { exportFleet, exportUpgrades } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { otherRunsOfVersion } from "../views/other-rollouts.ts";
@@ -108,6 +109,9 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
     await options.refresh?.();
     return json(context, currentStatus(seenBy(context)).status);
   });
+  app.get("/api/v1/agents", (context) =>
+    json(context, listAgents(seenBy(context).hub.read(), context.req.query("bundle"))),
+  );
   app.get("/api/v1/fleet/export", (context) => {
     const snapshot = seenBy(context).hub.read();
     const asks = (name: string): boolean => context.req.query(name) === "true";

@@ -17,3 +17,13 @@ test("a hub that counts no crashes is not taken to say that no site crashes", as
   await expect(querySites(hubThatKnows("healthy"), query)).rejects.toThrow("too old for --state crashing");
   expect(await querySites(hubThatKnows("healthy", "crashing"), query)).toEqual([]);
 });
+
+test("a fleet of several pages is listed completely", async () => {
+  const ids = Array.from({ length: 2_500 }, (_, index) => `s-${1000 + index}`);
+  const get = async (_schema: unknown, _path: string, { cursor = "", limit }: { cursor?: string; limit: string }) => {
+    const page = ids.filter((id) => id > cursor).slice(0, Number(limit));
+    const sites = page.map((id) => ({ id, state: "healthy", findings: [] }));
+    return { sites, next: page.at(-1) === ids.at(-1) ? null : page.at(-1) };
+  };
+  expect((await querySites({ get } as unknown as HubClient, {})).map(({ id }) => id)).toEqual(ids);
+});

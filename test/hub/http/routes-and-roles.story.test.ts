@@ -39,7 +39,10 @@ const ASKED = `/login/command?machine=laptop&challenge=${"a".repeat(64)}`;
 const BLOB = `images/blobs/sha256/${"a".repeat(64)}`;
 const VERB: Pick<Row, "answers"> = { answers: [401, 403, 200, 403, 200, 200, 404] };
 
-/** What each caller gets from each route of the hub. The site s-2 and the run belong to the team south. */
+/**
+ * What each caller gets from each route of the hub. The site s-2 and the run belong to the team
+ * south.
+ */
 const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /livez": { answers: 200 },
   "GET /readyz": { answers: 200 },
@@ -56,6 +59,7 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /app.css": { answers: 200 },
   "GET /mirror/*": { path: "/mirror/file", answers: [200, 200, 200, 200, 200, 200, 403] },
   "GET /api/v1/fleet": { answers: 200 },
+  "GET /api/v1/agents": { answers: 200 },
   "GET /api/v1/fleet/export": { answers: 200 },
   "GET /api/v1/rollouts": { answers: 200 },
   "GET /api/v1/rollouts/:name/runs/:id/diffs/:hash": [
