@@ -126,7 +126,13 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The hub or its sites cannot connect to the MQTT broker"
+          summary: "The hub cannot connect to the MQTT broker"
+      - alert: SkerryBrokerTakesNoSite
+        expr: skerry_hub_dependency_state{of="broker", state="warning"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "No site gets into the MQTT cluster"
       - alert: SkerryMirrorFails
         expr: skerry_hub_problem{of="mirror"} == 1
         for: 1m

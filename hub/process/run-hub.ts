@@ -122,7 +122,11 @@ export async function runHub(
     const dependencyFacts = (): DependencyFacts => ({
       database: { failure: leaderLease.writeFailure(), isLeaseValid: leaderLease.isValid() },
       repository: { failure: counters.pollFailure, result: repository.result, read: counters.mainRead },
-      broker: { failure: bus.failure?.() ?? null, hasMessages: counters.messages.size > 0 },
+      broker: {
+        failure: bus.failure?.() ?? null,
+        hasMessages: counters.messages.size > 0,
+        cluster: bus.clusterUse?.(),
+      },
       mirror: served.facts(),
       trust: {
         fleet,

@@ -251,6 +251,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'skerry_hub_dependency_state{of="mirror", state="warning"}', values: 1x3 0x6 }
+      - { series: 'skerry_hub_dependency_state{of="broker", state="warning"}', values: 1x3 0x6 }
       - { series: 'skerry_hub_problem{of="mirror"}', values: 0x3 1x3 0x2 }
       - { series: 'skerry_hub_problem{of="broker"}', values: 1x10 }
       - { series: 'skerry_hub_problem{of="certificate"}', values: 1x10 }
@@ -276,10 +277,15 @@ tests:
           - exp_labels: { severity: critical, of: mirror }
             exp_annotations: { summary: "The hub's mirror cannot be written, or lacks a version" }
       - eval_time: 2m
+        alertname: SkerryBrokerTakesNoSite
+        exp_alerts:
+          - exp_labels: { severity: warning, of: broker, state: warning }
+            exp_annotations: { summary: "No site gets into the MQTT cluster" }
+      - eval_time: 2m
         alertname: SkerryBrokerUnreachable
         exp_alerts:
           - exp_labels: { severity: critical, of: broker }
-            exp_annotations: { summary: "The hub or its sites cannot connect to the MQTT broker" }
+            exp_annotations: { summary: "The hub cannot connect to the MQTT broker" }
       - eval_time: 6m
         alertname: SkerryCertificateUnusable
         exp_alerts:

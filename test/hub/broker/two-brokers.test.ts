@@ -18,20 +18,21 @@ import { waitFor, waitUntil } from "../../support/wait.ts";
 const COMMON = { fleet: "shops", random: () => 0.5, log: quiet };
 
 /** The hub's clock stands still, so nothing here is owed to a retry. */
-async function brokers(clusterPort: number) {
+async function brokers(clusterPort: number, sites: readonly string[] = []) {
   const retired = new Set<string>();
   const heard: string[] = [];
   const events = { onMessage: async ({ client }: { client: string }) => void heard.push(client), onViolation() {} };
   const isRetired = (site: string) => retired.has(site);
   const own = { host: "127.0.0.1", port: 0, isKnownSite: (site: string) => !isRetired(site) };
   const embedded = await embeddedBroker({ ...COMMON, ...own }, events);
-  const other = { url: `mqtt://127.0.0.1:${clusterPort}`, sites: () => [], isOnline: () => true, isRetired };
-  const cluster = externalBroker({ ...COMMON, ...other, clock: new FakeClock(0) }, events);
+  const other = { url: `mqtt://127.0.0.1:${clusterPort}`, sites: () => sites, isOnline: () => true, isRetired };
+  const hubClock = new FakeClock(0);
+  const cluster = externalBroker({ ...COMMON, ...other, clock: hubClock }, events);
   onTestFinished(async () => void (await Promise.all([embedded.close(), cluster.close()])));
-  return { embedded, cluster, retired, heard };
+  return { embedded, cluster, retired, heard, hubClock };
 }
 
-async function connected({ url }: Bus, site: string) {
+async function connected({ url }: Pick<Bus, "url">, site: string) {
   const events = recordLinkEvents();
   const link = mqttLink({ ...COMMON, url, site, will: text(""), clock: clock(), backoff: FAST }, events);
   onTestFinished(() => link.close());
@@ -80,3 +81,17 @@ test(
     await waitFor(() => expect(stolen.events.messages()).toEqual(["down/trust x"]));
   },
 );
+
+test("a new hub asks more sites at the cluster for a hello than one batch holds", NEEDS_MOSQUITTO, async () => {
+  const port = await freePort();
+  onTestFinished((await startMosquitto(port)).stop);
+  const { events } = await connected({ url: `mqtt://127.0.0.1:${port}` }, "s-119");
+  const { hubClock } = await brokers(
+    port,
+    Array.from({ length: 120 }, (_, index) => `s-${index}`),
+  );
+  await waitFor(() => {
+    hubClock.advance(50);
+    expect(events.messages()).toEqual(["down/hello "]);
+  });
+});
