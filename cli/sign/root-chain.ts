@@ -1,8 +1,10 @@
 import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { type TrustedRoot, verifyNextRoot, verifyPinnedRoot } from "../../shared/verify/root.ts";
+import { remembered } from "../git/git-session.ts";
 import { readSignedDocument } from "./signed-files.ts";
 
 /** Holds the valid roots of a fleet repository. */
@@ -20,7 +22,8 @@ export interface RootChain {
  * Trusts `root/1.json` as it is, because the operator's own checkout has no other source of trust.
  */
 export async function readRootChain(folder: string): Promise<RootChain> {
-  const first = await readSignedDocument(join(folder, "root", "1.json"));
+  const names = await listFolder(join(folder, "root"));
+  const first = await readSignedDocument(join(folder, "root", "1.json"), names);
   if (first === null) {
     throw new AppError("config", "the fleet repository has no root", {
       where: "root/1.json",
@@ -31,10 +34,10 @@ export async function readRootChain(folder: string): Promise<RootChain> {
   let newest = verifyPinnedRoot(first, sha256Hex(first.body));
   const chain = [newest];
   for (;;) {
-    const next = await readSignedDocument(join(folder, "root", `${documents.length + 1}.json`));
+    const next = await readSignedDocument(join(folder, "root", `${documents.length + 1}.json`), names);
     if (next === null) return { documents, chain, newest, pending: undefined };
     try {
-      newest = verifyNextRoot(newest, next);
+      newest = await verifyNextOnce(newest, next);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       return { documents, chain, newest, pending: error };
@@ -42,4 +45,10 @@ export async function readRootChain(folder: string): Promise<RootChain> {
     documents.push(next);
     chain.push(newest);
   }
+}
+
+/** A command reads the chain many times, and a fleet gets more roots each year. */
+function verifyNextOnce(previous: TrustedRoot, next: SignedDocument): Promise<TrustedRoot> {
+  const question = ["root", previous.digest, sha256Hex(next.body), JSON.stringify([...next.signatures])];
+  return remembered(question, async () => verifyNextRoot(previous, next));
 }

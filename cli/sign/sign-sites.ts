@@ -10,6 +10,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { verifySiteRecord } from "../../shared/verify/site-record.ts";
 import type { CliContext } from "../context.ts";
+import { remembered } from "../git/git-session.ts";
 import { schemaComment } from "./editor-schemas.ts";
 import { roleKeys, signFiles } from "./sign-file.ts";
 import { readSignedDocument, readTextOrEmpty, writeInGroups, writeJournaled } from "./signed-files.ts";
@@ -62,8 +63,10 @@ export async function signSites(
   await writeInGroups([...drafts.entries()], async ([index, draft]) => {
     const file = join(folder, "sites", `${draft.id}.yaml`);
     const before = await readTextOrEmpty(file);
-    const after = (before === "" ? schemaComment(folder, "sites", "site") : "") + updateDraft(before, draft);
-    if (after !== before) await writeJournaled(file, after, context.journal);
+    if (!equalJson(await draftContent(before), draft)) {
+      const after = (before === "" ? schemaComment(folder, "sites", "site") : "") + updateDraft(before, draft);
+      if (after !== before) await writeJournaled(file, after, context.journal);
+    }
     const record = records[index];
     if (record !== undefined) await writeRecord(record, names, context.journal);
   });
@@ -74,6 +77,11 @@ export async function signSites(
     await signFiles({ files, namespace: SITE_NAMESPACE, keyFile, as, keys }, context.journal);
   }
   return await incompleteRecords(folder, ids, root);
+}
+
+/** Parsing a draft takes longer than signing its record, so a command does it once. */
+export function draftContent(text: string): Promise<unknown> {
+  return remembered(["draft", text], async () => parseDocument(text).toJS());
 }
 
 /** Returns the sites whose records do not have enough signatures. */
@@ -110,7 +118,6 @@ export function updateDraft(present: string, draft: SiteDraft): string {
   // Formatting the file again would make a revert of the person's edit conflict.
   if (written !== undefined && differingKeys(written, draft).length === 0) return present;
   const after: Readonly<Record<string, unknown>> = draft;
-  if (equalJson(before, after)) return present;
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
     if (after[key] === undefined) document.delete(key);
     else if (!equalJson(after[key], before[key])) document.set(key, document.createNode(after[key], { flow: true }));

@@ -7,7 +7,6 @@ import { AppError } from "../errors.ts";
 const SECRET_PREFIX = "age-secret-key-";
 const PUBLIC_PREFIX = "age";
 const PKCS8_X25519 = Buffer.from("302e020100300506032b656e04220420", "hex");
-const SPKI_X25519 = Buffer.from("302a300506032b656e032100", "hex");
 
 export interface AgeIdentity {
   /** The public key, `age1...`. */
@@ -55,8 +54,7 @@ export function recipientKey(recipient: string): Uint8Array {
 }
 
 export function x25519PublicKey(secret: Uint8Array): Uint8Array {
-  const spki = createPublicKey(privateKey(secret)).export({ format: "der", type: "spki" });
-  return spki.subarray(SPKI_X25519.length);
+  return Buffer.from(createPublicKey(privateKey(secret)).export({ format: "jwk" }).x ?? "", "base64url");
 }
 
 /**
@@ -64,7 +62,9 @@ export function x25519PublicKey(secret: Uint8Array): Uint8Array {
  * the secret all zeros.
  */
 export function sharedSecret(secret: Uint8Array, point: Uint8Array): Uint8Array {
-  const publicKey = createPublicKey({ key: Buffer.concat([SPKI_X25519, point]), format: "der", type: "spki" });
+  // OpenSSL's decoder for DER is slow, and a new secret needs this once for each site.
+  const key = { kty: "OKP", crv: "X25519", x: Buffer.from(point).toString("base64url") };
+  const publicKey = createPublicKey({ key, format: "jwk" });
   try {
     return diffieHellman({ privateKey: privateKey(secret), publicKey });
   } catch (cause) {

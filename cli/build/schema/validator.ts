@@ -24,7 +24,15 @@ const SCHEMAS = JSON.parse(brotliDecompressSync(Buffer.from(PACKED_SCHEMAS, "bas
 
 const isInt32 = (value: number) => Math.abs(value + 0.5) < 2 ** 31;
 
-const ajv = new Ajv({ allErrors: true, verbose: true, strict: false, validateSchema: false, useDefaults: true });
+const ajv = new Ajv({
+  // Each validator runs only a few times, so optimizing its code costs more than it saves.
+  code: { optimize: false },
+  allErrors: true,
+  verbose: true,
+  strict: false,
+  validateSchema: false,
+  useDefaults: true,
+});
 for (const [name, { fits }] of Object.entries(TEXT_RULES)) ajv.addFormat(name, fits);
 ajv.addFormat("int32", { type: "number", validate: isInt32 });
 ajv.addKeyword({
