@@ -64,6 +64,7 @@ export interface ReleasePlan {
   /** This is the final floor, which depends on the chosen version. */
   floor: BundleManifest["floor"];
   isPublished: boolean;
+  history: SignedHistory;
   /** This is the version that the release replaces, which the diff is based on. */
   before: VersionContent | null;
   /**
@@ -87,7 +88,6 @@ export interface ReleasePlan {
 /** Holds a folder's content before a version is chosen for it. */
 export interface BuiltRelease extends Omit<ReleasePlan, keyof VersionChoice | "floor" | "isPublished"> {
   source: BundleSource;
-  history: SignedHistory;
   /** Lists the version names that are published or reserved, newest first. */
   taken: string[];
   /** For a removal from some sites, this is the version that these sites run. */

@@ -24,6 +24,11 @@ type Site = Pick<SiteDraft, "id" | "labels" | "values" | "bundles" | "retired">;
 /** `sites` is the selector of the rollout that names the version. A bundle.yaml has none. */
 type Version = Pick<BundleManifest, "name" | "scope" | "variables"> & { sites?: LabelSelector };
 
+interface SiteChange {
+  record?: Site | undefined;
+  draft: Site;
+}
+
 interface Refusal {
   site: string;
   bundle: string;
@@ -36,13 +41,15 @@ interface Refusal {
  * the work tree. The second counts because people set values before they release their declaration.
  * A wrong value that the record already has does not stop other changes.
  */
-export async function requireAcceptedValues(
-  folder: string,
-  changes: readonly { record?: Site | undefined; draft: Site }[],
-): Promise<void> {
+export async function requireAcceptedValues(folder: string, changes: readonly SiteChange[]): Promise<void> {
   const inputs = (site?: Site): unknown[] => [site?.labels ?? {}, site?.values ?? {}, site?.bundles ?? []];
   const changed = changes.filter(({ record, draft }) => !equalJson(inputs(record), inputs(draft)));
   if (changed.length === 0) return;
+  (await valueCheck(folder))(changed);
+}
+
+/** Returns the check of `requireAcceptedValues`, for a caller that judges each site by itself. */
+export async function valueCheck(folder: string): Promise<(changes: readonly SiteChange[]) => void> {
   const bundles = [...Map.groupBy(await readVersions(folder), ({ name }) => name).values()];
   const refusedByAll = (site: Site): Refusal[] =>
     bundles.flatMap((versions) => {
@@ -56,10 +63,12 @@ export async function requireAcceptedValues(
           isDecided(variable) && others.every((other) => other.some((each) => each.variable === variable)),
       );
     });
-  const refusals = changed.flatMap(({ record, draft }) =>
-    without(refusedByAll(draft), record ? refusedByAll(record) : []),
-  );
-  if (refusals.length > 0) throw combineErrors(asErrors(refusals));
+  return (changed) => {
+    const refusals = changed.flatMap(({ record, draft }) =>
+      without(refusedByAll(draft), record ? refusedByAll(record) : []),
+    );
+    if (refusals.length > 0) throw combineErrors(asErrors(refusals));
+  };
 }
 
 /**

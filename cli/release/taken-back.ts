@@ -2,7 +2,6 @@ import { jsonPointer } from "../../shared/documents/validate.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { type CliContext } from "../context.ts";
-import { readHistory } from "../git/bundle-history.ts";
 import { type BundleVersion, changesBetween } from "../inspect/diff-bundles.ts";
 import type { VersionContent } from "../inspect/versions.ts";
 import { findVersion } from "../inspect/versions.ts";
@@ -17,20 +16,29 @@ import { type SigningContext } from "./signing-context.ts";
  * is no error, because the release may also have the fix, such as more memory for the same image.
  */
 export async function takenBackWarnings({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<string[]> {
-  const { name, version } = plan;
+  const { name, version, built, history } = plan;
   const { repository } = checkout;
+  const manifests = new Map(history.versions.map(({ manifest }) => [manifest.version, manifest]));
   const warnings = new Set<string>();
   for (const rollout of plan.outdated) {
-    const named = (await namedVersions(repository.folder, rollout.file)).map((each) => each.version);
-    const [present, previous] = named[0] === version ? named.slice(1) : named;
+    const named = (await namedVersions(repository.folder, rollout.file))
+      .map((each) => each.version)
+      .filter((each) => manifests.has(each));
+    const [present, previous] = named;
     if (present === undefined || previous === undefined) continue;
-    const hasSteppedBack = isHigherVersion(previous, present);
-    if (!hasSteppedBack && !(await isStopped(context, rollout.name))) continue;
-    const { versions } = await readHistory(repository, name);
-    const pair = hasSteppedBack ? [present, previous] : [previous, present];
-    const kept = pair.filter((each) => versions.some(({ manifest }) => manifest.version === each));
-    const [good, bad] = await Promise.all(kept.map((each) => findVersion(repository, name, each)));
-    for (const warning of good && bad ? warningsOf(plan, good, bad) : []) warnings.add(warning);
+    const takenBack = named.filter(
+      (each, index) => isHigherVersion(each, named[index - 1] ?? "") && named.indexOf(each) === index,
+    );
+    if (await isStopped(context, rollout.name)) takenBack.unshift(present);
+    const same = takenBack
+      .flatMap((each) => manifests.get(each) ?? [])
+      .find((each) => hasSameContent(built.manifest, each));
+    if (same !== undefined) warnings.add(`${name} ${version} has the content of ${same.version}, which was taken back`);
+    // Only the next version after a rollback is compared field by field.
+    const [last] = takenBack;
+    if (same !== undefined || (last !== present && last !== previous)) continue;
+    const good = await findVersion(repository, name, last === present ? previous : present);
+    for (const warning of keptChanges(plan, good, await findVersion(repository, name, last))) warnings.add(warning);
   }
   return [...warnings];
 }
@@ -41,14 +49,16 @@ function isStopped(context: CliContext, rollout: string): Promise<boolean> {
   );
 }
 
-function warningsOf({ name, version, built, draft }: ReleasePlan, good: VersionContent, bad: VersionContent): string[] {
-  const takenBack = `${bad.manifest.version}, which was taken back`;
-  if (hasSameContent(built.manifest, bad.manifest)) return [`${name} ${version} has the content of ${takenBack}`];
+function keptChanges(
+  { name, version, built, draft }: ReleasePlan,
+  good: VersionContent,
+  bad: VersionContent,
+): string[] {
   const present = changedFields(good, built);
   const kept = [...changedFields(good, bad)].flatMap(([field, value]) => (present.get(field) === value ? field : []));
   if (kept.length === 0) return [];
   return [
-    `${name} ${version} still has a change of ${takenBack}: ${listFirst(kept, 3)}. Unless this version has the fix, revert that change in ${draft.path} first`,
+    `${name} ${version} still has a change of ${bad.manifest.version}, which was taken back: ${listFirst(kept, 3)}. Unless this version has the fix, revert that change in ${draft.path} first`,
   ];
 }
 
