@@ -83,7 +83,7 @@ export interface SiteRow<Facts> extends Row {
 }
 
 /** The texts of runs, rollouts and versions are written from these parts of the fleet's view. */
-export type Overview = Pick<FleetView, "runs" | "rollouts" | "crashes" | "paused" | "freezes">;
+export type Overview = Pick<FleetView, "runs" | "rollouts" | "crashes" | "paused" | "freezes" | "findings">;
 
 export interface FleetText {
   /** This is short enough for the first line of the status. */

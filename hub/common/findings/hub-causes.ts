@@ -6,13 +6,19 @@ import { pauseText, RESTORED_ADVICE, RESTORED_TITLE } from "../texts/freeze-text
 import { formatCount, formatDuration } from "../texts/labels.ts";
 import { lostHistoryText } from "../texts/lost-history-text.ts";
 import { atTime, formatTime } from "../texts/time-text.ts";
-import { type FleetText, type Found, fleetRow } from "./cause.ts";
+import { type FleetText, type Found, fleetRow, type Overview } from "./cause.ts";
 
 const BACK_UP = "Run `skerry-hub backup` every day.";
 
-function partText({ part = "", words = "" }: Found<undefined>): FleetText {
+function partText({ part = "", words = "" }: Found<undefined>, { findings = [] }: Overview): FleetText {
   const { title, next } = dependencyText(part);
-  return { title, lines: [words], next };
+  const lost = findings.find((each) => each.cause === "history-lost" && each.part?.startsWith("bundles/"));
+  if (part !== "mirror" || lost === undefined) return { title, lines: [words], next };
+  return {
+    title,
+    lines: [words],
+    next: `First restore the branch ${lost.part}, from which the mirror gets its versions.`,
+  };
 }
 
 export const HUB_CAUSES = {

@@ -121,6 +121,16 @@ test("a second branch that loses history sends an alert while the first alert is
   ]);
 });
 
+test("a mirror that lacks the version of a deleted branch does not blame the disk", () => {
+  const snapshot = snapshotOf({
+    lostHistory: [{ branch: "bundles/pos", lacks: "1.0.0", at: NOW }],
+    dependencies: [{ name: "mirror", state: "failed", message: "sites cannot download pos 1.0.0" }],
+  });
+  const text = JSON.stringify(attentionOf(fleetView(snapshot)));
+  expect(text).toContain("First restore the branch bundles/pos");
+  expect(text).not.toContain("disk");
+});
+
 test("the card of a frozen fleet has the end of the freeze in the reader's zone, and the API keeps UTC", () => {
   vi.stubEnv("TZ", "Asia/Tokyo");
   onTestFinished(() => void vi.unstubAllEnvs());
