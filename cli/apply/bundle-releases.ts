@@ -75,8 +75,10 @@ export async function compareBundle(comparison: Comparison, folder: SourceFolder
       await Promise.all(tracked.map((each) => rolloutAtBase(comparison, each.file))),
     );
     await refuseUndoneRevert(release, tracked);
-    for (const move of await chooseVersions(comparison, release, tracked, runs))
-      await comparison.step(await releaseStep(comparison, quiet, release, move, runs));
+    const moves = await chooseVersions(comparison, release, tracked, runs);
+    if (moves.length === 0 && touches(changed, [path]))
+      notice("warning", own, `the change of ${path} makes no new version`);
+    for (const move of moves) await comparison.step(await releaseStep(comparison, quiet, release, move, runs));
   });
 }
 
@@ -225,15 +227,9 @@ async function releaseStep(
   const chosen = releaseAs(release, { version, before, outdated: rollouts, wentBack: [] });
   // An edit of bundle.yaml would make a revert of its neighbouring lines conflict. But signed
   // delays begin at the version's commit, so that commit must not be an old one.
-  const hasDelays = !chosen.isPublished && built.manifest.scope.some(({ after }) => after !== undefined);
+  const hasDelays = !isRollback && built.manifest.scope.some(({ after }) => after !== undefined);
   const plan = hasDelays ? await withVersionInSource(chosen) : chosen;
-  const review = await reviewRelease(
-    quiet,
-    isRollback ? { ...plan, outdated: [] } : plan,
-    rollouts,
-    {},
-    differentValueWarnings,
-  );
+  const review = await reviewRelease(quiet, plan, rollouts, {}, differentValueWarnings);
   await printCommit(quiet, [], plan.draft.edits);
   const next = {
     ...built.manifest,

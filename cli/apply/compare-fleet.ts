@@ -30,7 +30,7 @@ export async function compareFleet(
     const folders = await readFolders(comparison, rollouts);
     await attempt(receiver, ["root", "head.json"], () => compareRoots(comparison));
     const records = await compareRecords(comparison);
-    await attempt(receiver, ["sealed", "sites"], () => compareDrafts(comparison, records, folders));
+    await attempt(receiver, ["sealed", "sites"], () => compareDrafts(comparison, records));
     const runs = new RunPreview(comparison, records);
     for (const each of folders) await compareBundle(comparison, each, runs);
     await compareRollouts(comparison, rollouts, folders, runs);

@@ -29,6 +29,8 @@ export interface NeededKey {
   name: string;
   /** Is true for the one key that every pipeline has. */
   isUsual?: boolean;
+  /** Is true if several people must sign. */
+  isShared?: boolean;
   isHeld(): Promise<boolean>;
 }
 
@@ -89,6 +91,7 @@ export function keysOfRule({ keys }: SigningContext, purpose: string, rule: Sign
         ? `the key for ${purpose} (${names.join(" or ")})`
         : `${threshold} keys for ${purpose} (of ${names.join(", ")})`,
     isUsual: threshold === 1 && rule.namespace === BUNDLE_NAMESPACE,
+    isShared: threshold > 1,
     isHeld: async () => (await keys.filesFor(rule)).length >= threshold,
   };
 }

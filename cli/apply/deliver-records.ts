@@ -8,16 +8,17 @@ import { formatCount } from "../../hub/common/texts/labels.ts";
 import { type BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import { type Rollout } from "../../shared/documents/rollout.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { type SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readHistory } from "../git/bundle-history.ts";
-import { commitsOf, documentChanges, writtenContents } from "../git/document-history.ts";
+import { changesByCommit, commitsOf, type DocumentChange, writtenContents } from "../git/document-history.ts";
 import { HubClient } from "../hub-client.ts";
 import { waitForRecords } from "../inspect/wait-for-records.ts";
 import { rendersDifferently } from "../release/relabel.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
-import { type Comparison, someOf } from "./comparison.ts";
+import { attempt, type Comparison, someOf } from "./comparison.ts";
 import { type OpenRollout } from "./fleet-files.ts";
 import { parseRecord, valuesAt } from "./folder-history.ts";
 import { RunPreview } from "./run-preview.ts";
@@ -29,55 +30,46 @@ export async function deliverRecords(
   rollouts: readonly OpenRollout[],
   runs: RunPreview,
 ): Promise<void> {
-  const { signing, hub } = comparison;
+  const { signing, hub, changed } = comparison;
   const { repository } = signing.checkout;
-  const edited = [...states.values()].filter(({ before, record }) => before !== null && before !== record);
+  const isEdited = ({ before, record }: RecordState): boolean => before !== null && before !== record;
+  // A pull request that changes no site needs none of this, which is slow in a large fleet.
+  if ((hub === null || changed.size > 0) && ![...states.values()].some(isEdited)) return;
   let running: RunningRecords | undefined;
-  for (const rollout of rollouts.filter(({ name }) => !runs.starting.has(name))) {
-    const { name, spec } = rollout;
+  for (const { name, file, spec } of rollouts.filter((each) => !runs.starting.has(each.name))) {
+    const history = await attempt(comparison, [file], () => readHistory(repository, spec.bundle));
+    const manifest = history?.versions.find((each) => each.manifest.version === spec.version)?.manifest;
+    if (manifest === undefined) continue;
+    const served = [...states.values()].filter(({ record }) => isServed(record, spec));
+    const merged = served.filter((state) => isEdited(state) && differs(manifest, state.before, state));
     const run = hub?.runs.findLast((each) => each.rollout === name);
-    const { versions } = edited.length === 0 ? { versions: [] } : await readHistory(repository, spec.bundle);
-    const manifest = versions.find((each) => each.manifest.version === spec.version)?.manifest;
-    const isServed = ({ record }: RecordState): boolean =>
-      record.retired !== true &&
-      matchesLabels(spec.sites, record.labels) &&
-      matchesAnyPattern(record.bundles, spec.bundle);
-    const merged = edited.filter((state) => manifest && isServed(state) && differs(manifest, state.before, state));
-    if (manifest === undefined || merged.length === 0) {
-      if (run?.olderValues && run.verbs.includes("start"))
-        wait(comparison, name, run.olderValues, "no run has brought them yet");
-    } else if (hub === null || run === undefined) {
+    if (hub === null || run === undefined) {
       wait(
         comparison,
         name,
         idsOf(merged),
-        hub === null ? "only a hub's operator can start a run" : "the rollout has no run",
+        hub === null ? "only an operator of the hub can start a run" : "the rollout has no run",
       );
-    } else {
-      running ??= await readRunningRecords(repository.folder, hub.client, states);
-      const records = running.get(spec.bundle);
-      const isOutdated = (state: RecordState): boolean =>
-        differs(manifest, records?.get(state.record.id) ?? null, state);
-      const isCarried = carriedBy(run);
-      // These sites have a change from before this merge, such as a password that was set for
-      // later.
-      const others = [...states.values()].filter(
-        (state) =>
-          state.before !== null &&
-          isServed(state) &&
-          isOutdated(state) &&
-          isOutdated({ before: null, record: state.before }) &&
-          !isCarried(state.before),
-      );
-      await deliver(
-        comparison,
-        hub,
-        run,
-        idsOf(merged.filter((state) => isOutdated(state) || !run.verbs.includes("start"))),
-        idsOf(others),
-      );
+      continue;
     }
+    running ??= await readRunningRecords(repository.folder, hub.client, states);
+    const records = running.get(spec.bundle);
+    const isOutdated = (state: RecordState): boolean => differs(manifest, records?.get(state.record.id) ?? null, state);
+    const isCarried = carriedBy(run);
+    // These sites lack an earlier change, such as a password that was set for later, or the value
+    // of a cancelled job.
+    const others = served
+      .filter(isOutdated)
+      .filter(({ before }) => before !== null && isOutdated({ before, record: before }) && !isCarried(before));
+    const hasEnded = run.verbs.includes("start");
+    const due = merged.filter((state) => !hasEnded || isOutdated(state));
+    if (due.length > 0) await deliver(comparison, hub, run, idsOf(due), idsOf(others));
+    else if (hasEnded) wait(comparison, name, idsOf(others), "no run has brought them yet");
   }
+}
+
+function isServed({ retired, labels, bundles }: SiteRecord, { bundle, sites }: Rollout): boolean {
+  return retired !== true && matchesLabels(sites, labels) && matchesAnyPattern(bundles, bundle);
 }
 
 function idsOf(states: readonly RecordState[]): string[] {
@@ -86,7 +78,7 @@ function idsOf(states: readonly RecordState[]): string[] {
 
 /** Returns true if the version gives the site other objects with its new record than with `old`. */
 function differs(manifest: BundleManifest, old: SiteRecord | null, { record, entries }: RecordState): boolean {
-  if (old === null || manifest.remove === true) return false;
+  if (old === null || (old === record && entries === undefined) || manifest.remove === true) return false;
   const { name } = manifest;
   return (
     rendersDifferently(manifest, old.labels, record.labels) ||
@@ -95,14 +87,15 @@ function differs(manifest: BundleManifest, old: SiteRecord | null, { record, ent
 }
 
 /** A site that has missed the last run gets its record of that time anyway, when it is back. */
-function carriedBy({ waves, startedAt }: RunView): (record: SiteRecord) => boolean {
+function carriedBy({ phase, waves, startedAt }: RunView): (record: SiteRecord) => boolean {
   const late = new Set(
     waves.flatMap(({ sites }) => sites.flatMap(({ site, outcome }) => (outcome === "succeeded" ? [] : site))),
   );
-  return ({ id, createdAt }) => late.has(id) && Date.parse(createdAt) <= Date.parse(startedAt);
+  return ({ id, createdAt }) => phase === "completed" && late.has(id) && Date.parse(createdAt) <= Date.parse(startedAt);
 }
 
 function wait({ notice }: Comparison, rollout: string, sites: readonly string[], why: string): void {
+  if (sites.length === 0) return;
   const paths = sites.flatMap((id) => [`sites/${id}.yaml`, `sites/${id}.json`]);
   const command = `skerry rollout start ${rollout} --records-only --reason TEXT`;
   notice(
@@ -121,7 +114,6 @@ async function deliver(
 ): Promise<void> {
   const { context, checkout } = comparison.signing;
   const { id, rollout, phase } = run;
-  if (sites.length === 0) return;
   if (phase !== "completed") {
     const concerned = new Set(sites);
     const wave =
@@ -166,20 +158,27 @@ async function readRunningRecords(
   states: ReadonlyMap<string, RecordState>,
 ): Promise<RunningRecords> {
   const { sites } = await client.sites();
-  const history = Map.groupBy(
-    await documentChanges(folder, await commitsOf(folder, RECORD_BRANCHES), ["sites/"]),
-    ({ path }) => path,
-  );
-  // Only the newest few records of each site are read. One of them may have been signed just now.
-  const recent = sites.flatMap(({ id, bundles }) => {
-    const newest = states.get(id)?.record.number ?? 0;
-    const oldest = Math.min(newest, ...bundles.flatMap(({ record }) => record ?? []));
-    return (history.get(`sites/${id}.json`) ?? []).filter(({ oid }) => oid !== null).slice(0, newest - oldest + 2);
-  });
   const records = new Map<string, SiteRecord>();
+  for (const { before } of states.values()) if (before !== null) records.set(`${before.id} ${before.number}`, before);
+  // Only the newest few records of a site are read. One of them may have been signed just now.
+  const toRead = new Map<string, number>();
+  for (const { id, bundles } of sites) {
+    const older = bundles.flatMap(({ record }) => (record === null || records.has(`${id} ${record}`) ? [] : record));
+    if (older.length > 0) toRead.set(`sites/${id}.json`, (states.get(id)?.record.number ?? 0) - Math.min(...older) + 2);
+  }
+  const recent: DocumentChange[] = [];
+  const tips = toRead.size === 0 ? [] : await commitsOf(folder, RECORD_BRANCHES);
+  for await (const changes of changesByCommit(folder, tips, ["sites/"])) {
+    for (const change of changes.filter(({ oid }) => oid !== null)) {
+      const left = toRead.get(change.path) ?? 0;
+      if (left > 0) recent.push(change);
+      toRead.set(change.path, left - 1);
+    }
+  }
   for await (const [, body] of writtenContents(folder, recent)) {
     const record = parseRecord(body);
-    if (record !== undefined) records.set(`${record.id} ${record.number}`, record);
+    if (record !== undefined && record.number !== states.get(record.id)?.before?.number)
+      records.set(`${record.id} ${record.number}`, record);
   }
   const running: RunningRecords = new Map();
   for (const { id, bundles } of sites) {

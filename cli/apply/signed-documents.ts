@@ -36,12 +36,19 @@ export interface RecordState {
 /** Maps names such as `pos/DB_PASSWORD` to the entries of `sealed/values.json`. */
 export type EntryIds = Readonly<Record<string, string>>;
 
+/** Each rollout asks for these ids, and parsing them again for thousands of sites would be slow. */
+const knownIds = new WeakMap<SiteRecord, EntryIds>();
+
 export function entryIdsOf(record: SiteRecord): EntryIds {
-  return Object.fromEntries(
-    Object.entries(secretsOf(record).bundles).flatMap(([bundle, { values }]) =>
-      Object.entries(values).map(([name, { entry }]) => [variableOf({ bundle, name }), entry]),
-    ),
-  );
+  const ids =
+    knownIds.get(record) ??
+    Object.fromEntries(
+      Object.entries(secretsOf(record).bundles).flatMap(([bundle, { values }]) =>
+        Object.entries(values).map(([name, { entry }]) => [variableOf({ bundle, name }), entry]),
+      ),
+    );
+  knownIds.set(record, ids);
+  return ids;
 }
 
 export async function compareRoots(comparison: Comparison): Promise<void> {

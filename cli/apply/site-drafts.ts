@@ -9,13 +9,12 @@ import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-rec
 import { SECRETS_KEY, secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import { ownValue } from "../../shared/own-value.ts";
-import { resolveVariables } from "../../shared/render/variable-values.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { withDetails } from "../error-details.ts";
 import { draftOf } from "../join/site-drafts.ts";
 import { nameSites, publishRecords, type RecordChange, readSites } from "../release/change-records.ts";
 import { labelEffects } from "../release/label-effects.ts";
+import { valueCheck } from "../release/refused-values.ts";
 import { readValuesFile, siteRule } from "../secrets/read-values-file.ts";
 import { ownKeys, readerOf } from "../secrets/reader-key.ts";
 import { sealerOf } from "../secrets/seal-records.ts";
@@ -24,7 +23,6 @@ import { readBytesOrNull, readText, writeJournaled } from "../sign/signed-files.
 import { formatStaleDrafts, parseStaleDrafts, STALE_DRAFTS_FILE } from "../sign/stale-drafts.ts";
 import { differingKeys, type SiteDraft, siteDraft } from "../sign/write-site-records.ts";
 import { attempt, type Comparison, keysOfRule, type NeededKey, someOf } from "./comparison.ts";
-import { type SourceFolder } from "./fleet-files.ts";
 import { describeRecords, type EntryIds, entryIdsOf, publishDocuments, type RecordState } from "./signed-documents.ts";
 
 /** The other keys say who a site is and what it accepts, so only a key holder may change them. */
@@ -40,21 +38,22 @@ interface Edit extends RecordState {
 const draftPath = (id: string): string => `sites/${id}.yaml`;
 
 /** Updates `states` with the records that are signed and published. */
-export async function compareDrafts(
-  comparison: Comparison,
-  states: Map<string, RecordState>,
-  folders: readonly SourceFolder[],
-): Promise<void> {
-  const values = await readValuesFile(comparison.signing.checkout.repository.folder, comparison.roots).catch(
-    explainRevert,
-  );
+export async function compareDrafts(comparison: Comparison, states: Map<string, RecordState>): Promise<void> {
+  const { folder } = comparison.signing.checkout.repository;
+  const values = await readValuesFile(folder, comparison.roots).catch(explainRevert);
   const drafts = await readEditedDrafts(comparison, states);
   const stale = await listStaleDrafts(comparison, [...drafts.keys()].map(draftPath));
+  const checkValues = drafts.size > stale.size ? await valueCheck(folder) : null;
   const edits: Edit[] = [];
-  for (const [id, { record: before }] of states) {
+  for (const [id, { record: before, before: published }] of states) {
     const draft = drafts.get(id);
     if (draft === null || stale.has(draftPath(id))) continue;
-    const record = draft ? await attempt(comparison, [draftPath(id)], () => withDraft(before, draft, folders)) : before;
+    const record = await attempt(comparison, [draftPath(id), `sites/${id}.json`], () => {
+      if (draft === undefined) return before;
+      if (before !== published && comparison.changed.has(`sites/${id}.json`)) throw outdatedRecord(id);
+      checkValues?.([{ record: before, draft }]);
+      return withDraft(before, draft);
+    });
     if (record === null || record.retired === true) continue;
     // One pull request may rotate a region's secret, while another moves the site to that region.
     const selected = record.box === undefined ? [] : entriesFor(values, record);
@@ -62,6 +61,14 @@ export async function compareDrafts(
     if (record !== before || !equalJson(entries, entryIdsOf(before))) edits.push({ before, record, entries });
   }
   for (const group of Map.groupBy(edits, needsReader).values()) await signEdits(comparison, values, group, states);
+}
+
+/** The draft has changed on `main` since this branch signed it. */
+function outdatedRecord(id: string): AppError {
+  return new AppError("record", `the new record of ${id} does not have what ${draftPath(id)} says now`, {
+    where: `sites/${id}.json`,
+    fix: "sign it again from the newest main, or edit the draft in a later pull request",
+  });
 }
 
 function explainRevert(error: unknown): never {
@@ -139,10 +146,8 @@ async function listStaleDrafts({ signing, step, notice }: Comparison, edited: re
   return new Set(stale);
 }
 
-/**
- * Throws if the draft changes more than a pull request may, or has a value that the site refuses.
- */
-function withDraft(record: SiteRecord, draft: SiteDraft, folders: readonly SourceFolder[]): SiteRecord {
+/** Throws if the draft changes more than a pull request may. */
+function withDraft(record: SiteRecord, draft: SiteDraft): SiteRecord {
   const where = draftPath(record.id);
   const { labels, bundles, values = {}, displayName, address } = draft;
   const signed = draftOf(record).values ?? {};
@@ -160,23 +165,12 @@ function withDraft(record: SiteRecord, draft: SiteDraft, folders: readonly Sourc
       },
     );
   }
-  const next = {
+  return {
     ...record,
     labels,
     bundles,
     values: withDescription(withSecrets(values, secretsOf(record)), { displayName, address }),
   };
-  for (const bundle of Object.keys(values).filter((key) => !equalJson(values[key], signed[key]))) {
-    const sources = folders.flatMap(({ source }) => (source.name === bundle ? source : []));
-    const declared = sources.flatMap(({ policy }) => Object.entries(policy.variables ?? {}));
-    const set = declared.filter(([name]) => ownValue(values[bundle], name) !== undefined);
-    try {
-      if (sources.length > 0) resolveVariables(bundle, Object.fromEntries(set), next, {});
-    } catch (error) {
-      throw withDetails(error, { where });
-    }
-  }
-  return next;
 }
 
 function needsReader({ before, entries }: Edit): boolean {

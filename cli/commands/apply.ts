@@ -1,11 +1,13 @@
 import { Command } from "commander";
+import { type Rollout } from "../../shared/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { plainText } from "../../shared/plain-text.ts";
 import { compareFleet } from "../apply/compare-fleet.ts";
-import { attempt, type Notice, type Receiver, type Step } from "../apply/comparison.ts";
+import { attempt, type NeededKey, type Notice, type Receiver, type Step } from "../apply/comparison.ts";
 import { readRolloutFiles } from "../apply/fleet-files.ts";
 import { stepLines } from "../apply/plan-text.ts";
 import { type CliContext } from "../context.ts";
+import { allVersions, readHistory } from "../git/bundle-history.ts";
 import { Checkout } from "../release/checkout.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../release/signing-context.ts";
 import { STALE_DRAFTS_FILE } from "../sign/stale-drafts.ts";
@@ -41,13 +43,24 @@ export function applyCommand(context: CliContext): Command {
     if (!seen.has("step")) context.print("nothing to apply");
     if (seen.has("error")) return context.setExitCode(1);
     if (!options.watch) return;
-    const rollouts = (await readRolloutFiles({ signing, notice })).map(({ name, spec }) => ({ name, ...spec }));
-    // The hub would wait for ever for a version that lacks its key.
-    if (seen.has("waiting")) {
-      context.print("not watching, because a part of main waits for a person");
-      context.setExitCode(NOT_YET);
-    } else await watchRollouts(signing, rollouts, options);
+    if (!(await watchRollouts(signing, await publishedRollouts(signing, notice), options)) || !seen.has("waiting"))
+      return;
+    context.print("the runs have completed, but a part of main waits for a person");
+    context.setExitCode(NOT_YET);
   });
+}
+
+/** The hub would wait for ever for a version that lacks its key. */
+async function publishedRollouts(
+  signing: SigningContext,
+  notice: Receiver["notice"],
+): Promise<(Rollout & { name: string })[]> {
+  const published: (Rollout & { name: string })[] = [];
+  for (const { name, spec } of await readRolloutFiles({ signing, notice })) {
+    const versions = allVersions(await readHistory(signing.checkout.repository, spec.bundle));
+    if (versions.some(({ version }) => version === spec.version)) published.push({ name, ...spec });
+  }
+  return published;
 }
 
 /** Nothing may reach a site before it is on `main`. */
@@ -65,13 +78,16 @@ async function takeStep(
   step: Step,
   notice: Receiver["notice"],
 ): Promise<boolean> {
-  const lacking: string[] = [];
-  for (const key of step.keys ?? []) if (!(await key.isHeld())) lacking.push(key.name);
+  const lacking: NeededKey[] = [];
+  for (const key of step.keys ?? []) if (!(await key.isHeld())) lacking.push(key);
   if (lacking.length > 0) {
+    const advice = lacking.some(({ isShared }) => isShared)
+      ? "their holders sign in turn, with `skerry release`, `skerry site sign` or `skerry rollout sign`"
+      : "a key holder runs `skerry apply`";
     notice(
       "waiting",
       step.paths,
-      `${step.title}: needs ${lacking.join(" and ")}; run \`skerry apply --key FILE\` with all keys, or let several people sign with the single commands`,
+      `${step.title}, which needs ${lacking.map(({ name }) => name).join(" and ")}; ${advice}`,
     );
     return false;
   }

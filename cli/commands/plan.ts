@@ -62,5 +62,5 @@ async function changeOf(checkout: Checkout, named?: string): Promise<Pick<Compar
     gitText(folder, ["diff", "--name-only", "--no-renames", "-z", base, "--"]),
     gitText(folder, ["ls-files", "--others", "--exclude-standard", "-z"]),
   ]);
-  return { base, changed: new Set(lists.flatMap((list) => list.split("\0"))) };
+  return { base, changed: new Set(lists.flatMap((list) => list.split("\0")).filter((file) => file !== "")) };
 }

@@ -49,14 +49,16 @@ export function diffBundles(
   {
     notes = new Map(),
     published = [],
-    hidesSecrets = false,
-  }: { notes?: ReadonlyMap<string, string>; hidesSecrets?: boolean; published?: readonly NumberedVersion[] } = {},
+    format = formatDifference,
+  }: {
+    notes?: ReadonlyMap<string, string>;
+    format?: (field: Difference, isSecret: boolean) => string;
+    published?: readonly NumberedVersion[];
+  } = {},
 ): string[] {
   return changesBetween(before, after, published).flatMap(({ name, action, fields, isSecret }) => [
     `${SIGNS[action]} ${name}${notes.has(name) ? ` (${notes.get(name)})` : ""}`,
-    ...fields.map(
-      (field) => `    ${hidesSecrets && isSecret ? `${jsonPointer(field.path)} changes` : formatDifference(field)}`,
-    ),
+    ...fields.map((field) => `    ${format(field, isSecret)}`),
   ]);
 }
 

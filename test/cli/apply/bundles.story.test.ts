@@ -94,7 +94,10 @@ test("a release branch is pushed only when it changes, fails when it is stale, a
   expect([fleet.refs(), host.origin.git("for-each-ref", "refs/heads/sites-*")]).toEqual([pushed, records]);
   expect(await host.check("release")).toMatchObject({ code: 0 });
   host.merge(host.revert(merge));
-  expect(await host.check("release")).toMatchObject({ code: 1, text: expect.stringContaining("out of date") });
+  expect(await host.check("release")).toMatchObject({
+    code: 1,
+    text: expect.stringMatching(/error: .*new record of s-1.*error: .*out of date/s),
+  });
   await job();
   expect([host.origin.git("branch", "--list", "release"), versionIn()]).toEqual(["", "1.4.2"]);
 });

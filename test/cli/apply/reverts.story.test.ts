@@ -1,0 +1,124 @@
+import { expect, onTestFinished, test } from "vitest";
+import type { Clone } from "../../lab/git/pull-requests.ts";
+import { startFakeRegistry } from "../build/fake-registry.ts";
+import { greeting, replicas, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
+
+const digest = (pair: string): string => `sha256:${pair.repeat(32)}`;
+
+async function registryOfTills() {
+  const registry = await startFakeRegistry();
+  onTestFinished(() => registry.stop());
+  registry.instead = (request, response) => {
+    if (!request.url?.includes("/tags/list")) return false;
+    response.end(JSON.stringify({ tags: [...registry.tags.keys()].map((image) => image.slice("till:".length)) }));
+    return true;
+  };
+  const image = (tag: string) => (clone: Clone) => clone.edit(TILL, /image: .*/, `image: ${registry.host}/till:${tag}`);
+  return { tags: registry.tags.set("till:1.0.0", digest("a1")), host: registry.host, image };
+}
+
+test("a revert rolls back although the tag has moved, and the revert of that goes forward", async () => {
+  const [{ fleet, host, ship, apply, versionIn }, { tags, image }] = await Promise.all([team(), registryOfTills()]);
+  await ship(image("1.0.0"));
+  tags.set("till:1.1.0", digest("b2")).set("till:1.0.0", digest("c3"));
+  // This line stands next to `version`, so a job that changed that would make the revert conflict.
+  const bad = await ship((clone) => [image("1.1.0")(clone), clone.edit(SOURCE, "manifests }", "manifests } # new")]);
+  host.merge(host.open((clone) => clone.write("bundles/pos/README.md", "The till.\n")));
+  const revert = host.revert(bad.commit);
+  expect((await host.check(revert)).text.split("\n")[0]).toContain("This is a rollback, which skips waves");
+  const { commit } = await ship(revert);
+  expect([versionIn(), fleet.newest().version]).toEqual(["1.4.3", "1.4.4"]);
+  expect(fleet.pushed("main", "bundles/pos/lock.yaml")).toContain(digest("a1"));
+  expect(await apply()).toContain("nothing to apply");
+  expect((await ship(host.revert(commit))).text).toContain("the content of 1.4.4, which was taken back");
+  expect(versionIn()).toBe("1.4.5");
+});
+
+test("equal content without a revert goes forward, and the plan names the way back", async () => {
+  const { ship, versionIn } = await team();
+  await ship(greeting("on"));
+  expect((await ship(greeting("yes"))).text).toMatch(/not marked as a revert.*write `version: 1.4.2` into rollouts/);
+  expect(versionIn()).toBe("1.4.4");
+});
+
+test("a revert goes forward if a site's values have changed since", async () => {
+  const { host, ship, versionIn } = await team();
+  const bad = await ship(replicas(3));
+  await ship((clone) => clone.edit("sites/s-2.yaml", /$/, "values: { pos: { TILLS: 4 } }\n"));
+  expect((await ship(host.revert(bad.commit))).text).toContain("values or secrets of s-2 have changed since 1.4.2");
+  expect(versionIn()).toBe("1.4.4");
+});
+
+test("a revert goes forward if the floor forbids a rollback", async () => {
+  const { host, ship, versionIn } = await team();
+  const bad = await ship((clone) => [replicas(3)(clone), clone.edit(SOURCE, /$/, "floor: this\n")]);
+  expect((await ship(host.revert(bad.commit))).text).toContain("1.4.2 is below the floor");
+  expect(versionIn()).toBe("1.4.4");
+});
+
+test.each([
+  ["", "1.4.3"],
+  ["after: [{ rollout: staging }]\n", "1.4.5"],
+])("production does not step back to a version that it has skipped (%j)", async (after, inStaging) => {
+  const { host, ship, versionIn } = await team();
+  host.merge(host.open((clone) => splitRollout(clone, "staging", after)));
+  await ship(greeting("new"));
+  host.merge(host.open((clone) => clone.edit(SOURCE, "[staging]", "[staging, pos]")));
+  const bad = await ship(replicas(3));
+  await ship(host.revert(bad.commit));
+  expect([versionIn("staging"), versionIn()]).toEqual([inStaging, "1.4.5"]);
+});
+
+test("a revert says which promoted file keeps the version", async () => {
+  const { host, ship } = await team();
+  host.merge(host.open((clone) => splitRollout(clone, "staging")));
+  const bad = await ship(replicas(3));
+  host.merge(host.open((clone) => clone.edit("rollouts/pos.yaml", "1.4.2", "1.4.3")));
+  expect((await host.check(host.revert(bad.commit))).text).toMatch(
+    /rollouts\/pos.yaml keep 1.4.3.*write `version: 1.4.2`/,
+  );
+});
+
+test("content that was taken back stays back, and a version that still has its change warns", async () => {
+  const { host, ship, key, versionIn } = await team();
+  await ship(greeting("bad"));
+  host.merge(host.open((clone) => clone.edit("rollouts/pos.yaml", "1.4.3", "1.4.2")));
+  expect((await ship((clone) => clone.edit(TILL, /^/, "# The till.\n"))).text).toContain("stays at 1.4.2");
+  expect(versionIn()).toBe("1.4.2");
+  const laptop = host.job();
+  expect(await laptop.skerry("release", "pos", "--watch", ...key("ada"))).toMatchObject({
+    code: 1,
+    text: expect.stringContaining("no run brings pos 1.4.3"),
+  });
+  expect((await laptop.skerry("release", "pos", "--version", "1.5.0", "--dry-run")).text).toContain(
+    "the content of 1.4.3",
+  );
+  const warning = "pos 1.4.4 still has a change of 1.4.3, which was taken back: v1 ConfigMap shop/till /data/greeting";
+  replicas(3)(laptop);
+  expect((await laptop.skerry("release", "pos", "--dry-run")).text).toContain(warning);
+  expect((await ship(replicas(3))).text).toContain(warning);
+  expect(versionIn()).toBe("1.4.4");
+});
+
+test("the check fails if a tag policy would undo the revert", async () => {
+  const [{ host, ship, apply, versionIn }, registry] = await Promise.all([team(), registryOfTills()]);
+  const policy = `${SOURCE_YAML}images: [{ name: "${registry.host}/till", semver: 1.x }]\n`;
+  await ship((clone) => [registry.image("1.0.0")(clone), clone.write(SOURCE, policy)]);
+  registry.tags.set("till:1.1.0", digest("b2"));
+  await apply();
+  const bad = host.origin.git("rev-list", "-1", "main", "--", TILL);
+  expect(await host.check(host.revert(bad))).toMatchObject({
+    code: 1,
+    text: expect.stringContaining("narrow the range 1.x"),
+  });
+  await ship((clone) => [clone.git("revert", "--no-edit", bad), clone.edit(SOURCE, "1.x", "1.0.x")]);
+  expect(versionIn()).toBe("1.4.3");
+});
+
+test("a release names the edits of a rollout file that it replaces or leaves uncommitted", async () => {
+  const laptop = (await team()).host.clone();
+  laptop.edit("rollouts/pos.yaml", "1.4.2", "2.0.0");
+  expect((await laptop.skerry("release", "pos", "--dry-run")).text).toContain("rollouts/pos.yaml has changes");
+  replicas(3)(laptop);
+  expect((await laptop.skerry("release", "pos", "--dry-run")).text).toContain("1.4.3 replaces the version 2.0.0");
+});

@@ -1,0 +1,327 @@
+import { cpSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { parseDocument } from "yaml";
+import { ask, type Cluster } from "../lab/demo/cluster.ts";
+import { labClusters } from "../lab/demo/clusters.ts";
+import { DELEGATION } from "../lab/demo/fleet.ts";
+import { startProgram } from "../lab/demo/program.ts";
+import { Undo } from "../lab/demo/undo.ts";
+import { type Clone, PullRequests } from "../lab/git/pull-requests.ts";
+import { type JoinStage, joinStage } from "../lab/join/stage.ts";
+import { seeded } from "../support/clock.ts";
+import { blockOf } from "../support/page-blocks.ts";
+import { waitFor } from "../support/wait.ts";
+
+/**
+ * A team runs two shops by pull requests, with a protected `main`, a real hub and real agents. Each
+ * test has an application of its own. s-1 is for staging, and s-2 is production.
+ */
+
+const AGENT = join(import.meta.dirname, "../../dist/skerry-agent.js");
+const LONG = { timeout: 900_000 };
+const SLOWLY = { everyMs: 500 };
+const undo = new Undo();
+let stage: JoinStage;
+let host: PullRequests;
+let clusters: Cluster[];
+
+const keys = (...names: string[]): string[] => names.flatMap((name) => ["--key", join(stage.fleet.keys, name)]);
+
+async function succeed(clone: Clone, ...args: string[]): Promise<string> {
+  const { code, text } = await clone.skerry(...args);
+  expect(code, text).toBe(0);
+  return text;
+}
+
+const apply = (...more: string[]): Promise<string> => succeed(host.job(), "apply", ...keys("pos", "site"), ...more);
+
+/** Checks and merges one pull request, runs the job, and waits for all runs. */
+async function ship(change: string | ((clone: Clone) => unknown)): Promise<{ commit: string; plan: string }> {
+  const branch = typeof change === "string" ? change : host.open(change);
+  const { code, text } = await host.check(branch);
+  expect(code, text).toBe(0);
+  const commit = host.merge(branch);
+  await apply("--watch", "--timeout", "3m");
+  return { commit, plan: text };
+}
+
+/** Unlike the pipeline, this person reads the secrets. */
+function keyHolder(clone = host.clone(), input = ""): Clone {
+  return Object.assign(clone, { input, env: { ...host.env, HOME: stage.dir } });
+}
+
+/** Returns, for each cluster, what the pattern captures in the object. */
+function held(path: string, pattern: RegExp): Promise<(string | undefined)[]> {
+  return Promise.all(
+    clusters.map(async (cluster) => pattern.exec(JSON.stringify((await ask(cluster, "GET", path)).body))?.[1]),
+  );
+}
+
+const texts = (name: string, namespace = "shop") =>
+  held(`/api/v1/namespaces/${namespace}/configmaps/${name}`, /"text":"(.*?)"/);
+const images = () => held("/apis/apps/v1/namespaces/shop/deployments/till", /till:([\d.]+)@/);
+
+function rolloutYaml(bundle: string, sites = ""): string {
+  return `kind: Rollout/v1\nbundle: ${bundle}\nversion: 1.4.2\nsites: { ${sites} }\nwaves: [{ name: all }]\n`;
+}
+
+function addApplication(clone: Clone, name: string, text: string, more = ""): void {
+  const policy = "scope: [{ sites: {} }]\nhealth: { holdFor: 1s, deadline: 3m }\n";
+  clone.write(
+    `bundles/${name}/bundle.yaml`,
+    `kind: BundleSource/v1\nname: ${name}\nversion: 1.4.2\ncontent: { manifests: . }\n${policy}${more}`,
+  );
+  clone.write(
+    `bundles/${name}/text.yaml`,
+    `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name}, namespace: shop }\ndata: { text: "${text}" }\n`,
+  );
+  clone.write(`rollouts/${name}.yaml`, rolloutYaml(name));
+}
+
+function setValue(clone: Clone, site: string, bundle: string, value: string): void {
+  const draft = parseDocument(clone.read(`sites/${site}.yaml`));
+  draft.setIn(["values", bundle, "VALUE"], value);
+  clone.write(`sites/${site}.yaml`, draft.toString({ lineWidth: 0 }));
+}
+
+beforeAll(async () => {
+  stage = await joinStage(undo, {
+    delegations: ["pos", "team-*"].map((pattern) => ({ ...DELEGATION, pattern, podSecurity: "baseline" })),
+  });
+  clusters = await labClusters(2, undo, { hasWatchList: true });
+  host = new PullRequests(stage.fleet.bare, stage.dir);
+  host.env = { SKERRY_TOKEN_FILE: join(stage.dir, "token") };
+  const laptop = keyHolder();
+  writeFileSync(join(stage.dir, "shops.csv"), "site,bundles,env\ns-1,*,staging\ns-2,*,prod\n");
+  writeFileSync(join(stage.dir, "common.yaml"), "sources: [{ mirror: hub }]\npoll: 5s\n");
+  await succeed(laptop, "join", "create", "shops", "--each", "--from", "../shops.csv", "--agent", "../common.yaml");
+  for (const [index, cluster] of clusters.entries()) {
+    for (const name of ["shop", "bar"])
+      await ask(
+        cluster,
+        "POST",
+        "/api/v1/namespaces",
+        { apiVersion: "v1", kind: "Namespace", metadata: { name } },
+        "application/json",
+      );
+    const id = `s-${index + 1}`;
+    const config = join(stage.dir, `${id}.yaml`);
+    const kube = { server: cluster.server, tokenFile: cluster.agentTokenFile };
+    const settings = { dataDir: id, kube, page: "none", reconnect: { within: "0s", atMost: "1s" } };
+    writeFileSync(config, JSON.stringify({ join: join(laptop.folder, `joins/shops/${id}.yaml`), ...settings }));
+    const agent = startProgram(id, AGENT, ["run", "--config", config], join(stage.dir, `${id}.log`));
+    undo.add(() => agent.stop());
+  }
+  await waitFor(async () => expect(await stage.get("/api/v1/joins")).toMatchObject({ requests: [{}, {}] }), SLOWLY);
+  await succeed(laptop, "site", "accept", "--batch", "shops", "--branch", "shops", "--no-publish", ...keys("site"));
+  expect(host.origin.git("branch", "--list", "sites-*")).toBe("");
+  await ship("shops");
+  const online = { connection: "online" };
+  await waitFor(
+    async () => expect(await stage.get("/api/v1/fleet")).toMatchObject({ sites: [online, online] }),
+    SLOWLY,
+  );
+}, LONG.timeout);
+afterAll(() => undo.all(), LONG.timeout);
+
+const TILL = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: till, namespace: shop }
+spec:
+  selector: { matchLabels: { app: till } }
+  template:
+    metadata: { labels: { app: till } }
+    spec:
+      containers:
+        - name: till
+          image: registry.example/till:1.4.2@sha256:${"1".repeat(64)}
+`;
+
+test("a new image, a revert, a hotfix and a promotion each take one pull request", LONG, async () => {
+  const image =
+    (tag: string, folder = "pos") =>
+    (clone: Clone) =>
+      clone.edit(`bundles/${folder}/till.yaml`, /till:[\d.]+/, `till:${tag}`);
+  await ship((clone) => {
+    addApplication(clone, "pos", "hello", "rollouts: [pos-staging, pos]\n");
+    clone.write("bundles/pos/till.yaml", TILL);
+    clone.write("rollouts/pos-staging.yaml", rolloutYaml("pos", "env: staging"));
+    clone.write("rollouts/pos.yaml", `${rolloutYaml("pos", "env: prod")}after: [{ rollout: pos-staging }]\n`);
+  });
+  const bad = await ship(image("1.5.0"));
+  expect(await images()).toEqual(["1.5.0", "1.5.0"]);
+  for (const page of ["operate/pull-requests.md", "../README.md"])
+    expect(`${bad.plan}\n`).toBe(blockOf(page, "Plan: "));
+
+  const closed = `windows: [{ cron: "0 ${(new Date().getUTCHours() + 12) % 24} * * *", for: 1h, zone: UTC }]\n`;
+  host.merge(host.open((clone) => clone.edit("rollouts/pos.yaml", /$/, closed)));
+  await ship(host.revert(bad.commit));
+  expect(await images()).toEqual(["1.4.2", "1.4.2"]);
+
+  await ship((clone) => {
+    cpSync(join(clone.folder, "bundles/pos"), join(clone.folder, "bundles/pos-hotfix"), { recursive: true });
+    clone.edit("bundles/pos-hotfix/bundle.yaml", /(version: )1.4.2(.*)pos-staging, /s, "$11.4.3-hotfix.1$2");
+    clone.edit("bundles/pos/bundle.yaml", ", pos]", "]");
+    clone.write("rollouts/pos.yaml", rolloutYaml("pos", "env: prod"));
+    image("1.4.9", "pos-hotfix")(clone);
+  });
+  await ship(image("1.6.0"));
+  expect(await images()).toEqual(["1.6.0", "1.4.9"]);
+
+  const promotion = await ship((clone) => {
+    clone.git("rm", "-r", "bundles/pos-hotfix");
+    clone.edit("rollouts/pos.yaml", /version: .*/, "version: 1.4.4");
+  });
+  expect(promotion.plan).toMatch(/pos 1.4.3-hotfix.1 -> 1.4.4.*till:1.6.0.*pos: 1 site, at once/s);
+  expect(await images()).toEqual(["1.6.0", "1.6.0"]);
+});
+
+test("an application, a value, a label, a namespace and a removal each take one pull request", LONG, async () => {
+  const variables = "variables: { VALUE: { default: hello }, TOWN: { label: town, default: nowhere } }\n";
+  await ship((clone) => addApplication(clone, "team-menu", `\${VALUE} \${TOWN}`, variables));
+  await ship((clone) => setValue(clone, "s-2", "team-menu", "welcome"));
+  expect(await texts("team-menu")).toEqual(["hello nowhere", "welcome nowhere"]);
+  await ship((clone) => clone.edit("sites/s-1.yaml", "env: staging", "env: staging, town: bonn"));
+  expect(await texts("team-menu")).toEqual(["hello bonn", "welcome nowhere"]);
+
+  const branch = host.open((clone) => clone.edit("bundles/team-menu/text.yaml", "shop", "bar"));
+  const laptop = keyHolder();
+  laptop.git("switch", branch);
+  const published = (): string => host.origin.git("rev-parse", "trust", "bundles/team-menu");
+  const before = published();
+  await succeed(laptop, "release", "team-menu", "--delegate", "--branch", branch, "--no-publish", ...keys("root"));
+  expect(published()).toBe(before);
+  await ship(branch);
+  expect(await texts("team-menu", "bar")).toEqual(["hello bonn", "welcome nowhere"]);
+
+  // A job without a token publishes the label, but cannot start a run.
+  host.merge(host.open((clone) => clone.edit("sites/s-1.yaml", "bonn", "kiel")));
+  await succeed(Object.assign(host.job(), { env: {} }), "apply", ...keys("site"));
+  expect(await host.clone().skerry("plan", "--exit-code")).toEqual({
+    code: 3,
+    text: expect.stringContaining("values for team-menu wait at s-1"),
+  });
+
+  await ship((clone) => clone.edit("bundles/team-menu/bundle.yaml", /content: .*/, "remove: true"));
+  expect(await texts("team-menu", "bar")).toEqual([undefined, undefined]);
+});
+
+test("a merged secret is delivered, and one that was set for later travels with no value", LONG, async () => {
+  const set = ["secret", "set", "team-db", "PIN", ...keys("site")];
+  const pins = async () =>
+    (await held("/api/v1/namespaces/shop/secrets/db", /"pin":"(.*?)"/)).map((pin) => atob(pin ?? ""));
+  await succeed(keyHolder(host.job(), "first"), ...set);
+  await ship((clone) => {
+    addApplication(clone, "team-db", `\${VALUE}`, "variables: { VALUE: { default: hello } }\nsecretVariables: [PIN]\n");
+    clone.write(
+      "bundles/team-db/db.yaml",
+      `apiVersion: v1\nkind: Secret\nmetadata: { name: db, namespace: shop }\nstringData: { pin: "\${PIN}" }\n`,
+    );
+  });
+  await succeed(keyHolder(host.clone(), "second"), ...set, "--branch", "pin", "--no-publish");
+  await ship("pin");
+  expect(await pins()).toEqual(["second", "second"]);
+
+  await succeed(keyHolder(host.job(), "for later"), ...set, "-l", "env=prod");
+  host.merge(host.open((clone) => setValue(clone, "s-1", "team-db", "welcome")));
+  expect(await apply()).toMatch(/wait at s-1, because .* to s-2; .*skerry rollout start team-db --records-only/);
+  await succeed(host.clone(), "rollout", "status", "team-db");
+  expect([await pins(), await texts("team-db")]).toEqual([
+    ["second", "second"],
+    ["hello", "hello"],
+  ]);
+
+  const waves = "waves: [{ name: first, sites: { env: staging } }, { name: last, soak: 1h }]";
+  const soak = host.merge(host.open((clone) => clone.edit("rollouts/team-db.yaml", /waves: .*/, waves)));
+  await waitFor(async () => expect(await pins()).toEqual(["second", "for later"]), SLOWLY);
+  const { text } = await host.check(host.open((clone) => setValue(clone, "s-1", "team-db", "again")));
+  expect(text).toMatch(/is rolling.*back to its wave first/s);
+  await ship(host.revert(soak));
+});
+
+const SEED = Number(process.env["SKERRY_SEED"] ?? 1);
+
+test.each<[number, string]>([
+  [SEED, ""],
+  [SEED + 1, " @long"],
+])("after merges, reverts and broken jobs, the clusters hold what main says (seed %i)%s", LONG, async (seed) => {
+  const name = `team-${seed}`;
+  const file = `bundles/${name}/text.yaml`;
+  const random = seeded(seed);
+  const pick = (count: number): number => Math.floor(random() * count);
+  const variables = "variables: { VALUE: { default: none }, MARK: { label: mark, default: none } }\n";
+  host.merge(host.open((clone) => addApplication(clone, name, `first \${VALUE} \${MARK}`, variables)));
+  await apply();
+  const merges: string[] = [];
+  const log: string[] = [];
+  const change = (word: string): string =>
+    host.open((clone) =>
+      pick(3) > 0 ? clone.edit(file, /text: "\w+/, `text: "${word}`) : setValue(clone, `s-${pick(2) + 1}`, name, word),
+    );
+  const run = (job: Clone) => job.skerry("apply", ...keys("pos", "site"));
+  const people: Record<string, () => unknown> = {
+    merge: () => merges.push(host.merge(change(`merged${log.length}`))),
+    revert: () => merges.length > 0 && host.merge(host.revert(merges.pop() ?? "")),
+    close: () => host.check(change("unmerged")),
+    closeSigned: () =>
+      succeed(
+        keyHolder(),
+        "site",
+        "label",
+        "s-1",
+        "mark=unmerged",
+        "--branch",
+        "mark",
+        "--no-publish",
+        ...keys("site"),
+      ),
+  };
+  const jobs: Record<string, (late: Clone) => unknown> = {
+    once: () => apply(),
+    twice: () => Promise.all([run(host.job()), run(host.job())]),
+    late: run,
+    cancelled: () => {
+      let pushes = pick(4);
+      const journal = (effect: string): void => {
+        if (effect === "publish.push" && pushes-- <= 0) throw new Error("the job is cancelled");
+      };
+      return run(Object.assign(host.job(), { journal }));
+    },
+  };
+  const dealt = (cards: string): string[] =>
+    cards
+      .split(" ")
+      .map((card) => ({ card, at: random() }))
+      .toSorted((a, b) => a.at - b.at)
+      .map(({ card }) => card);
+  const kinds = dealt("once once twice twice late cancelled cancelled cancelled");
+  for (const action of ["merge", ...dealt("merge merge merge revert revert close closeSigned")]) {
+    const [late, kind = ""] = [host.job(), kinds.pop()];
+    log.push(`${action}, ${kind}`);
+    await people[action]?.();
+    await jobs[kind]?.(late);
+    expect((await texts(name)).join(), log.join("; ")).not.toContain("unmerged");
+  }
+  await apply();
+  const refs = host.origin.git("for-each-ref");
+  await apply();
+  expect(host.origin.git("for-each-ref")).toBe(refs);
+  // A cluster gets only what these branches have ever had.
+  expect(host.origin.git("log", "--patch", "--text", "--branches=bundles/*", "--branches=sites-*")).not.toContain(
+    "unmerged",
+  );
+  const main = host.clone();
+  const word = /text: "(\w+)/.exec(main.read(file))?.[1];
+  await waitFor(async () => {
+    for (const [index, text] of (await texts(name)).entries()) {
+      const site = `s-${index + 1}`;
+      const value = parseDocument(main.read(`sites/${site}.yaml`)).getIn(["values", name, "VALUE"]) ?? "none";
+      expect(text?.split(" ")[0], log.join("; ")).toBe(word);
+      if (text !== `${word} ${value} none`)
+        expect((await main.skerry("plan")).text, log.join("; ")).toMatch(
+          new RegExp(`values for ${name} wait at [^;]*${site}`),
+        );
+    }
+  }, SLOWLY);
+});
