@@ -14,7 +14,6 @@ import {
   repositoryName,
   requireClean,
 } from "../git/repository.ts";
-import { writeWorkTree } from "../git/write-commit.ts";
 import { readActionJobs } from "./actions.ts";
 import { type BundleSource, readBundleSource } from "./bundle-source.ts";
 import { missingQuoteErrors } from "./checks/encodings.ts";
@@ -29,7 +28,7 @@ import { minAgentForPhases, phaseErrors } from "./checks/phases.ts";
 import { checkPlainSecrets, mayBePublic } from "./checks/plain-secrets.ts";
 import { checkRenderedObjects } from "./checks/rendered-objects.ts";
 import { refuseRequirementCycle, versionWarnings } from "./checks/requirements.ts";
-import { lineEndingWarnings, workTreeWarnings } from "./checks/work-tree.ts";
+import { workTreeWarnings } from "./checks/work-tree.ts";
 import { compileVariables } from "./compile-variables.ts";
 import { addPruneAnnotation, addRestartAnnotations } from "./content/add-annotations.ts";
 import { dropClusterNamespaces } from "./content/default-namespace.ts";
@@ -37,7 +36,7 @@ import type { ObjectFile } from "./content/manifests.ts";
 import { readContent } from "./content/read-content.ts";
 import { type Variant, variantsToPatches } from "./content/variants.ts";
 import { combineErrors, ErrorList } from "./error-list.ts";
-import { positionInHistory, requireDelegation } from "./history-position.ts";
+import { positionInHistory, positionOfDraft, requireDelegation } from "./history-position.ts";
 import { phasesWithHooks } from "./hook-phases.ts";
 import { pinImages, readLock, setImageTags } from "./images/lock-file.ts";
 import { markReruns } from "./job-reruns.ts";
@@ -66,7 +65,7 @@ type ReadHistory = (name: string) => Promise<SignedHistory>;
 
 /**
  * Builds the folder `path` of the repository's current commit. The same commit, root, history and
- * tool versions give the same bytes. Throws all errors that `checkBundle` finds.
+ * tool versions give the same bytes. Throws all errors that `tryBuild` finds.
  */
 export async function buildBundle(
   repository: Repository,
@@ -77,22 +76,9 @@ export async function buildBundle(
 ): Promise<BuiltBundle> {
   await requireClean(repository, path);
   const folder = { folder: repository.folder, treeish: repository.commit, path };
-  const { built, faults } = await tryBuild(repository, folder, root, readHistory, version);
+  const { built, faults } = await tryBuild(repository, folder, root, readHistory, version, positionInHistory);
   if (built === null) throw combineErrors(faults);
   return { ...built, warnings: [...(await workTreeWarnings(folder)), ...built.warnings] };
-}
-
-/** Finds all errors and warnings of a build from the work tree, including uncommitted changes. */
-export async function checkBundle(
-  repository: Repository,
-  path: string,
-  rootFor: (folder: BundleFolder) => Promise<RootDocument>,
-  readHistory: ReadHistory,
-): Promise<BuildResult> {
-  const folder = { folder: repository.folder, treeish: await writeWorkTree(repository, path), path };
-  const result = await tryBuild(repository, folder, await rootFor(folder), readHistory);
-  const ofWorkTree = [...(await workTreeWarnings(folder)), ...(await lineEndingWarnings(folder, repository.commit))];
-  return { ...result, warnings: [...ofWorkTree, ...result.warnings] };
 }
 
 export interface BuildResult {
@@ -112,6 +98,7 @@ export async function tryBuild(
   root: RootDocument,
   readHistory: ReadHistory,
   version?: string,
+  position: typeof positionInHistory = positionOfDraft,
 ): Promise<BuildResult> {
   const errors = new ErrorList();
   const bundle = await errors.attempt(() => readBundle(folder, root), null);
@@ -205,7 +192,7 @@ export async function tryBuild(
   const manifest: BundleManifest = {
     fleet: root.fleet,
     version: source.version,
-    ...(await errors.attempt(() => positionInHistory(source, delegation, history), NO_POSITION)),
+    ...(await errors.attempt(() => position(source, delegation, history), NO_POSITION)),
     createdAt: formatTimestamp(repository.committedAt * 1000),
     ...policy,
     images: rendered.images,

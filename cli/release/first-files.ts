@@ -1,51 +1,9 @@
-/**
- * This file has the templates that a bundle's first release writes. People edit the results later.
- */
-import { parseAllDocuments } from "yaml";
-import { variableName } from "../../shared/documents/schema-types.ts";
-import { AppError } from "../../shared/errors.ts";
+/** This file has the rollout file that a bundle's first release writes. People edit it later. */
 import { nameInYaml } from "../build/yaml-text.ts";
 import { versionInYaml } from "./edit-yaml.ts";
 
 /** In a smaller fleet, people try things out and do not want to wait. */
 const SOAK_FROM_SITES = 10;
-
-/** `files` lists the files in the bundle's folder `path`, relative to that folder. */
-export function firstBundleYaml(name: string, path: string, files: readonly string[]): string {
-  return `kind: BundleSource/v1
-name: ${nameInYaml(name)}
-version: 0.1.0 # \`skerry release\` raises it
-content: ${contentOf(name, path, files)}
-scope: [{ sites: {} }] # the sites that may run it; {} matches all
-# All objects must be healthy for holdFor before the deadline. Otherwise the site rolls back.
-# A crash later than holdFor is not rolled back, so keep it longer than your application warms up.
-health: { holdFor: 30s, deadline: 10m }
-restartOnChange: true # Pods restart when a ConfigMap or Secret of theirs changes
-`;
-}
-
-/** Declares each `${NAME}` that a Secret in these YAML texts uses. */
-export function secretVariablesLine(texts: readonly string[]): string {
-  const secrets = texts.flatMap((text) => parseAllDocuments(text)).filter((each) => each.get("kind") === "Secret");
-  const used = secrets.flatMap((each) => String(each.get("stringData")).match(/(?<=(?<!\$)\$\{)\w+(?=[ }])/g) ?? []);
-  const names = [...new Set(used)].filter((name) => variableName.safeParse(name).success);
-  return names.length === 0 ? "" : `secretVariables: [${names.join(", ")}] # \`skerry secret set\` gives them values\n`;
-}
-
-function contentOf(name: string, path: string, files: readonly string[]): string {
-  if (files.some((file) => /(?:^|\/)Chart\.yaml$/.test(file))) {
-    throw new AppError("config", "a chart needs a bundle.yaml that names its namespace and values", {
-      where: path,
-      fix: `write one with \`content: { helm: chart, values: values.yaml, namespace: ${nameInYaml(name)} }\``,
-    });
-  }
-  const folder = files.every((file) => file.startsWith("manifests/") || !/\.(?:ya?ml|json)$/.test(file))
-    ? "manifests"
-    : ".";
-  const prefix = folder === "." ? "" : `${folder}/`;
-  const isKustomize = ["kustomization.yaml", "kustomization.yml"].some((file) => files.includes(prefix + file));
-  return `{ ${isKustomize ? "kustomize" : "manifests"}: ${folder} }`;
-}
 
 /** Older hubs refuse a rollout file that has the key `crashes`. */
 export const CRASHES_SINCE = "0.7.0";

@@ -14,7 +14,7 @@ import { positionInHistory, requireDelegation } from "../build/history-position.
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory, type SignedHistory } from "../git/bundle-history.ts";
-import { filesAt, type Repository, readCommittedText, readTexts } from "../git/repository.ts";
+import { type Repository, readCommittedText } from "../git/repository.ts";
 import { findVersion, readSigners, type VersionContent } from "../inspect/versions.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import type { Checkout } from "./checkout.ts";
@@ -22,7 +22,7 @@ import { chooseVersion } from "./choose-version.ts";
 import { type Draft, openDraft, withFile } from "./draft.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { AGENT_BUNDLE, agentDelegation, firstDelegation, namespacesOf, withDelegation } from "./extend-root.ts";
-import { firstBundleYaml, secretVariablesLine } from "./first-files.ts";
+import { withBundleYaml } from "./first-bundle-yaml.ts";
 import { isHalfSigned } from "./half-signed.ts";
 import { refuseLostVersions } from "./lost-versions.ts";
 import { openPartialRemoval } from "./partial-removal.ts";
@@ -293,16 +293,7 @@ export async function openBundle(context: CliContext, repository: Repository, na
       fix: `put the manifests into it, or name one of: ${folders.join(", ") || "(none)"}`,
     });
   }
-  const draft = await openDraft(repository, path);
-  const committed = await filesAt(draft.folder, draft.treeish, `${path}/`);
-  const files = committed.map((file) => file.path.slice(path.length + 1));
-  if (files.includes("bundle.yaml")) return draft;
-  const manifests = await readTexts(
-    draft.folder,
-    committed.filter((file) => /\.(?:ya?ml|json)$/.test(file.path)),
-  );
-  const text = firstBundleYaml(name, path, files) + secretVariablesLine(manifests.map((file) => file.text));
-  return withFile(draft, `${path}/bundle.yaml`, text + (await repairLines(context)));
+  return await withBundleYaml(await openDraft(repository, path), () => repairLines(context));
 }
 
 /** These settings still mean something in a version without objects. */

@@ -10,12 +10,14 @@ import { listFolder } from "../../shared/files/list-folder.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { resolveVariables } from "../../shared/render/variable-values.ts";
+import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { readHistory } from "../git/bundle-history.ts";
 import { openRepository } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
-import type { SiteDraft } from "../sign/write-site-records.ts";
+import { readSiteRecords, type SiteDraft, siteDraft } from "../sign/write-site-records.ts";
+import type { ReleasePlan } from "./plan-release.ts";
 
 const NAMED_SITES = 10;
 
@@ -72,13 +74,25 @@ export async function valueCheck(folder: string): Promise<(changes: readonly Sit
 }
 
 /**
- * Returns an error for each value that the records already have and this version refuses. What the
+ * Throws `variable` for each value that a selected site has and a new version refuses. What the
  * version before it refused too is left out, so that one wrong record does not stop an urgent fix.
+ * So is a value that the site's draft corrects, because one pull request may change both.
  */
-export function valueErrors(version: Version, before: Version | undefined, records: readonly Site[]): AppError[] {
+export async function requireValuesFit({ draft, built, before, outdated, isPublished }: ReleasePlan): Promise<void> {
+  if (isPublished || built.manifest.remove === true) return;
   const refused = (by: Version | undefined, site: Site): Refusal[] =>
     by && reaches(by, site) ? refusalsOf(by, site) : [];
-  return asErrors(records.flatMap((site) => without(refused(version, site), refused(before, site))));
+  const newlyRefused = (site: Site): Refusal[] =>
+    without(refused(built.manifest, site), refused(before?.manifest, site));
+  const refusals: Refusal[] = [];
+  for (const record of await readSiteRecords(draft.folder)) {
+    if (!outdated.some(({ sites }) => matchesLabels(sites, record.labels)) || newlyRefused(record).length === 0)
+      continue;
+    const file = join(draft.folder, `sites/${record.id}.yaml`);
+    const readDraft = async (): Promise<Site> => readYaml(await readText(file), file, siteDraft);
+    refusals.push(...newlyRefused(await new ErrorList().attempt(readDraft, record)));
+  }
+  if (refusals.length > 0) throw combineErrors(asErrors(refusals));
 }
 
 function reaches({ name, scope, sites = {} }: Version, { labels, bundles, retired }: Site): boolean {

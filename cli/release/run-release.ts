@@ -39,6 +39,7 @@ import type { RolloutOfBundle } from "./rollout-files.ts";
 import { keyPath } from "./second-key.ts";
 import type { SigningContext } from "./signing-context.ts";
 import { warnOfEarlyDocuments } from "./signing-context.ts";
+import { movedTagNotes } from "./update-lock.ts";
 import { mayFetch } from "./update-repositories.ts";
 import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./waiting-version.ts";
 
@@ -63,6 +64,7 @@ export async function release(
   if (plan.isPublished && !signing.dryRun) await copyPublished(signing, roots, plan, mirror);
   if (plan.isPublished && toSign.length === 0) {
     context.print(`${plan.name}@${plan.version}: nothing is new`);
+    if (request.images.length === 0) context.printNotes("left out", await movedTagNotes(plan.draft));
     return plan;
   }
   const review = await reviewRelease(signing, plan, toSign, mirror, compareValues);

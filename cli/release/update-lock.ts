@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { Journal } from "../../shared/ports.ts";
+import { shellLine } from "../../shared/shell-line.ts";
 import { readBundle } from "../build/build-bundle.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { formatLock, readLock, unpinnedImages } from "../build/images/lock-file.ts";
@@ -74,6 +75,15 @@ export async function resolveAll(
   const faults = errors.sorted();
   if (faults.length > 0) throw combineErrors(faults);
   return Object.fromEntries(entries);
+}
+
+/** Says why a tag that was pushed again changes nothing. No registry is asked whether one was. */
+export async function movedTagNotes(draft: Draft): Promise<string[]> {
+  const { file, images } = await readLock(draft);
+  if (Object.keys(images).length === 0) return [];
+  return [
+    `tags keep their digests from ${file}; if you have pushed a tag again, run \`skerry bundle lock ${shellLine(draft.path)}\`, and release again`,
+  ];
 }
 
 function changesBetween(before: Readonly<Record<string, string>>, after: Readonly<Record<string, string>>): string[] {

@@ -1,6 +1,7 @@
 import { Ajv } from "ajv";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, releaseFleet, SIGNAGE_YAML } from "./release-fleet.ts";
 
@@ -104,4 +105,29 @@ test("a value or label that a site would refuse is not signed, unless the next v
   expect(fleet.read("sites/s-1.json")).toBe(record);
   await fleet.write("bundles/pos/bundle.yaml", `${source}  NEXT: { enum: [a] }\n`);
   expect(await sign("LIMIT: 1200, NEXT: a")).toMatchObject({ code: 0 });
+  await fleet.write("bundles/pos/bundle.yaml", `${source.replace("default: 1", "max: 9")}  NEXT: { enum: [a] }\n`);
+  expect(await fleet.skerry("release", "pos", "--dry-run")).toMatchObject({
+    code: 1,
+    err: expect.arrayContaining([expect.stringMatching(/s-1 would refuse pos.*LIMIT: 1200/)]),
+  });
+});
+
+test("the advice for a tag that was pushed again works, and so does `from` with the last version", async () => {
+  const [fleet, registry] = [await releaseFleet(), await startFakeRegistry()];
+  onTestFinished(() => registry.stop());
+  const [first, second] = [`sha256:${"1".repeat(64)}`, `sha256:${"2".repeat(64)}`];
+  registry.tags.set("till:dev", first);
+  await fleet.write(
+    "bundles/pos/manifests/till.yaml",
+    TILL_YAML.replace(/image: .*/, `image: ${registry.host}/till:dev`),
+  );
+  await fleet.ok("release", "pos", ...ADA);
+  registry.tags.set("till:dev", second);
+  const [, advice = ""] =
+    /pushed a tag again, run `skerry (.*?)`/.exec((await fleet.skerry("release", "pos")).err.join()) ?? [];
+  await fleet.ok(...advice.split(" "));
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}from: 1.4.2\n`);
+  await fleet.ok("bundle", "check", "bundles/pos");
+  await fleet.ok("release", "pos", ...ADA);
+  expect(fleet.newest()).toMatchObject({ version: "1.4.3", from: [1, 1], images: [{ digest: second }] });
 });
