@@ -78,7 +78,16 @@ export async function compareBundle(comparison: Comparison, folder: SourceFolder
     const moves = await chooseVersions(comparison, release, tracked, runs);
     if (moves.length === 0 && touches(changed, [path]))
       notice("warning", own, `the change of ${path} makes no new version`);
-    for (const move of moves) await comparison.step(await releaseStep(comparison, quiet, release, move, runs));
+    const forward = moves.flatMap((move) => (move.isRollback ? [] : move.rollouts));
+    const lacking = forward.flatMap((rollout) => runs.sitesLackingValues(rollout, release.built.manifest));
+    if (lacking.length > 0)
+      notice(
+        "waiting",
+        own,
+        `${path} needs the merged values of ${someOf(lacking)}. The first job after their records are published releases it`,
+      );
+    for (const move of moves.filter(({ isRollback }) => isRollback || lacking.length === 0))
+      await comparison.step(await releaseStep(comparison, quiet, release, move, runs));
   });
 }
 
@@ -146,7 +155,7 @@ async function buildFolder(
     notice(
       "waiting",
       [path],
-      `${path} is not released, because the root does not allow ${needs}; a holder of the root key runs \`${command}\``,
+      `${path} is not released, because the root does not allow ${needs}. A holder of the root key runs \`${command}\``,
     );
     return null;
   };
@@ -291,7 +300,7 @@ async function noteOtherFiles(
     notice(
       changed.has(file) ? "error" : "warning",
       [file],
-      `${file} names ${present.version}, which does not exist, so ${version} replaces it; to choose a number, write it into bundle.yaml`,
+      `${file} names ${present.version}, which does not exist, so ${version} replaces it. To choose a number, write it into bundle.yaml`,
     );
   }
   const reverted = rollouts.flatMap(({ change, present }) => (change === "reverted" ? present.version : []));
@@ -300,7 +309,7 @@ async function noteOtherFiles(
     notice(
       "waiting",
       [release.draft.path],
-      `the sites of ${file} keep ${written}, which has the reverted change; to move them too, write \`version: ${version}\` into that file`,
+      `the sites of ${file} keep ${written}, which has the reverted change. To move them too, write \`version: ${version}\` into that file`,
     );
   }
 }

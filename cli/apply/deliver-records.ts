@@ -101,7 +101,7 @@ function wait({ notice }: Comparison, rollout: string, sites: readonly string[],
   notice(
     "waiting",
     paths,
-    `the new values for ${rollout} wait at ${someOf(sites)}, because ${why}; the next release brings them, or \`${command}\``,
+    `the new values for ${rollout} wait at ${someOf(sites)}, because ${why}. The next release brings them, or \`${command}\``,
   );
 }
 

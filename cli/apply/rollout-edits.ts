@@ -145,7 +145,7 @@ function noteRefusal({ hub, notice }: Comparison, { name, file, spec }: OpenRoll
     notice(
       "waiting",
       [file],
-      `${file} names ${spec.version}, which is stopped at the hub; revert or correct its change in a pull request, or run \`skerry rollout start ${name} --reason TEXT\``,
+      `${file} names ${spec.version}, which is stopped at the hub. Revert or correct its change in a pull request, or run \`skerry rollout start ${name} --reason TEXT\``,
     );
   else if (seen?.refused) notice("waiting", [file], `the hub starts no run for ${file}: ${seen.refused}`);
 }

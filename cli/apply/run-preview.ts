@@ -8,12 +8,17 @@ import { checkHubValues } from "../../hub/common/waves/hub-values.ts";
 import type { Plan, Target } from "../../hub/common/waves/plan.ts";
 import { planForecast, plannedTarget } from "../../hub/common/waves/plan-forecast.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { type BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { type SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
+import { resolveVariables } from "../../shared/render/variable-values.ts";
 import { explainError } from "../error-details.ts";
 import { type PublishedVersion, versionOrder } from "../git/bundle-history.ts";
 import { withExclusiveSites } from "../inspect/exclusive-sites.ts";
 import { withVersion } from "../release/edit-yaml.ts";
+import { isValid } from "../sign/newer-in-history.ts";
 import { type Comparison, someOf } from "./comparison.ts";
 import { type OpenRollout } from "./fleet-files.ts";
 import { type RecordState } from "./signed-documents.ts";
@@ -82,6 +87,14 @@ export class RunPreview {
       spec,
     );
     return { target, plan: createPlan(spec, target, members, sha256Hex(withVersion(text, version))) };
+  }
+
+  /** Returns the sites that would refuse the version until their merged values are published. */
+  sitesLackingValues({ spec }: OpenRollout, { name, variables }: BundleManifest): string[] {
+    const fits = (record: SiteRecord): boolean => isValid(() => resolveVariables(name, variables, record, spec.values));
+    return [...this.#records.values()].flatMap(({ record, waiting }) =>
+      waiting && matchesLabels(spec.sites, record.labels) && fits(waiting) && !fits(record) ? record.id : [],
+    );
   }
 
   /** Returns true if the floor of a selected site forbids this version. */

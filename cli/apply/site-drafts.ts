@@ -98,7 +98,7 @@ async function readEditedDrafts(
       notice(
         "waiting",
         [file],
-        `${id} keeps running without ${file}; to close it, run \`skerry site retire ${id} --reason TEXT\``,
+        `${id} keeps running without ${file}. To close it, run \`skerry site retire ${id} --reason TEXT\``,
       );
     }
   }
@@ -109,7 +109,7 @@ async function readEditedDrafts(
     notice(
       "waiting",
       unsigned,
-      `a draft alone adds no site: ${someOf(unsigned)}; a holder of the key for sites runs \`skerry site accept --branch NAME --no-publish\``,
+      `a draft alone adds no site: ${someOf(unsigned)}. A holder of the key for sites runs \`skerry site accept --branch NAME --no-publish\``,
     );
   return edited;
 }
@@ -206,8 +206,12 @@ async function signEdits(
       published = edits.filter(({ record }) => ids.has(record.id));
     },
   });
-  for (const edit of isTaken ? published : [])
-    states.set(edit.record.id, { ...edit, before: states.get(edit.record.id)?.before ?? null });
+  const done = new Set(isTaken ? published : []);
+  for (const edit of edits) {
+    const { id } = edit.record;
+    const before = states.get(id)?.before ?? null;
+    states.set(id, done.has(edit) ? { ...edit, before } : { before, record: edit.before, waiting: edit.record });
+  }
 }
 
 /** Returns the sites whose new records are published. */

@@ -225,7 +225,7 @@ test("a merged secret is delivered, and one that was set for later travels with 
 
   await succeed(keyHolder(host.job(), "for later"), ...set, "-l", "env=prod");
   host.merge(host.open((clone) => setValue(clone, "s-1", "team-db", "welcome")));
-  expect(await apply()).toMatch(/wait at s-1, because .* to s-2; .*skerry rollout start team-db --records-only/);
+  expect(await apply()).toMatch(/wait at s-1, because .* to s-2\. .*skerry rollout start team-db --records-only/);
   await succeed(host.clone(), "rollout", "status", "team-db");
   expect([await pins(), await texts("team-db")]).toEqual([
     ["second", "second"],
@@ -320,7 +320,7 @@ test.each<[number, string]>([
       expect(text?.split(" ")[0], log.join("; ")).toBe(word);
       if (text !== `${word} ${value} none`)
         expect((await main.skerry("plan")).text, log.join("; ")).toMatch(
-          new RegExp(`values for ${name} wait at [^;]*${site}`),
+          new RegExp(`values for ${name} wait at [^.]*${site}`),
         );
     }
   }, SLOWLY);

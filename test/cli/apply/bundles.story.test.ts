@@ -74,7 +74,7 @@ test("a broken bundle fails no other pull request, and no job signs a root", asy
   host.merge(branch);
   await apply("ada", 1);
   expect(versionIn()).toBe("1.4.3");
-  expect((await ship((clone) => addMenu(clone, SIGNAGE_YAML))).text).toContain("a holder of the root key runs");
+  expect((await ship((clone) => addMenu(clone, SIGNAGE_YAML))).text).toContain("A holder of the root key runs");
   expect(host.origin.git("log", "--all", "--", "root/2.json")).toBe("");
 });
 
@@ -102,15 +102,18 @@ test("a release branch is pushed only when it changes, fails when it is stale, a
   expect([host.origin.git("branch", "--list", "release"), versionIn()]).toEqual(["", "1.4.2"]);
 });
 
-test("a job that may not push to main leaves its checkout clean, and the next job goes on", async () => {
+test("a job that may not push to main undoes only its own work, and the next job goes on", async () => {
   const { fleet, host, apply, key, versionIn } = await team();
   const merge = host.merge(host.open(replicas(3)));
   const clone = host.clone();
+  clone.write(".git/info/exclude", "*.local\n");
+  for (const file of ["root.yaml", "bundles/notes.local"]) clone.write(file, "mine");
   expect(await clone.skerry("apply", ...key("ada"))).toMatchObject({
     code: 1,
     text: expect.stringContaining("--branch"),
   });
-  expect([clone.git("status", "--porcelain"), clone.git("rev-parse", "HEAD")]).toEqual(["", merge]);
+  expect([clone.git("status", "--porcelain"), clone.git("rev-parse", "HEAD")]).toEqual(["M root.yaml", merge]);
+  expect([clone.read("root.yaml"), clone.read("bundles/notes.local")]).toEqual(["mine", "mine"]);
   await apply();
   expect([versionIn(), fleet.newest().version]).toEqual(["1.4.3", "1.4.3"]);
 });
@@ -126,6 +129,23 @@ test("a step that lacks one of its keys signs nothing", async () => {
   await apply();
   await ship((clone) => clone.edit("rollouts/pos.yaml", "name: all", "name: shops"));
   expect([versionIn(), JSON.parse(fleet.pushed("main", "rollouts/pos.move.json")).number]).toEqual(["1.4.3", 3]);
+});
+
+test("a version waits for the values that came with it, if another job signs them", async () => {
+  const { host, apply, versionIn } = await team();
+  host.merge(
+    host.open((clone) => {
+      clone.edit(SOURCE, ", default: 1", "");
+      for (const site of ["s-1", "s-2", "s-3"])
+        clone.edit(`sites/${site}.yaml`, /$/, "values: { pos: { TILLS: 4 } }\n");
+    }),
+  );
+  expect([await apply("bob"), versionIn()]).toEqual([
+    expect.stringContaining("needs the merged values of s-1"),
+    "1.4.2",
+  ]);
+  await apply();
+  expect(versionIn()).toBe("1.4.3");
 });
 
 test("a hotfix folder takes production, while other work goes on in staging", async () => {
