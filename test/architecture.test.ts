@@ -61,6 +61,7 @@ const VIOLATIONS: Readonly<Record<keyof typeof WHY, Source[]>> = {
   ],
   "pure-is-pure": [{ path: "hub/rollout/step.ts", text: "export const at = () => Date.now();\n" }],
   "ui-is-light": [{ path: "hub/ui/app.tsx", text: 'import type { Run } from "../rollout/run.ts";\n' }],
+  "releases-in-one-place": [{ path: "hub/rollout/step.ts", text: 'isAtLeast(agent, "0.4.0");\n' }],
   "no-default-exports": [{ path: "agent/plan/plan.ts", text: "export default 1;\n" }],
   "no-barrels": [{ path: "agent/plan/index.ts", text: 'export * from "./plan.ts";\n' }],
   "no-cycles": [

@@ -1,8 +1,9 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { jsonPointer, parseJsonPointer } from "../../shared/documents/validate.ts";
+import { SINCE } from "../../shared/features.ts";
 import { isJsonObject, type Json, type KubeObject, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import { BEGIN_BASE64, END_BASE64, MIN_AGENT_FOR_ENCODINGS, parseReference } from "../../shared/render/encodings.ts";
+import { BEGIN_BASE64, END_BASE64, parseReference } from "../../shared/render/encodings.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { base64Hint, escapeHint, quotesHint, variableHint } from "./variable-hint.ts";
@@ -21,9 +22,6 @@ export interface CompiledVariables {
 
 /** Returns the type of a field, "any" if it has several types, or undefined if it is unknown. */
 export type FieldType = (apiVersion: string, kind: string, path: readonly PropertyKey[]) => string | undefined;
-
-/** Older agents refuse a key that contains `${`. */
-const MIN_AGENT_FOR_KEYS = "0.2.0";
 
 /**
  * Rewrites the strings in objects so that every agent renders what their author meant.
@@ -81,8 +79,8 @@ export function compileVariables(
   return {
     files: compiled,
     variables: { ...declared, ...constants },
-    ...(compiled.some(({ object }) => hasVariableInKey(object)) && { minAgent: MIN_AGENT_FOR_KEYS }),
-    ...(withEncodings.size > 0 && { minAgent: MIN_AGENT_FOR_ENCODINGS }),
+    ...(compiled.some(({ object }) => hasVariableInKey(object)) && { minAgent: SINCE.variablesInKeys }),
+    ...(withEncodings.size > 0 && { minAgent: SINCE.encodings }),
     warnings: [...warnings.values()],
   };
 }

@@ -1,4 +1,5 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { SINCE } from "../../shared/features.ts";
 import { removesObject } from "../../shared/render/overlays.ts";
 import { compareSemver, parseSemver } from "../../shared/semver.ts";
 import type { ObjectFile } from "./content/manifests.ts";
@@ -22,12 +23,17 @@ export function minAgentForKeys({
   repair,
   secretVariables,
 }: Pick<BundleManifest, "actions" | "drift" | "health" | "logs" | "repair" | "secretVariables">): string | undefined {
-  if (actions !== undefined || drift.ignore?.some(({ only }) => only !== undefined)) return "0.6.0";
-  if (secretVariables !== undefined || repair !== undefined) return "0.4.0";
-  return health.checks === undefined && logs === undefined ? undefined : "0.3.0";
+  return highestMinAgent(
+    actions && SINCE.actions,
+    drift.ignore?.find(({ only }) => only !== undefined) && SINCE.ignoredDigests,
+    secretVariables && SINCE.secretVariables,
+    repair && SINCE.repair,
+    health.checks && SINCE.checks,
+    logs && SINCE.logs,
+  ).minAgent;
 }
 
 /** Older agents refuse a patch that removes its object. */
 export function minAgentForPatches(files: readonly ObjectFile[]): string | undefined {
-  return files.some(({ object }) => removesObject(object)) ? "0.3.0" : undefined;
+  return files.some(({ object }) => removesObject(object)) ? SINCE.removingPatches : undefined;
 }

@@ -4,7 +4,7 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { HubClient } from "../hub-client.ts";
-import { withFindings } from "./older-hub.ts";
+import { withFindings } from "../old-releases/older-hub.ts";
 
 /** A field that is left out matches every site. `bundle` selects sites that run it or should. */
 export interface SiteQuery extends SiteFilter {

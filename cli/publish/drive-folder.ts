@@ -8,7 +8,7 @@ import { listFirst } from "../../shared/list-first.ts";
 import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
 import { mirrorPath } from "../../shared/source/mirror-layout.ts";
 import { folderImages, type ImageMirror } from "../images/image-mirror.ts";
-import { filesOfOlderDrive } from "./older-drive.ts";
+import { filesOfOlderDrive } from "../old-releases/older-drive.ts";
 
 /**
  * Lists the files that Skerry has written to a drive, one on each line. Release 0.8.0 deletes this

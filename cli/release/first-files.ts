@@ -1,16 +1,15 @@
 /** This file has the rollout file that a bundle's first release writes. People edit it later. */
+
+import { SINCE } from "../../shared/features.ts";
 import { nameInYaml } from "../build/yaml-text.ts";
 import { versionInYaml } from "./edit-yaml.ts";
 
 /** In a smaller fleet, people try things out and do not want to wait. */
 const SOAK_FROM_SITES = 10;
 
-/** Older hubs refuse a rollout file that has the key `crashes`. */
-export const CRASHES_SINCE = "0.7.0";
-
 export interface FleetOfNewRollout {
   sites: number;
-  /** Is true if the hub is known to be older than `CRASHES_SINCE`. */
+  /** Is true if the hub is known to be older than `SINCE.pauseForCrashes`. */
   hasOldHub: boolean;
 }
 
@@ -23,7 +22,7 @@ sites: {} # all sites in the scope of the bundle that have it in their record
 waves: # the remaining sites form the last wave; the first failure pauses the run
   - { name: canary, take: 5%, soak: ${sites < SOAK_FROM_SITES ? '"0"' : "10m"} } # soak: how long they must stay healthy
 pace: { ramp: 2 } # two sites may update for each one that is healthy on the version
-${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; the hub and each skerry need ${CRASHES_SINCE}
+${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; the hub and each skerry need ${SINCE.pauseForCrashes}
 `;
 }
 

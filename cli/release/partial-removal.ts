@@ -10,6 +10,7 @@ import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { type LabelSelector, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { SINCE } from "../../shared/features.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import type { CliContext } from "../context.ts";
@@ -86,13 +87,10 @@ export async function openPartialRemoval(
   };
 }
 
-/** Older hubs refuse a rollout file with the key `exclusive`. */
-const EXCLUSIVE_SINCE = "0.7.0";
-
 /** Throws `unsupported` if the hub is known to be too old, before anything is signed. */
 export async function requireExclusiveRollouts(context: CliContext): Promise<void> {
-  if (!(await isHubOlderThan(context, EXCLUSIVE_SINCE))) return;
-  throw new AppError("unsupported", `--selector needs a hub of version ${EXCLUSIVE_SINCE} or newer`, {
+  if (!(await isHubOlderThan(context, SINCE.exclusiveRollouts))) return;
+  throw new AppError("unsupported", `--selector needs a hub of version ${SINCE.exclusiveRollouts} or newer`, {
     fix: "upgrade the hub first",
   });
 }

@@ -3,9 +3,9 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
+import { SINCE, supports } from "../../shared/features.ts";
 import { agentVersionOf, isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { refOf } from "../../shared/kubernetes/kube-object.ts";
-import { isAtLeast } from "../../shared/semver.ts";
 import { readHistory } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
 import { findVersion, type VersionContent } from "../inspect/versions.ts";
@@ -19,15 +19,6 @@ import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
 import { stepWarnings } from "./step-warnings.ts";
 import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
-
-/**
- * This is the first agent that restarts Pods. A release that older agents run just as well never
- * asks the hub.
- */
-const RESTARTING_AGENT = "0.4.0";
-const RERUNNING_AGENT = "0.5.0";
-/** This is the first agent that keeps Helm releases, and undoes takeovers and `recreate`. */
-const RESTORING_AGENT = "0.9.0";
 
 /** Names the workloads and the sites at which a version will not have its whole effect. */
 export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
@@ -50,20 +41,21 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   if (before !== null && recreatesWorkload(before, built))
     ofOldAgents.push("a revert of this version fails there, because it would have to recreate a workload");
   if (ofOldAgents.length > 0)
-    await warnOfOldAgents(context, { needed: RESTORING_AGENT, isConcerned, effect: ofOldAgents.join(", and ") });
+    await warnOfOldAgents(context, { needed: SINCE.restoredObjects, isConcerned, effect: ofOldAgents.join(", and ") });
   const deployment = built.sources.map(({ object }) => refOf(object)).find(isAgentDeployment);
   const agent = deployment === undefined ? null : agentVersionOf(deployment.name);
   if (agent !== null) await warnOfNewerBundles(context, checkout.repository, { agent, isConcerned });
-  if (minAgent !== undefined && isAtLeast(minAgent, RESTARTING_AGENT)) {
+  // A release that older agents run just as well never asks the hub.
+  if (minAgent !== undefined && supports(minAgent, "restartOnChange")) {
     const effect = "they refuse this version and keep what they run";
     await warnOfOldAgents(context, { needed: minAgent, isConcerned, effect });
   } else if (hasRestarts(built)) {
     const effect = "they restart no Pod for a changed ConfigMap or Secret";
-    await warnOfOldAgents(context, { needed: RESTARTING_AGENT, isConcerned, effect });
+    await warnOfOldAgents(context, { needed: SINCE.restartOnChange, isConcerned, effect });
   }
-  if (hasReruns(built) && !isAtLeast(minAgent ?? RESTARTING_AGENT, RERUNNING_AGENT)) {
+  if (hasReruns(built) && !supports(minAgent ?? null, "rerunOnSecretChange")) {
     const effect = "they run no Job again for a new value of a secret variable";
-    await warnOfOldAgents(context, { needed: RERUNNING_AGENT, isConcerned, effect });
+    await warnOfOldAgents(context, { needed: SINCE.rerunOnSecretChange, isConcerned, effect });
   }
 }
 

@@ -1,10 +1,8 @@
+import { SINCE, supports } from "../../shared/features.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import { isAtLeast } from "../../shared/semver.ts";
 import type { CliContext } from "../context.ts";
 import { askHub } from "./ask-hub.ts";
 
-/** Older hubs and agents refuse a version that has the setting `repair`. */
-const REPAIR_SINCE = "0.4.0";
 const LISTED_SITES = 10;
 
 /** Returns the lines of a new bundle.yaml that say what the hub may ask of sites. */
@@ -13,9 +11,9 @@ export async function repairLines(context: CliContext): Promise<string> {
   const prefix = obstacle === null ? "" : "# ";
   if (obstacle)
     context.printNotes("left out", [
-      `\`logs\` and \`repair\` are comments in the new bundle.yaml, because ${obstacle}. To allow logs and repairs, remove their \`#\` once the hub and all agents are ${REPAIR_SINCE} or newer.`,
+      `\`logs\` and \`repair\` are comments in the new bundle.yaml, because ${obstacle}. To allow logs and repairs, remove their \`#\` once the hub and all agents are ${SINCE.repair} or newer.`,
     ]);
-  return `# Allows \`skerry site restart\` and \`skerry site suspend\`. Hub and agents must be ${REPAIR_SINCE} or newer.
+  return `# Allows \`skerry site restart\` and \`skerry site suspend\`. Hub and agents must be ${SINCE.repair} or newer.
 ${prefix}repair: { sites: {}, restart: true, suspendAtMost: 4h }
 # Allows \`skerry site logs\` and "Logs" in the web UI. Leave it out if your logs contain secrets.
 ${prefix}logs: { sites: {} }
@@ -29,9 +27,9 @@ ${prefix}logs: { sites: {} }
  */
 function findObstacle(context: CliContext): Promise<string | null | false> {
   return askHub(context, async (hub, hubVersion) => {
-    if (!isAtLeast(hubVersion, REPAIR_SINCE)) return `the hub has version ${hubVersion}`;
+    if (!supports(hubVersion, "repair")) return `the hub has version ${hubVersion}`;
     const old = (await hub.sites()).sites
-      .filter(({ condition, agent }) => condition !== "retired" && agent !== null && !isAtLeast(agent, REPAIR_SINCE))
+      .filter(({ condition, agent }) => condition !== "retired" && agent !== null && !supports(agent, "repair"))
       .map(({ id }) => id);
     return old.length === 0 ? null : `these sites have an older agent: ${listFirst(old, LISTED_SITES)}`;
   });

@@ -4,6 +4,7 @@ import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { SINCE } from "../../shared/features.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { lineEndingWarnings } from "../build/checks/work-tree.ts";
@@ -20,7 +21,7 @@ import { isHubOlderThan } from "./ask-hub.ts";
 import { checkImages } from "./check-images.ts";
 import { editYaml, withVersion } from "./edit-yaml.ts";
 import { printNextRoot, rootPaths } from "./extend-root.ts";
-import { CRASHES_SINCE, type FleetOfNewRollout, firstRolloutYaml, shortSoakWarnings } from "./first-files.ts";
+import { type FleetOfNewRollout, firstRolloutYaml, shortSoakWarnings } from "./first-files.ts";
 import { rolloutRule } from "./half-signed.ts";
 import { diffNotes } from "./moves/diff-notes.ts";
 import { type CompareValues, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
@@ -58,7 +59,7 @@ export async function reviewRelease(
   compareValues?: CompareValues,
 ): Promise<ReleaseReview> {
   const { context } = signing;
-  const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, CRASHES_SINCE));
+  const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, SINCE.pauseForCrashes));
   const fleet = { sites: await countSites(signing, plan), hasOldHub };
   await requireValuesFit(plan);
   await warnOfLostEffects(signing, plan);

@@ -20,9 +20,9 @@ import { startNotices } from "./apply-changes.ts";
 import type { AuditedCommand } from "./audit-entries.ts";
 import type { DecisionInput } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
+import { upgradeWaits, withoutUpgradeWaits } from "./old-stores/upgrade-waits.ts";
 import { restartRollout } from "./rollout-changes.ts";
 import { afterCommandBy } from "./site-commands.ts";
-import { upgradeWaits, withoutUpgradeWaits } from "./upgrade-waits.ts";
 
 export interface PlannedCommand {
   /**

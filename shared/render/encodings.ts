@@ -4,8 +4,6 @@
  * must never change.
  */
 
-/** Older agents know no encodings. */
-export const MIN_AGENT_FOR_ENCODINGS = "0.5.0";
 export const BEGIN_BASE64 = "${begin base64}";
 export const END_BASE64 = "${end base64}";
 

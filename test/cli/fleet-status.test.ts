@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../cli/commands/fleet/status-text.ts";
-import { fleetWithFindings } from "../../cli/inspect/older-hub.ts";
+import { fleetWithFindings } from "../../cli/old-releases/older-hub.ts";
 import type { FleetView, RunView } from "../../hub/common/contract/fleet.ts";
 import { statusOf } from "../../hub/common/findings/status/fleet-status.ts";
 import { runHeadline } from "../../hub/common/texts/run-headline.ts";

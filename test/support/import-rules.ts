@@ -21,6 +21,7 @@ export const WHY = {
   "adapters-at-the-edge": "only the wiring chooses adapters, so that tests can replace them",
   "pure-is-pure": "a decision without clock, randomness and I/O can be replayed and simulated",
   "ui-is-light": "the page runs in a browser and uses only the API contract, the findings and the texts",
+  "releases-in-one-place": "code asks shared/features.ts what a peer can do, and only converters name a release",
   "no-default-exports": "a thing has one name everywhere",
   "no-barrels": "an import says where a thing lives",
   "no-cycles": "files in a cycle cannot be read one after the other",
@@ -42,7 +43,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "hub/common": "audit grants contract texts findings repository waves tls mirror".split(" "),
   cli: (
     "bundle-version.ts chart-commands.ts error-details.ts relative-path.ts system-authorities.ts help run-process.ts output context.ts private-folder.ts " +
-    "git sign login hub-client.ts build sops policies repositories images inspect publish join release doctor init " +
+    "old-releases git sign login hub-client.ts build sops policies repositories images inspect publish join release doctor init " +
     "secrets apply import completion commands command-list.ts program.ts"
   ).split(" "),
   hub: (
@@ -67,6 +68,10 @@ const BROWSER_SAFE = /^shared\/(?:[^/]+\.ts$|documents\/|messages\/|kubernetes\/
 /** Files whose functions depend on their arguments only. */
 const PURE =
   /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/lease-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|registry-probe|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|cron-runs|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|crashes|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/|tls\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|findings\/|dependency-states|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|finding|delivery|crash)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
+
+/** These files convert for old releases, or have a table or a format with their numbers. */
+const NAMES_RELEASES =
+  /^(?:shared\/(?:features|version|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/fleet\/old-agents\.ts|hub\/engine\/old-stores\/|hub\/store\/(?:schema|store)\.ts|cli\/old-releases\/)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],
@@ -115,6 +120,8 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     const code = withoutComments(text);
     for (const [pattern, words] of IMPURE) if (pattern.test(code)) say("pure-is-pure", words);
   }
+  const [release] = /"0\.[1-9]\d*\.\d+"/.exec(withoutComments(text)) ?? [];
+  if (release !== undefined && !NAMES_RELEASES.test(path)) say("releases-in-one-place", release);
   if (/^export default\b/m.test(text)) say("no-default-exports", "export default");
   if (/^export (?:\*|\{[^}]*\}) from\b/m.test(text)) say("no-barrels", "re-export");
   return found;

@@ -1,5 +1,6 @@
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { SINCE } from "../../../shared/features.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { matchesObject, phaseOf } from "../../../shared/kubernetes/object-selector.ts";
 import type { ObjectFile } from "../content/manifests.ts";
@@ -28,5 +29,5 @@ export function phaseErrors(
 
 /** In older agents, a phase without `objects` also takes the objects of all later phases. */
 export function minAgentForPhases(phases: BundleManifest["phases"] = []): string | undefined {
-  return phases.slice(0, -1).some(({ objects }) => objects === undefined) ? "0.4.0" : undefined;
+  return phases.slice(0, -1).some(({ objects }) => objects === undefined) ? SINCE.earlyDefaultPhase : undefined;
 }

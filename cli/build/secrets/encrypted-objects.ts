@@ -1,5 +1,6 @@
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { SINCE } from "../../../shared/features.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { type BundleFolder, filesAt, readTexts } from "../../git/repository.ts";
 import type { ObjectFile } from "../content/manifests.ts";
@@ -12,11 +13,6 @@ export interface SeparatedObjects {
   /** This is set if older agents cannot decrypt one of the Secrets. */
   minAgent?: string | undefined;
 }
-
-/**
- * Older agents refuse a namespace that was added after the encryption, because it changes the MAC.
- */
-const MIN_AGENT_FOR_NAMESPACE = "0.2.0";
 
 /**
  * Finds encrypted Secrets among the objects, for example from `resources` of a kustomization. The
@@ -43,7 +39,8 @@ export async function separateEncrypted(bundle: BundleFolder, files: readonly Ob
     const name = source.path.slice(bundle.path.length + 1).replaceAll(/(?<=\/)[.-]|[^\w./-]/g, "_");
     return encryptedFile(source.path, source.text, name, (committedObject) => {
       const changed = applyBuildChanges(committedObject, file);
-      if (changed !== committedObject && !hasPartialMac(committedObject)) minAgent = MIN_AGENT_FOR_NAMESPACE;
+      // Older agents refuse a namespace that was added after the encryption: it changes the MAC.
+      if (changed !== committedObject && !hasPartialMac(committedObject)) minAgent = SINCE.namespaceAfterEncryption;
       return changed;
     });
   });

@@ -11,7 +11,7 @@ import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { endsSeenByClient } from "../../inspect/ends-soon.ts";
-import { fleetWithFindings } from "../../inspect/older-hub.ts";
+import { fleetWithFindings } from "../../old-releases/older-hub.ts";
 import { withHubOptions } from "../options.ts";
 import { statusData } from "./status-data.ts";
 import { statusLines } from "./status-text.ts";

@@ -5,6 +5,7 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import { dnsLabel, formatTimestamp, variableName } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { SINCE } from "../../../shared/features.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { readBundleSource } from "../../build/bundle-source.ts";
@@ -201,7 +202,12 @@ async function setValues(
   const named = changed.length > 0 ? changed : entries;
   const names = listFirst([...new Set(named.map(({ name }) => name))], NAMED_VARIABLES);
   const effect = `they keep running what they have, and take no version with ${names}`;
-  await warnOfOldAgents(context, { needed: "0.4.0", isConcerned: ({ id }) => ids.has(id), effect, ...need });
+  await warnOfOldAgents(context, {
+    needed: SINCE.secretVariables,
+    isConcerned: ({ id }) => ids.has(id),
+    effect,
+    ...need,
+  });
   await publishValues(
     signing,
     roots,

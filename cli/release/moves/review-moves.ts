@@ -2,6 +2,7 @@ import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { type LabelSelector, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { SINCE } from "../../../shared/features.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { confirm } from "../../output/confirm.ts";
@@ -15,8 +16,6 @@ import { groupMoves, type MoveGroup, moveWarnings, nameObjects } from "./move-wa
 import { findNeededCopies, neededCopyWarnings } from "./needed-copies.ts";
 import { findOtherBundles, type OtherBundle } from "./other-bundles.ts";
 
-/** This is the first agent that hands objects over by their annotation. */
-const MOVING_AGENT = "0.7.0";
 const LISTED_SITES = 10;
 
 export interface MoveReview {
@@ -72,7 +71,7 @@ export async function reviewMoves(
       const effect = `they do not know moves, and refuse ${receiver} as \`claimed\` while ${giver} has the objects`;
       const shared = sharedSites.get(other);
       const isConcerned = ({ id }: { id: string }) => shared?.has(id) === true;
-      await warnOfOldAgents(context, { needed: MOVING_AGENT, isConcerned, effect });
+      await warnOfOldAgents(context, { needed: SINCE.movedObjects, isConcerned, effect });
       const records = [...(shared?.values() ?? [])];
       const text = JSON.stringify(group.objects);
       const names = (built.manifest.secretVariables ?? []).filter((name) => text.includes(`\${${name}}`));

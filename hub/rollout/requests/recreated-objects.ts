@@ -1,5 +1,5 @@
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import { isAtLeast } from "../../../shared/semver.ts";
+import { supports } from "../../../shared/features.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { VersionObjects } from "./orphaned-objects.ts";
@@ -16,7 +16,7 @@ export function cannotUndoRecreate(
   const commits = commitsOf(site, bundle);
   const since = commits.slice(commits.findLastIndex(({ digest }) => to.startsWith(digest)) + 1);
   const left = withRules.filter((version) => since.some(({ digest }) => version.digest.startsWith(digest)));
-  if (isAtLeast(site.agent ?? "", "0.9.0")) return left.some(recreatesOwnerOfClaims);
+  if (supports(site.agent, "restoredObjects")) return left.some(recreatesOwnerOfClaims);
   // An older agent follows only the rules of the version to which it goes back.
   const rules = withRules.find(({ digest }) => digest === to)?.recreate ?? [];
   return left.some(({ recreate = [] }) => recreate.some((rule) => !rules.some((each) => equalJson(each, rule))));

@@ -1,7 +1,7 @@
 /** These functions read a fleet's view as `skerry` shows it. */
 
 import { attentionItem } from "../../../cli/commands/fleet/status-data.ts";
-import { fleetWithFindings } from "../../../cli/inspect/older-hub.ts";
+import { fleetWithFindings } from "../../../cli/old-releases/older-hub.ts";
 import type { FleetView, SiteView } from "../../../hub/common/contract/fleet.ts";
 import type { StatusView } from "../../../hub/common/contract/status.ts";
 import { allFindings, type Card, cardsOf } from "../../../hub/common/findings/cards.ts";

@@ -3,17 +3,17 @@
  * would move although the earlier release would not have, and lets them wait for a person.
  */
 
-import { shortenDigest } from "../../shared/documents/schema-types.ts";
-import type { SiteChange } from "../common/contract/verb.ts";
-import type { Target } from "../common/waves/plan.ts";
-import { isSameVersion, versionKey } from "../fleet/commits.ts";
-import type { Site } from "../fleet/site.ts";
-import { runsNothing } from "../rollout/desired/admission.ts";
-import { followFile, missedRun, whyNoCatchUp } from "../rollout/desired/catch-up.ts";
-import { type Desired, desiredVersion } from "../rollout/desired/desired-version.ts";
-import { exclusion, ownerOf } from "../rollout/desired/membership.ts";
-import { activePin } from "../rollout/desired/pin.ts";
-import { isStop } from "../rollout/facts/blockers.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { SiteChange } from "../../common/contract/verb.ts";
+import type { Target } from "../../common/waves/plan.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
+import type { Site } from "../../fleet/site.ts";
+import { runsNothing } from "../../rollout/desired/admission.ts";
+import { followFile, missedRun, whyNoCatchUp } from "../../rollout/desired/catch-up.ts";
+import { type Desired, desiredVersion } from "../../rollout/desired/desired-version.ts";
+import { exclusion, ownerOf } from "../../rollout/desired/membership.ts";
+import { activePin } from "../../rollout/desired/pin.ts";
+import { isStop } from "../../rollout/facts/blockers.ts";
 import {
   type BundleFacts,
   bundleFacts,
@@ -21,11 +21,11 @@ import {
   type HubFacts,
   type RunFacts,
   targetOf,
-} from "../rollout/facts/bundle-facts.ts";
-import { isSentBy, type SiteState, siteState, waitsAfterUpgrade } from "../rollout/facts/evidence.ts";
-import { isReturn } from "../rollout/model/purpose.ts";
-import { rulesOf } from "../rollout/model/run.ts";
-import { rolloutOf } from "../rollout/model/run-id.ts";
+} from "../../rollout/facts/bundle-facts.ts";
+import { isSentBy, type SiteState, siteState, waitsAfterUpgrade } from "../../rollout/facts/evidence.ts";
+import { isReturn } from "../../rollout/model/purpose.ts";
+import { rulesOf } from "../../rollout/model/run.ts";
+import { rolloutOf } from "../../rollout/model/run-id.ts";
 
 /** A run gives a site this target, now or when a pause, a hold or another wait has ended. */
 interface Move {

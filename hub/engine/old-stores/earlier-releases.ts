@@ -3,20 +3,20 @@
  * decisions read, so that no decision depends on which release stored a run.
  */
 
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
-import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
-import type { Target } from "../common/waves/plan.ts";
-import { versionKey } from "../fleet/commits.ts";
-import type { Asked, Assigned, Site } from "../fleet/site.ts";
-import { pausesOfFleet } from "../rollout/facts/blockers.ts";
-import { stopId } from "../rollout/facts/stops.ts";
-import type { ArchivedRun } from "../rollout/model/archived-run.ts";
-import { isAboutRecords, isReturn, type Purpose } from "../rollout/model/purpose.ts";
-import { isAutomatic, type Pause, type Phase, type Revert, type Run, type Stage } from "../rollout/model/run.ts";
-import { runNumber } from "../rollout/model/run-id.ts";
-import type { SiteProgress } from "../rollout/model/site-progress.ts";
-import type { StoredRun } from "../rollout/model/stored-run.ts";
-import type { Meta, SiteAssignment, StoredState } from "../store/store.ts";
+import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
+import type { FinishedJob, PauseReason } from "../../common/contract/run-status.ts";
+import type { Target } from "../../common/waves/plan.ts";
+import { versionKey } from "../../fleet/commits.ts";
+import type { Asked, Assigned, Site } from "../../fleet/site.ts";
+import { pausesOfFleet } from "../../rollout/facts/blockers.ts";
+import { stopId } from "../../rollout/facts/stops.ts";
+import type { ArchivedRun } from "../../rollout/model/archived-run.ts";
+import { isAboutRecords, isReturn, type Purpose } from "../../rollout/model/purpose.ts";
+import { isAutomatic, type Pause, type Phase, type Revert, type Run, type Stage } from "../../rollout/model/run.ts";
+import { runNumber } from "../../rollout/model/run-id.ts";
+import type { SiteProgress } from "../../rollout/model/site-progress.ts";
+import type { StoredRun } from "../../rollout/model/stored-run.ts";
+import type { Meta, SiteAssignment, StoredState } from "../../store/store.ts";
 
 interface OldRollback {
   wave: number | null;
