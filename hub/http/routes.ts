@@ -149,7 +149,10 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   addDocumentRoute(app);
   app.get("/api/v1/stream", (context) => streamFleet(context, access, "fleet", "views"));
   app.get("/api/v1/changes", (context) => streamFleet(context, access, "fleet", "changes"));
-  app.get("/api/v1/status/changes", (context) => streamFleet(context, access, "status", "changes"));
+  app.get("/api/v1/status/changes", async (context) => {
+    await options.refresh?.();
+    return streamFleet(context, access, "status", "changes");
+  });
   const hook = new GitHook({ secret: options.hookSecret, now: options.clock.now, onPush: () => hub.pollRepository() });
   app.post(GIT_HOOK_PATH, limitBody(HOOK_MAX_BYTES), (context) => hook.handle(context));
   app.get("/api/v1/me", (context) => {

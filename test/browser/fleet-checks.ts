@@ -25,7 +25,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       await counts(page.locator(".cell"), SHOPS.length);
       assert.match(
         await page.getByRole("list", { name: "Stages of pos" }).innerText(),
-        /4 of 26 \(failed\).*canary: 2 of 6/s,
+        /4 of 26 \(paused\).*canary: 2 of 6/s,
       );
       await page.getByRole("link", { name: "List all 26 sites" }).click();
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
@@ -91,10 +91,12 @@ export const FLEET_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(warnings(Date.now()));
       const page = await stage.open();
-      const attention = await page.getByRole("region", { name: "Needs attention" }).innerText();
+      const attention = (
+        await page.getByRole("region", { name: /Needs attention|Older trouble/ }).allInnerTexts()
+      ).join("\n");
       for (const text of ATTENTION_TEXTS) assert.match(attention, text);
       assert.ok(!attention.includes("s-0014"), "a retired site is not a problem");
-      await page.getByText("2 sites run a version of pos that").click();
+      await page.getByRole("link", { name: "2 sites run a version of pos that" }).click();
       await counts(page.locator(".site-table tbody tr"), 2);
       assert.match(page.url(), /\/sites\?cause=flagged/);
       for (const [site, text] of SITE_TEXTS) {
@@ -133,7 +135,7 @@ export const FLEET_CHECKS: readonly Check[] = [
         /database\s+ok.*repository\s+failed.*standby\s+warning\s+hub-1 lacks pos 1.2.0.*receivers\s+not tried yet/s,
       );
       await stage.shot(page, "dependencies");
-      await page.getByText("1 site cannot write to its disk").click();
+      await page.getByRole("link", { name: "1 site cannot write to its disk" }).click();
       await page.getByRole("region", { name: "What is wrong here" }).getByText(message).waitFor();
     },
   },

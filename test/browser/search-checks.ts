@@ -82,10 +82,13 @@ export const SEARCH_CHECKS: readonly Check[] = [
         const page = await stage.open({ timezoneId: "Europe/Berlin" }, "events");
         await page.getByLabel("Day", { exact: true }).fill("2020-03-01");
         await page.getByText("No events in this time.").waitFor();
+        stage.hub.completeSince = Date.parse("2020-06-01T10:00:00Z");
         await page.getByLabel("Day", { exact: true }).fill("2020-03-02");
+        await page.getByText("The events are complete only since 1 Jun 2020 12:00").waitFor();
         await page.getByText("late at night").waitFor();
         await counts(page.locator(".events li"), 1);
       } finally {
+        stage.hub.completeSince = null;
         stage.hub.stored.splice(0, Number.POSITIVE_INFINITY, ...later);
       }
     },

@@ -87,6 +87,8 @@ export const bundleDetails = z.object({
    */
   history: z.object({
     times: z.array(timestamp),
+    /** Is set if the hub has deleted events from before this time. */
+    completeSince: z.optional(timestamp),
     versions: z.array(
       z.object({
         version,

@@ -53,15 +53,16 @@ export function otherTrouble({ bundle: own, unhealthy, health }: RunView): strin
   if (unhealthy === undefined || health === undefined) return null;
   const { silent, unknown = 0 } = health;
   const count = (sites: number) => `${sites.toLocaleString("en")} of its sites`;
+  const others = unhealthy.filter(({ bundle }) => bundle !== own).toSorted((a, b) => b.sites - a.sites);
+  const more = others.length > MAX_NAMES ? others.splice(MAX_NAMES - 1).length : 0;
   const clauses = [
-    ...unhealthy
-      .filter(({ bundle }) => bundle !== own)
-      .map(({ bundle, sites, first }) => {
-        const names = listFirst(first, MAX_NAMES, sites);
-        return bundle === null
-          ? `${names} ${isOrAre(sites)} unhealthy for another reason`
-          : `${bundle} is unhealthy at ${names}`;
-      }),
+    ...others.map(({ bundle, sites, first }) => {
+      const names = listFirst(first, MAX_NAMES, sites);
+      return bundle === null
+        ? `${names} ${isOrAre(sites)} unhealthy for another reason`
+        : `${bundle} is unhealthy at ${names}`;
+    }),
+    ...(more === 0 ? [] : [`there are ${more} more such problems`]),
     ...(silent === unknown ? [] : [`${count(silent - unknown)} ${isOrAre(silent - unknown)} offline`]),
     ...(unknown === 0 ? [] : [`the state of ${count(unknown)} is unknown`]),
   ];

@@ -1,5 +1,6 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../common/contract/bundle.ts";
 import { bundleDetails, bundleList } from "../../views/bundle-details.ts";
 import { VersionLog } from "../../views/bundle-history.ts";
@@ -31,6 +32,11 @@ export function addBundleRoutes(app: Hono, hub: HubPort): void {
   addReadRoute(app, LIST, ({ seen }) => bundleList(seen.hub.read()));
   addReadRoute(app, DETAILS, async ({ seen, parameters: { name = "" } }) => {
     const changes = await log.changesOf(name);
-    return bundleDetails(name, seen.hub.read(), changes) ?? problemResponse("not-found", `there is no bundle ${name}`);
+    const details = bundleDetails(name, seen.hub.read(), changes);
+    if (details === null) return problemResponse("not-found", `there is no bundle ${name}`);
+    const complete = await seen.hub.eventsCompleteSince();
+    return complete === null
+      ? details
+      : { ...details, history: { ...details.history, completeSince: formatTimestamp(complete) } };
   });
 }

@@ -10,7 +10,7 @@ import { Badge } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { colourOf } from "../parts/plot-colour.ts";
 import { Stages } from "../parts/stages.tsx";
-import { Loading, Refused } from "../parts/states.tsx";
+import { Incomplete, Loading, Refused } from "../parts/states.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
 import { cards } from "../state/cards.ts";
 import { useHub } from "../state/hub-answer.ts";
@@ -47,6 +47,7 @@ export function BundlePage({ name }: { name: string }) {
             <section aria-labelledby="history">
               <h2 id="history">Sites on each version</h2>
               <VersionPlot bundle={data} />
+              <Incomplete what="events behind this chart" since={data.history.completeSince} />
             </section>
           )}
           <section aria-labelledby="versions">

@@ -1,6 +1,6 @@
 import type { StatusView } from "../../common/contract/status.ts";
 import { needsPerson } from "../../common/findings/cause.ts";
-import { splitOlder } from "../../common/findings/status/arrange.ts";
+import { isOldAtSites, splitOlder } from "../../common/findings/status/arrange.ts";
 import { headline } from "../../common/findings/status/headline.ts";
 import { formatCount } from "../../common/texts/labels.ts";
 import { withLocalTimes } from "../../common/texts/time-text.ts";
@@ -17,8 +17,12 @@ import { WaitingList } from "./waiting-list.tsx";
 
 /** The page shows what needs attention first, then what is under way, and then old trouble. */
 export function FleetPage({ status }: { status: StatusView }) {
-  const { cards: current, older } = splitOlder(cards.value, Date.parse(status.now));
-  const urgent = current.filter(needsPerson);
+  const now = Date.parse(status.now);
+  const { cards: current, older } = splitOlder(cards.value, now);
+  // Even a few cards with old trouble would push the rollouts off the first screen.
+  const { urgent = [], old = [] } = Object.groupBy(current.filter(needsPerson), (card) =>
+    isOldAtSites(card, now) ? "old" : "urgent",
+  );
   // The list of rollouts shows a planned freeze, with the button that cancels it.
   const notices = current.filter((card) => !needsPerson(card) && card.cause !== "freeze-planned");
   const { text, severity } = headline(cards.value, status);
@@ -30,7 +34,7 @@ export function FleetPage({ status }: { status: StatusView }) {
       </PageTitle>
       {/* Screen readers announce only this line, because the cards change every second. */}
       <div role="status">
-        <Headline sign={{ ...sign, text: withLocalTimes(text, Date.parse(status.now)) }} />
+        <Headline sign={{ ...sign, text: withLocalTimes(text, now) }} />
       </div>
       <div class="overview">
         <div>
@@ -41,7 +45,13 @@ export function FleetPage({ status }: { status: StatusView }) {
             </section>
           )}
           <BundleRows bundles={status.bundles} />
-          <OlderCards cards={older} />
+          {old.length + older.length > 0 && (
+            <section aria-labelledby="older-title">
+              <h2 id="older-title">Older trouble</h2>
+              <Cards cards={old} />
+              <OlderCards cards={older} />
+            </section>
+          )}
           {notices.length > 0 && (
             <Fold
               name="notices"

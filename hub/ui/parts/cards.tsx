@@ -68,18 +68,15 @@ export function Cards({ cards, hasButtons = true }: { cards: readonly StatusEntr
 export function OlderCards({ cards }: { cards: readonly StatusEntry[] }) {
   if (cards.length === 0) return null;
   return (
-    <section aria-labelledby="older-title">
-      <h2 id="older-title">Older trouble</h2>
-      <ul class="older">
-        {cards.map((card) => (
-          <li key={card.key} class={`tone-${SEVERITY[card.severity].tone}`}>
-            <Icon name={SEVERITY[card.severity].icon} />
-            <Title card={card} />
-            <Age card={card} />
-          </li>
-        ))}
-      </ul>
-    </section>
+    <ul class="older">
+      {cards.map((card) => (
+        <li key={card.key} class={`tone-${SEVERITY[card.severity].tone}`}>
+          <Icon name={SEVERITY[card.severity].icon} />
+          <Title card={card} />
+          <Age card={card} />
+        </li>
+      ))}
+    </ul>
   );
 }
 

@@ -95,6 +95,12 @@ test("cutting off a region does not make the headline milder", () => {
   expect(headOf(status)).toEqual({ text: "24 sites with region=north are offline.", severity: "error" });
 });
 
+test("right after a start of the hub, the headline does not say that nothing is new", () => {
+  expect(headOf(statusWith(8, () => [offline(1)], [{ cause: "old-backup", since: ago(9 * DAY) }])).text).toBe(
+    "8 of 8 sites are offline, and the hub has had no backup.",
+  );
+});
+
 test("visited and retired sites are neither an outage nor a sign of life", () => {
   const away = (index: number): FindingView[] => [{ cause: index % 2 === 0 ? "visited" : "retired", since: ago(DAY) }];
   expect(headOf(statusWith(8, away)).text).toBe("Nothing needs you.");

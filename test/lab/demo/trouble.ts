@@ -24,7 +24,7 @@ export const badVersion: Part<SimulatedFleet> = {
     for (const [index, site] of fleet.sites.entries()) if (index % 70 === 3) site.sick.add(RELEASE.version);
     const hasArrived = ({ rollout, phase, step, waves }: RunView): boolean =>
       rollout.endsWith("south")
-        ? phase === "paused" && waves.every(({ counts }) => !counts.applying)
+        ? phase === "paused" && waves.every(({ counts }) => !counts.applying && !counts.verifying)
         : step === "soaking";
     const runs = await rollOut(fleet, "Print the new VAT rates on receipts", [RELEASE], hasArrived);
     say(runs.find(({ phase }) => phase === "paused")?.words ?? "");

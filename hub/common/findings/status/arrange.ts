@@ -28,11 +28,10 @@ export function splitOlder(
   entries: readonly StatusEntry[],
   now: number,
 ): { cards: StatusEntry[]; older: StatusEntry[] } {
-  const shrinks = (entry: StatusEntry): boolean =>
-    entries.length > MAX_CARDS &&
-    entry.sites.count > 0 &&
-    isOld(entry, now) &&
-    entry.key !== OUTAGE &&
-    !DEADLINES.has(entry.cause);
+  const shrinks = (entry: StatusEntry): boolean => entries.length > MAX_CARDS && isOldAtSites(entry, now);
   return { cards: entries.filter((entry) => !shrinks(entry)), older: entries.filter(shrinks) };
+}
+
+export function isOldAtSites(entry: StatusEntry, now: number): boolean {
+  return entry.sites.count > 0 && isOld(entry, now) && entry.key !== OUTAGE && !DEADLINES.has(entry.cause);
 }

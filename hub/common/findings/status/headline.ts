@@ -15,7 +15,12 @@ const MAX_TITLES = 2;
 export function headline(entries: readonly StatusEntry[], status: StatusView): { text: string; severity: Severity } {
   const open = entries.filter(needsPerson);
   const [worst] = open;
-  if (worst === undefined) return withoutTrouble(status);
+  const silence = silenceText(status);
+  if (worst === undefined) {
+    return silence === null
+      ? { text: "Nothing needs you.", severity: "normal" }
+      : { text: `${silence}, and no other trouble is known.`, severity: "notice" };
+  }
   const now = Date.parse(status.now);
   // A fault of the hub or of a run does not fade, while a standing warning such as a missing backup
   // must not push the trouble of sites aside.
@@ -31,13 +36,15 @@ export function headline(entries: readonly StatusEntry[], status: StatusView): {
   ].toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
   const effects = named.flatMap(({ explains }) => explains.filter((each) => each.sites.count > 0 && isFault(each)));
   const more = titlesOf(named).length - MAX_TITLES;
+  const isUntold = silence !== null && !named.some(({ key }) => key === OUTAGE);
   const [first = "", ...rest] = [
+    ...(isUntold ? [silence] : []),
     ...titlesOf([...named, ...effects]).slice(0, MAX_TITLES),
     ...(more > 0
       ? [`there ${isOrAre(more)} ${formatCount(more, all.some(isFault) ? "more fault" : "more warning")}`]
       : []),
   ];
-  const isAllOld = news.length === 0 && open.every((entry) => isOld(entry, now));
+  const isAllOld = !isUntold && news.length === 0 && open.every((entry) => isOld(entry, now));
   const clauses = [isAllOld ? `Nothing is new, but ${lowerFirst(first)}` : first, ...rest.map(lowerFirst)];
   // The colour is that of what the headline names, but losing sites must never make it milder.
   const { severity } = named.some(({ cause }) => cause === "offline") ? worst : (all[0] ?? worst);
@@ -58,13 +65,8 @@ function titlesOf(entries: readonly Statement[]): string[] {
 /**
  * In the first minutes of an outage, and after a start of the hub, nobody knows that all is well.
  */
-function withoutTrouble({ offline: { count: offline, of: all } }: StatusView): { text: string; severity: Severity } {
-  return 2 * offline > all
-    ? {
-        text: `${sitesOf(offline, all)} ${isOrAre(offline)} offline, and no other trouble is known.`,
-        severity: "notice",
-      }
-    : { text: "Nothing needs you.", severity: "normal" };
+function silenceText({ offline: { count, of } }: StatusView): string | null {
+  return 2 * count > of ? `${sitesOf(count, of)} ${isOrAre(count)} offline` : null;
 }
 
 function isFault({ severity }: Statement): boolean {

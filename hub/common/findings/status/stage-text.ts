@@ -9,7 +9,7 @@ const MAX_ROWS = 5;
 
 /** The most urgent state comes first. */
 const LABELS: Readonly<Record<StageState, Label>> = {
-  failed: { text: "failed", icon: "cross", tone: "bad" },
+  failed: { text: "paused", icon: "cross", tone: "bad" },
   refused: { text: "file refused", icon: "cross", tone: "bad" },
   reverting: PHASE.reverting,
   stopped: { text: "stopped", icon: "bang", tone: "warn" },
