@@ -53,7 +53,9 @@ test("a file that Git ignores is named with its rule, unless the bundle itself i
   for (const command of [RELEASE, ["bundle", "check", "bundles/pos"], ["bundle", "build", "bundles/pos"]])
     expect(await fleet.skerry(...command)).toMatchObject({ code: 0, err: [expect.stringContaining(warning)] });
   await fleet.write("bundles/pos/.gitignore", "secret-store.yaml\n");
-  expect((await fleet.skerry(...RELEASE)).err).toEqual([]);
+  expect((await fleet.skerry(...RELEASE)).err).toEqual([
+    expect.stringContaining(".gitignore has changes that need no new version"),
+  ]);
 });
 
 describe("the case of names", () => {
