@@ -45,7 +45,7 @@ describe("a site that was unhealthy before", () => {
     ["commits it, and crashes again", "report ID committed v2 sick=till"],
   ])("is not counted if it %s because of the same workload", (_, commands) => {
     expect(after(rollingOut(4, 1), each(["s-1"], commands))).toMatch(
-      /Completed: 3 of 4 [^\n]*healthy\.\n {2}excused s-1\n/,
+      /Completed: 3 of 4 sites are updated\.\n {2}excused s-1\n/,
     );
   });
 
