@@ -57,6 +57,7 @@ export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<Ado
   }
   const source = deps.openSource(request.folder);
   let results: Result[];
+  let remembered: Map<string, Adoption> | undefined;
   try {
     const { assignment, offers, refusals, bringsRecord } = await readDrive(source, request.folder, deps);
     const ofDrive =
@@ -67,9 +68,7 @@ export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<Ado
         siteBundle: (bundle) => siteBundle(bundle, deps),
         verified: (bundle, digest) => offeredVersion(store, bundle, digest),
       });
-    store.transaction("adopt.keep", () => {
-      for (const [bundle, adoption] of ofDrive?.remembered ?? []) store.saveAdoption(bundle, adoption);
-    });
+    remembered = ofDrive?.remembered;
     const choices =
       ofDrive?.choices ??
       new Map(offers.map((offer) => [offer.bundle, chooseAdoption(offer, siteBundle(offer.bundle, deps))]));
@@ -83,12 +82,21 @@ export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<Ado
   } finally {
     await source.close();
   }
-  return keep(id, results, store);
+  return keep(id, results, store, remembered);
 }
 
-function keep(id: string, results: readonly Result[], store: AgentStore): AdoptAnswer {
+function keep(
+  id: string,
+  results: readonly Result[],
+  store: AgentStore,
+  remembered?: ReadonlyMap<string, Adoption>,
+): AdoptAnswer {
   store.transaction("adopt.keep", () => {
-    for (const { bundle, adoption } of results) if (adoption !== undefined) store.saveAdoption(bundle, adoption);
+    for (const [bundle, adoption] of remembered ?? []) store.saveAdoption(bundle, adoption);
+    for (const { bundle, adoption } of results) {
+      const lastDrive = store.adoptions().get(bundle)?.lastDrive;
+      if (adoption !== undefined) store.saveAdoption(bundle, { ...adoption, ...(lastDrive && { lastDrive }) });
+    }
   });
   const lines = results.length === 0 ? ["the folder has no bundle for this site"] : results.map(({ line }) => line);
   return { id, failed: results.some(({ isFailure }) => isFailure), lines };
@@ -125,14 +133,7 @@ function resultsOf(choices: ReadonlyMap<string, Choice>, id: string, deps: Adopt
     if (choice.do !== "adopt")
       return choice.do === "refuse" ? refusal(choice.why) : { bundle, line: `${title}: ${choice.why}` };
     const newest = store.versions().findLast((version) => version.bundle === bundle)?.pair;
-    const lastDrive = store.adoptions().get(bundle)?.lastDrive;
-    const adoption = {
-      ...choice.adoption,
-      ...(lastDrive && { lastDrive }),
-      id,
-      against: deps.assignmentNumber(),
-      newest,
-    };
+    const adoption = { ...choice.adoption, id, against: deps.assignmentNumber(), newest };
     const { change, block } = deps.outlookOf(bundle, adoption);
     // An assignment of what the site runs replaces an earlier adoption that has not started.
     if (adoption.writtenAt !== undefined && (change === "none" || change === "record"))

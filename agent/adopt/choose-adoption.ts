@@ -75,7 +75,7 @@ export function chooseAdoption({ bundle, target, others, refused = [], assigned 
   return { do: "adopt", version, steps: path.steps.map((step) => step.version), adoption };
 }
 
-/** A rollback that the hub only suspects to be needed must not undo a hotfix from another folder. */
+/** A rollback that the hub only suspects to be needed must not undo an unreported hotfix. */
 function mayGoBack(target: OfferedVersion, assigned: Offer["assigned"], state: BundleState | null): boolean {
   if (assigned?.back !== true) return false;
   if (assigned.backFrom === undefined || state === null || compareVersions(target, state.running) >= 0) return true;

@@ -261,7 +261,7 @@ export interface Adoption {
   back?: true;
   /** When the hub wrote the drive that the version came from. */
   writtenAt?: string;
-  /** The short digests of the reverted and aborted versions, as the newest drive has listed them. */
+  /** The short digests of the reverted and aborted versions, from the newest drive. */
   lastDrive?: { writtenAt: string; stopped: readonly string[] };
   /** The newest version that the site knew. With `adopt: always`, a later one ends the adoption. */
   newest?: VersionOrder | undefined;

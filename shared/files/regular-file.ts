@@ -28,7 +28,7 @@ export async function openRegularFile(folder: string, path: string): Promise<Fil
   }
 }
 
-/** Compares two real paths. The top of a file system, such as `E:\`, already ends with a separator. */
+/** Compares two real paths. The top of a file system, such as `E:\`, ends with a separator. */
 export function isWithin(folder: string, path: string): boolean {
   return join(path, sep).startsWith(join(folder, sep));
 }

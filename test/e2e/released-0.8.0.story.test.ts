@@ -94,6 +94,24 @@ test.each(["this release", "0.8.0"])(
   },
 );
 
+test("an agent of 0.8.0 leaves a reverted version, although the report of it was lost", LONG, async () => {
+  const old = releasedPrograms("0.8.0", undo);
+  const fleet = await openStoredFleet("0.8.0", undo);
+  const story = new FleetStory(fleet);
+  await story.addClusters(["ship"]);
+  fleet.startAgent("ship", old);
+  await fleet.startHub();
+  const visit = async (line: string): Promise<void> => {
+    await eventually(async () => expect(await story.run("skerry drive write ../drive ship")).toContain(line));
+    await story.run(ADOPT, old);
+  };
+  await visit("signage 1.1.0");
+  expect(await story.inCluster("ship", "signage", "pods")).toContain("1.1.0 spring");
+  await story.run("skerry rollout revert signage --reason wrong");
+  await visit("signage 1.0.0 (a rollback");
+  await eventually(async () => expect(await story.inCluster("ship", "signage", "pods")).toEqual(["1.0.0 spring"]));
+});
+
 test("the backup has the same runs, and the ship's last visit", LONG, async () => {
   const fleet = await openStoredFleet("0.8.0", undo);
   const story = new FleetStory(fleet);

@@ -8,13 +8,13 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned, DriveEntry, FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, contentOf } from "../facts/bundle-facts.ts";
-import { itemOf, siteState } from "../facts/evidence.ts";
+import { itemOf, type SiteState, siteState } from "../facts/evidence.ts";
 import { comesAfter } from "../facts/lineage.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import type { Desired } from "./desired-version.ts";
-import { ownerOf } from "./membership.ts";
+import { compareRunning, ownerOf } from "./membership.ts";
 import { isChange, NO_REPORT, offeredVersion } from "./offered-version.ts";
 
 export type Move = Desired & { revision: Revision };
@@ -77,7 +77,17 @@ export function asServedByDrive(before: FleetMember, facts: BundleFacts): FleetM
   const run =
     (same.findLast(({ record }) => record === item.record) ?? same[0])?.run ??
     ownerOf(site, facts)?.rollout.versions.get(versionKey(item))?.id;
-  return run === undefined ? member : givenBy(member, { ...item, run }, facts);
+  return run === undefined ? member : givenBy(withLostCommits(site, entries, facts), { ...item, run }, facts);
+}
+
+/** If the reports of all good versions were lost, earlier drives show where a rollback can go. */
+function withLostCommits(state: SiteState, entries: readonly DriveEntry[], facts: BundleFacts): FleetMember {
+  const { member, bundle } = state;
+  const lower = ownerOf(state, facts)?.rollout.proven.filter(({ target }) => compareRunning(state, target, facts) > 0);
+  const known = commitsOf(member.site, bundle);
+  const lost = entries.filter((entry) => lower?.some(({ target }) => isSameVersion(target, entry)));
+  if (known.length === 0 || lost.length === 0) return member;
+  return { ...member, site: { ...member.site, commits: { ...member.site.commits, [bundle]: [...lost, ...known] } } };
 }
 
 /**

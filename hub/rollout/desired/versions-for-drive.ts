@@ -9,6 +9,7 @@ import type { DriveEntry, FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, contentOf, targetOf } from "../facts/bundle-facts.ts";
 import { siteState, valuesSince } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
+import { comesAfter } from "../facts/lineage.ts";
 import type { Wait } from "../model/wait.ts";
 import type { Desired } from "./desired-version.ts";
 import { afterCommit, asServedByDrive, entryOf, type Move, movesOf, runOfEntry } from "./drive-outcome.ts";
@@ -74,7 +75,8 @@ export function versionsForDrive(reported: FleetMember, facts: BundleFacts): Dri
   const targets = target === undefined || isStopped ? [] : [...steps.map((run) => run.target), target];
   const isKnownBack = moves.some((move) => isRollback(move) || move.revision.mayGoDown);
   const back = isKnownBack || guess !== null;
-  const record = back && offered.reason !== "pinned" ? Math.max(wanted, lastGoodRecord(member, facts)) : wanted;
+  const record =
+    back && offered.reason !== "pinned" ? Math.max(wanted, lastGoodRecord(member, rollout, facts)) : wanted;
   const given = [
     ...steps.map((run) => ({ target: run.target, record, run: run.id })),
     ...way
@@ -129,12 +131,12 @@ function unreportedRollback(
 }
 
 /** With `back`, a site takes an older record too, which must not undo an unreported rotation. */
-function lastGoodRecord({ site }: FleetMember, facts: BundleFacts): number {
-  const entries = ownValue(site.onDrives, facts.bundle) ?? [];
-  return Math.max(
-    0,
-    ...entries.filter((entry) => runOfEntry(entry, facts)?.revert === undefined).map(({ record }) => record),
-  );
+function lastGoodRecord({ site }: FleetMember, rollout: string, facts: BundleFacts): number {
+  const { proven = [] } = facts.history.rollouts.get(rollout) ?? {};
+  // A later run has taken the record of a reverted run through the waves again.
+  const isGood = (entry: DriveEntry): boolean =>
+    runOfEntry(entry, facts)?.revert === undefined || proven.some((run) => comesAfter(run, entry.run));
+  return Math.max(0, ...(ownValue(site.onDrives, facts.bundle) ?? []).filter(isGood).map(({ record }) => record));
 }
 
 /** `pinnedFrom` is the `versionKey` of the version that `site revert` took from this site alone. */

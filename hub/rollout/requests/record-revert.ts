@@ -4,9 +4,11 @@ import { finishedJobsAt } from "../../common/waves/finished-jobs.ts";
 import type { ExcludedSite } from "../../common/waves/plan.ts";
 import type { Fleet, FleetMember } from "../../fleet/site.ts";
 import { desiredVersion } from "../desired/desired-version.ts";
+import { asServedByDrive } from "../desired/drive-outcome.ts";
+import { offeredVersion } from "../desired/offered-version.ts";
 import { type Destination, takesValuesBack } from "../desired/revert-destination.ts";
 import { type BundleFacts, bundleFacts } from "../facts/bundle-facts.ts";
-import { siteState } from "../facts/evidence.ts";
+import { isVisited, siteState } from "../facts/evidence.ts";
 import { isAboutRecords, isReturn, jobsOfReturn } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
 import { type OrphanedObject, orphanedObjects, type VersionObjects } from "./orphaned-objects.ts";
@@ -102,7 +104,9 @@ function preview(
   let [migrated, olderValues, alreadyBack] = [0, 0, 0];
   for (const member of members) {
     const site = siteState(member, bundle);
-    const rollback = desiredVersion(site, facts, () => true).rollbackPlan;
+    const { rollbackPlan: rollback } = isVisited(site)
+      ? offeredVersion(asServedByDrive(member, facts), facts, "drive")
+      : desiredVersion(site, facts, () => true);
     if (rollback?.run.id !== run.id) continue;
     if (rollback.kind === "stays") {
       left.push({ site: member.id, code: rollback.code, why: rollback.why });

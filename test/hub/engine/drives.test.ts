@@ -1,7 +1,9 @@
 import { expect, test, vi } from "vitest";
+import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import type { Visit } from "../../../shared/messages/drive.ts";
 import type { TopicKind } from "../../../shared/messages/protocol.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
+import { fleetAfter } from "../rollout/tables/events.ts";
 import { ShopLab, SOAKING } from "../views/shop-lab.ts";
 
 async function onDrive(lab: ShopLab, site: string): Promise<string[]> {
@@ -118,4 +120,11 @@ test("a rollout with only ships says how many had the version at their last visi
   expect(lab.view("pos-2")?.because).toMatchObject({ kind: "completed", byDrive: { updated: 0, of: 1 } });
   await importReportOf(lab, "s-1", { digest: lab.run("pos-2").run.target.digest.slice(0, 32) });
   expect(lab.view("pos-2")?.because).toMatchObject({ byDrive: { updated: 1, of: 1 } });
+});
+
+test("the preview of a revert counts a ship that had the version at its last visit", () => {
+  const { hub } = fleetAfter("c opens, north completes v1, c is visited, north names v2, c adopts its drive");
+  expect(rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values()).to).toEqual([
+    { version: "1.1.0", sites: 1 },
+  ]);
 });

@@ -106,7 +106,7 @@ export class FleetStory {
   }
 
   /** The version and the value of each object, such as `1.1.0 summer`. */
-  private async inCluster(site: string, bundle: string, kind: "pods" | "replicasets"): Promise<string[]> {
+  async inCluster(site: string, bundle: string, kind: "pods" | "replicasets"): Promise<string[]> {
     const { namespace, app } = this.places[bundle] ?? { namespace: bundle, app: bundle };
     const path = `${kind === "pods" ? "/api" : "/apis/apps"}/v1/namespaces/${namespace}/${kind}?labelSelector=app=${app}`;
     return objectsAt(await this.kube(site, "GET", path), "items").map((object) => {

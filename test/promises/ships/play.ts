@@ -42,14 +42,24 @@ class Voyage {
     return this.runs(id).replace(/#.*/, "");
   }
 
+  /**
+   * Like any late site, a ship cannot fetch a record that is no longer the newest. It returns only
+   * to a record with which it has just run the version.
+   */
+  hasMissedRecord(): boolean {
+    const [twin, ship] = ["b", "c"].map((id) => this.fleet.site(id).disk.state);
+    const isNewer = (ship?.running.record ?? 0) > (twin?.running.record ?? 0);
+    return isNewer
+      ? nameOf(ship?.previous ?? undefined) !== this.runs("b")
+      : !this.ship.hasRecord(twin?.running.record ?? 1);
+  }
+
   visit(): () => void {
     this.ship.adopt(this.ship.writeDrive());
     const [twin, ship] = [this.runs("b"), this.runs("c")];
     const difference = `the ship runs ${ship}, and its twin ${twin}`;
     if (this.versionOf("b") !== this.versionOf("c")) this.breach ??= `another version: ${difference}`;
-    // A drive has only the newest record, so it cannot bring an older one that the ship lacks.
-    else if (twin !== ship && this.ship.hasRecord(Number(twin.split("#")[1] ?? 1)))
-      this.breach ??= `other secrets: ${difference}`;
+    else if (twin !== ship && !this.hasMissedRecord()) this.breach ??= `other secrets: ${difference}`;
     this.overtaken = this.drives.length;
     return this.ship.writeReport();
   }
@@ -94,11 +104,11 @@ const ACTIONS: Readonly<Record<string, (voyage: Voyage) => void>> = {
 
 export const SHIPS: Game<string> = {
   option: "--play-ship",
-  scenes: [["visit"], ["visit", "release"], ["visit with the report in the post"]],
+  scenes: [["report arrives"], ["report arrives", "release"], []],
   choices: [...Object.keys(ACTIONS), "revert", "visit with the report in the post"],
   play: async (actions) => {
     const voyage = new Voyage();
-    for (const action of [...actions, "visit"]) {
+    for (const action of ["visit with the report in the post", ...actions, "visit"]) {
       try {
         ACTIONS[action]?.(voyage);
       } catch (error) {
