@@ -301,7 +301,7 @@ test("a site that refuses the hub's messages raises an alert, and the version is
   const receiver = await openServer(200);
   const first = await fleet.startLeader();
   await fleet.startSite();
-  await waitFor(async () => expect(await fleet.status()).toContain("completed"), SLOWLY);
+  await waitFor(async () => expect(await fleet.status()).toMatch(/^pos +1\.1\.0 +done$/m), SLOWLY);
   await first.stop();
   await fleet.startLeader({ ...fleet.otherKey(), ...fleet.alertsTo(receiver.url) });
   fleet.publish(2);
