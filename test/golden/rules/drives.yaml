@@ -98,6 +98,9 @@
     - rule: A first wave that has only sites with drives pauses the others, but its drives get the version
       when: a is visited, north names v2 canary
       expect: { north is: paused, a gets by drive: v2, b gets: nothing }
+    - rule: A last wave that has only sites with drives needs no person
+      when: b is visited, north names v2 canary, a commits
+      expect: { north is: completed, c gets by drive: v2 }
     - rule: A run that has only sites with drives completes
       when: north names v2 only-c prepared
       expect: { north is: completed, c gets by drive: v2 }

@@ -22,10 +22,14 @@ test("a plan names the sites at which people decide", () => {
 });
 
 test("it warns of a wave that depends on them", () => {
-  expect(notes([["own", "plant"], ["ship"]], { quorum: "80%" }).warnings).toEqual([
-    expect.stringContaining("wave w0 reaches its quorum only if the owners"),
-    expect.stringContaining("wave w1 has only sites that are updated by USB drive"),
+  expect(notes([["ship"], ["own", "plant"]], { quorum: "80%" }).warnings).toEqual([
+    expect.stringContaining("wave w0 has only sites that are updated by USB drive"),
+    expect.stringContaining("wave w1 reaches its quorum only if the owners"),
   ]);
+});
+
+test("a last wave that has only sites with drives needs no warning, because the run completes", () => {
+  expect(notes([["own"], ["ship"]]).warnings).toEqual([]);
 });
 
 test.each([
