@@ -185,4 +185,27 @@ test("after a bundle's branch was deleted, no command signs an old number again"
     text: expect.stringContaining(lost),
   });
   expect(fleet.refs()).toBe(before);
+
+  // The error gives this advice for the case that no clone has the branch any more.
+  fleet.git("pull", "--quiet");
+  await fleet.write("root.yaml", fleet.read("root.yaml").replace("epoch: 1", "epoch: 2"));
+  await fleet.ok("root", "rotate", "--from", "root.yaml");
+  await fleet.ok("root", "sign", ...key("ada"));
+  await fleet.write(SOURCE, `${SOURCE_YAML.replace("1.4.2", "1.5.0")}epoch: 2\n`);
+  fleet.commit("a new epoch");
+  fleet.git("push", "--quiet", "origin", "HEAD:refs/heads/epoch");
+  await ship("epoch");
+  expect(fleet.newest()).toMatchObject({ version: "1.5.0", epoch: 2 });
+  expect(fleet.pushed("main", "rollouts/pos.yaml")).toContain("version: 1.5.0");
+});
+
+test("a version that a job has numbered can be built again from its commit", async () => {
+  const { host, ship } = await team();
+  const { commit, text } = await ship(replicas(3));
+  const [digest] = /(?<=published pos@1\.4\.3 sha256:)\w{64}/.exec(text) ?? ["nothing was published"];
+  const clone = host.clone();
+  clone.git("checkout", "--quiet", commit);
+  const build = (version: string) => clone.skerry("bundle", "build", "bundles/pos", "--version", version);
+  expect(await build("1.4.3")).toEqual({ code: 0, text: expect.stringContaining(digest) });
+  expect((await build("../next")).code).not.toBe(0);
 });
