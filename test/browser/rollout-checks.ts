@@ -281,6 +281,20 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "a revert that moves no site says which version stays",
+    run: async (stage) => {
+      stage.hub.show(paused(Date.now()));
+      const usual = stage.hub.rollback;
+      stage.hub.rollback = { sites: 0, left: [], jobs: [], kept: [{ version: "1.1.0", sites: 12, run: "pos-1" }] };
+      const page = await stage.open({}, RUN);
+      await page.getByRole("button", { name: "Revert" }).click();
+      const warning = await page.getByRole("dialog").getByText("pos 1.1.0 stays at 12 sites").innerText();
+      stage.hub.rollback = usual;
+      assert.match(warning, /skerry rollout revert pos --run pos-1/);
+      await stage.shot(page, "revert-moves-nobody-light", false);
+    },
+  },
+  {
     what: "one site is sent back from its page",
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));

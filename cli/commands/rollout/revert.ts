@@ -3,8 +3,8 @@
 import type { RunView } from "../../../hub/common/contract/fleet.ts";
 import { statusView } from "../../../hub/common/contract/status.ts";
 import { command } from "../../../hub/common/texts/behind-reasons.ts";
-import { formatCount, releaseName } from "../../../hub/common/texts/labels.ts";
-import { otherRolloutsText, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import { releaseName } from "../../../hub/common/texts/labels.ts";
+import { keptVersionWarnings, otherRolloutsText, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { messageOf } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
@@ -32,9 +32,7 @@ export async function planRevert(
   if (includesOthers && others.length === 0) await client.get(statusView, "/api/v1/status");
   const included = includesOthers ? others : [];
   const previews = [own, ...(await Promise.all(included.map((other) => client.revertPreview(other))))];
-  context.printNotes("warning", previews.flatMap(revertWarnings));
-  if (own.sites === 0 && own.alreadyBack === undefined && run.recordsOnly !== true)
-    context.printNotes("warning", await keptVersionWarnings(client, run));
+  context.printNotes("warning", [...previews.flatMap(revertWarnings), ...keptVersionWarnings(run, own)]);
   if (others.length > included.length) {
     context.printNotes("warning", [
       `other rollouts keep ${releaseName(run)}: ${otherRolloutsText(others)}. To revert them too, run ${command(`rollout revert ${run.rollout} --run ${run.id} --all-rollouts`)}`,
@@ -42,26 +40,6 @@ export async function planRevert(
   }
   if (previews.every(({ deletes }) => deletes === undefined) || context.isInteractive !== true) return included;
   return (await confirm(context, "Revert, and delete these objects?")) ? included : null;
-}
-
-/** The reverted run may be the repair that still waits, while the sites have the bad version. */
-async function keptVersionWarnings(client: HubClient, run: RunView): Promise<string[]> {
-  const { rollout, bundle } = run;
-  // Nothing that is only shown may keep a person from reverting.
-  const answers = await Promise.all([client.fleet(), client.rollouts({ rollout, last: 10 })]).catch(() => null);
-  if (answers === null) return ["this revert moves no site; `skerry site ls` shows which version the sites keep"];
-  const [{ sites, versions }, { runs }] = answers;
-  const own = new Set(run.waves.flatMap((wave) => wave.sites.map(({ site }) => site)));
-  const running = sites.flatMap((site) => (own.has(site.id) ? site.runs.filter((each) => each.bundle === bundle) : []));
-  return [...Map.groupBy(running, ({ digest }) => digest)].map(([digest, same]) => {
-    const version = versions.find((each) => each.digest.startsWith(digest))?.version ?? digest;
-    const earlier = runs.findLast((each) => each.rollout === rollout && each.version === version && !each.recordsOnly);
-    const back =
-      earlier === undefined || version === run.version
-        ? ""
-        : `run ${command(`rollout revert ${rollout} --run ${earlier.id}`)}, or `;
-    return `this revert moves no site, so ${bundle} ${version} stays at ${formatCount(same.length, "site")}. To leave that version, ${back}release a fix`;
-  });
 }
 
 /** A rollout that the hub refuses to revert does not keep the others on the bad version. */

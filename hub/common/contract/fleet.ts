@@ -460,6 +460,11 @@ export const revertView = z.object({
    */
   mayFail: z.optional(count),
   /**
+   * If no site would move, this lists the versions that the run's sites keep, each with the earlier
+   * run that brought it. Hubs before 0.9.0 leave it out.
+   */
+  kept: z.optional(z.array(z.object({ version: z.string(), sites: count, run: z.optional(z.string()) }))),
+  /**
    * Lists the objects, such as `deployment/spooler`, that have moved here from another bundle and
    * that sites would delete. It is left out if there are none, and by hubs before 0.8.0.
    */

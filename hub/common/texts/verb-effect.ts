@@ -2,6 +2,7 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../../../shared/run-verbs.ts";
 import type { FleetView, RevertView, RunView } from "../contract/fleet.ts";
+import { command } from "./behind-reasons.ts";
 import { nextWave } from "./gate-text.ts";
 import { FAILED_OUTCOMES, formatCount } from "./labels.ts";
 import { blockersOf } from "./verdict.ts";
@@ -75,6 +76,17 @@ export function revertWarnings({
     olderValues !== undefined &&
       `A revert also gives ${formatCount(olderValues, "site")} the older values of an earlier site record. If you have rotated a password since, the old password comes back. To bring the new values again, run \`skerry rollout start NAME --records-only\` afterwards`,
   ].filter((warning) => warning !== false);
+}
+
+/** Says which version the sites keep if a revert moves none of them, and how they can leave it. */
+export function keptVersionWarnings(
+  { rollout, bundle }: Pick<RunView, "rollout" | "bundle">,
+  { kept = [] }: Pick<RevertView, "kept">,
+): string[] {
+  return kept.map(({ version, sites, run }) => {
+    const back = run === undefined ? "" : `run ${command(`rollout revert ${rollout} --run ${run}`)}, or `;
+    return `This revert moves no site, so ${bundle} ${version} stays at ${formatCount(sites, "site")}. To leave that version, ${back}release a fix`;
+  });
 }
 
 /** If the run has no pause that `resume` could end, `resume` is for the sites that are behind. */

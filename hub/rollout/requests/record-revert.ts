@@ -1,4 +1,5 @@
 import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
+import type { RevertView } from "../../common/contract/fleet.ts";
 import type { FinishedJob, PauseReason } from "../../common/contract/run-status.ts";
 import { finishedJobsAt } from "../../common/waves/finished-jobs.ts";
 import type { ExcludedSite } from "../../common/waves/plan.ts";
@@ -11,6 +12,7 @@ import { type BundleFacts, bundleFacts } from "../facts/bundle-facts.ts";
 import { isVisited, siteState } from "../facts/evidence.ts";
 import { isAboutRecords, isReturn, jobsOfReturn } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
+import { keptVersions } from "./kept-versions.ts";
 import { type OrphanedObject, orphanedObjects, type VersionObjects } from "./orphaned-objects.ts";
 import { cannotUndoRecreate } from "./recreated-objects.ts";
 
@@ -30,6 +32,7 @@ export interface RollbackPreview {
   olderValues?: number;
   /** Says at how many of the `sites` the rollback fails if an object was recreated there. */
   mayFail?: number;
+  kept?: RevertView["kept"];
   /** Lists the objects that have moved here from another bundle, and that sites would delete. */
   deletes?: readonly OrphanedObject[];
   /** Lists the sites that took the version and cannot roll back. */
@@ -74,9 +77,15 @@ export function rollbackPreview(
   members: Iterable<FleetMember>,
   versions: readonly VersionObjects[] = [],
 ): RollbackPreview {
-  if (!isReturn(run))
-    return preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, members, versions);
-  const ids = new Set([...members].map(({ id }) => id));
+  const all = [...members];
+  if (!isReturn(run)) {
+    const result = preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, all, versions);
+    const movesNobody =
+      run.revert === undefined && result.sites === 0 && result.alreadyBack === undefined && !isAboutRecords(run);
+    const kept = movesNobody ? keptVersions(run, facts, all) : [];
+    return kept.length === 0 ? result : { ...result, kept };
+  }
+  const ids = new Set(all.map(({ id }) => id));
   const sites = [...run.sites].filter(([site]) => ids.has(site)).length;
   return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: jobsOfReturn(run) };
 }

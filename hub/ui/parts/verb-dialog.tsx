@@ -8,6 +8,7 @@ import { freezesEndedByResume, freezeText } from "../../common/texts/freeze-text
 import { formatCount, runVersion, SITE_VERB, VERB } from "../../common/texts/labels.ts";
 import {
   fleetVerbEffect,
+  keptVersionWarnings,
   resumesLateSites,
   revertEffect,
   revertWarnings,
@@ -104,7 +105,7 @@ async function loadRevertPreview({ rollout, id }: RunView): Promise<void> {
   if (current !== null && "run" in current && current.run.id === id) revertPreview.value = preview;
 }
 
-function RevertPreview() {
+function RevertPreview({ run }: { run: RunView }) {
   const preview = revertPreview.value;
   if (preview === null) return <p class="quiet">Counting the sites…</p>;
   if (preview.data === null) return <p class="problem">The hub cannot show the effect: {preview.refusal?.detail}</p>;
@@ -140,7 +141,7 @@ function RevertPreview() {
           </>
         )}
       </div>
-      {revertWarnings(preview.data).map((warning) => (
+      {[...revertWarnings(preview.data), ...keptVersionWarnings(run, preview.data)].map((warning) => (
         <p key={warning} class="problem">
           <WithCode text={`${warning}.`} />
         </p>
@@ -202,7 +203,7 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={title} title={`${title} ${run.bundle} ${version}`}>
       <p>{verbEffect(run, verb)}</p>
-      {verb === "revert" && <RevertPreview />}
+      {verb === "revert" && <RevertPreview run={run} />}
       {verb === "revert" && !run.back && run.recordsOnly !== true && (
         <p class="quiet way-back">
           You need not change the rollout file. The hub does not roll this version out again by itself, and your next

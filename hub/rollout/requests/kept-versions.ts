@@ -1,0 +1,40 @@
+import type { RevertView } from "../../common/contract/fleet.ts";
+import { versionKey } from "../../fleet/commits.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import { type BundleFacts, targetOf } from "../facts/bundle-facts.ts";
+import { siteState } from "../facts/evidence.ts";
+import type { AnyRun } from "../model/archived-run.ts";
+import { isAboutRecords, isReturn } from "../model/purpose.ts";
+import type { Run } from "../model/run.ts";
+
+/**
+ * Says what the sites of a run have now. A run that has moved no site may be a repair that still
+ * waits, so its revert would leave them on the bad version.
+ */
+export function keptVersions(
+  run: Run,
+  facts: BundleFacts,
+  members: readonly FleetMember[],
+): NonNullable<RevertView["kept"]> {
+  const own = new Set(run.plan.waves.flatMap(({ sites }) => sites));
+  const targets = members.flatMap((member) => {
+    const { item, sent } = siteState(member, facts.bundle);
+    return (own.has(member.id) && item && targetOf(item, sent, facts)) || [];
+  });
+  const runs = facts.history.rollouts.get(run.rollout)?.versions;
+  return Array.from(
+    Map.groupBy(targets, ({ version }) => version),
+    ([version, same]) => {
+      const earlier = same[0] && runs?.get(versionKey(same[0]));
+      return {
+        version,
+        sites: same.length,
+        ...(earlier && earlier.id !== run.id && canRevertVersion(earlier) && { run: earlier.id }),
+      };
+    },
+  );
+}
+
+function canRevertVersion(run: AnyRun): boolean {
+  return run.revert === undefined && !isReturn(run) && !isAboutRecords(run);
+}
