@@ -59,7 +59,7 @@ export function needsYou(shown: Shown, site: string): boolean {
   const list = entriesOf(shown)
     .filter((entry) => !entry.startsWith("·"))
     .join("\n");
-  const countsOthers = / \d+ more/.test(list) || /^ {2}[✗!] /m.test(shown.fleet);
+  const countsOthers = / and \d+ more| \d+ more for /.test(list) || /^ {2}[✗!] /m.test(shown.fleet);
   return list.includes(site) || (countsOthers && hasFailed(siteRow(shown, site)));
 }
 
@@ -79,7 +79,7 @@ export function isNamed(shown: Shown, site: string): boolean {
  * Whether `skerry fleet status` names the site, or counts it and leaves its reason to `site ls`.
  */
 export function isInFleetStatus(shown: Shown, site: string): boolean {
-  const isCounted = / \d+ more|^Older:/m.test(shown.fleet) && siteRow(shown, site).why !== "-";
+  const isCounted = / and \d+ more| \d+ more for |^Older:/m.test(shown.fleet) && siteRow(shown, site).why !== "-";
   return isCounted || new RegExp(`\\b${site}\\b`).test(shown.fleet);
 }
 

@@ -110,14 +110,13 @@ function fleetEntries(cards: readonly Card[], context: EntryContext): StatusEntr
     const run = notice.cause === "reverted-in-use" && context.fleet.runs.find(({ id }) => id === notice.run);
     const warning = cards.find(({ cause, rollout }) => cause === "stable-stopped" && rollout === notice.rollout);
     if (!run || !warning || run.because.kind !== "completed" || !run.verbs.includes("revert")) return [];
-    return { notice, warning, run, sites: run.because.keeping?.count ?? 0 };
+    return { notice, warning, run, sites: run.because.keeping ?? { count: 0, first: [] } };
   });
   const merged = [...Map.groupBy(kept, ({ run }) => releaseName(run))].map(([name, group]): StatusEntry => {
     const { notice, warning, run } = group[0] as (typeof kept)[number];
-    const sites = formatCount(
-      group.reduce((sum, each) => sum + each.sites, 0),
-      "site",
-    );
+    const count = group.reduce((sum, each) => sum + each.sites.count, 0);
+    const sites = formatCount(count, "site");
+    const names = group.flatMap((each) => each.sites.first.map(({ site }) => site));
     const rollouts = listFirst(
       group.map((each) => each.run.rollout),
       MAX_NAMES,
@@ -128,7 +127,7 @@ function fleetEntries(cards: readonly Card[], context: EntryContext): StatusEntr
       title: run.removes
         ? `The removal of ${run.bundle} was reverted, but not at ${sites}`
         : `${name} was reverted, but still runs at ${sites}`,
-      lines: [`The revert did not include ${rollouts}.`],
+      lines: [`The revert did not include ${rollouts}, so it did not reach ${listFirst(names, MAX_NAMES, count)}.`],
       explains: group.flatMap((each) => each.warning.explains),
       next: `To take it back there too, run ${command(`rollout revert ${run.rollout}${group.length > 1 ? " --all-rollouts" : ""}`)}.`,
       steps: [...group.flatMap((each) => each.notice.steps), ...warning.steps],
