@@ -69,7 +69,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "hub/broker/broker-connection.ts": "port bus: outbox.ts, ack-sender.ts, trust-relay.ts, ask-site.ts",
   "hub/broker/external-broker.ts": "port bus: outbox.ts, ack-sender.ts, trust-relay.ts, ask-site.ts",
   "hub/engine/publisher.ts": "a question, which the next report of the site repeats",
-  "hub/process/open-broker.ts": "port bus: passes on messages to each broker",
+  "hub/broker/publish-to-both.ts": "port bus: passes on messages to each broker",
   "hub/broker/deliveries.ts": "port bus: passes on messages of embedded-broker.ts",
   "hub/broker/embedded-broker.ts": "port bus: outbox.ts, ack-sender.ts, trust-relay.ts, ask-site.ts",
   "cli/build/images/registry-client.ts": "requests a token, which changes nothing",
@@ -79,6 +79,8 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/sign/signed-files.ts": "the commands that write signed files",
   "cli/commands/drive.ts": "deletes a join request that the hub has; reading it again changes nothing",
   "cli/commands/login.ts": "one file, written whole: without it, the person signs in again",
+  "cli/commands/plan.ts": "the comment for a pull request, which the next job writes again",
+  "cli/publish/write-drive.ts": "temporary files",
   "cli/git/hooks.ts": "temporary files",
   "cli/git/write-commit.ts": "temporary files",
   "cli/build/content/helm.ts": "temporary files",
@@ -113,6 +115,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "shared/source/git-branch.ts": "a copy of the remote repository, which is cloned again when it is damaged",
   "shared/source/git-process.ts": "a copy of the remote repository, which is cloned again when it is damaged",
   "shared/source/git-server.ts": "downloads a pack into a temporary file of git-branch.ts",
+  "shared/source/git-local.ts": "downloads a pack into a temporary file of git-branch.ts",
   "shared/source/git-ssh.ts": "downloads a pack into a temporary file of git-branch.ts",
 };
 
