@@ -58,7 +58,7 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   allows: ({ run, blockers, standing }) =>
     words(availableVerbs(run, blockers, standing).verbs.map(({ verb, blocker }) => blocker === null && verb)),
   previews: ({ run, hub }) => {
-    const { jobs: _, to: _to, left, ...counts } = rollbackPreview(run, hub.facts(), hub.fleet.values());
+    const { jobs: _, to: _to, kept: _kept, left, ...counts } = rollbackPreview(run, hub.facts(), hub.fleet.values());
     return words([
       ...Object.entries(counts).map((entry) => entry.join("=")),
       ...left.map(({ site }) => `left=${site}`),
