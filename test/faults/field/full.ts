@@ -32,7 +32,7 @@ export const full: FieldStory = {
     });
     await shop.install();
 
-    const siteIsFull = /✗ 1 site cannot write to its disk: shop-1/;
+    const siteIsFull = /✗ 1 site cannot write to its disk( \(for \d+ (s|min)\))?: shop-1/;
     fill(siteDisk);
     await shop.deploy();
     await shows("fleet status", siteIsFull);
@@ -65,7 +65,8 @@ export const full: FieldStory = {
     fill(mirror);
     await shop.deploy();
     const mirrorIsFull = "the disk of the mirror is full; sites cannot download pos 1.4.0";
-    await shows("fleet status", new RegExp(`✗ The hub's mirror.*${mirrorIsFull}.*1\\.4\\.0 .* paused`, "s"));
+    const row = /\npos +1\.4\.0 +0 of 1 \(paused\)/.source;
+    await shows("fleet status", new RegExp(`✗ The hub's mirror.*${mirrorIsFull}.*${row}`, "s"));
     assert.match((await shop.stage.skerry("doctor")).out, new RegExp(`wrong +hub +mirror: ${mirrorIsFull}`));
     const doctor = execute(process.execPath, [HUB, "doctor"], { cwd: shop.stage.dir });
     await assert.rejects(doctor, { code: 1, stdout: new RegExp(`wrong +mirror +${mirrorIsFull}`) });
