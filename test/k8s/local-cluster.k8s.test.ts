@@ -52,7 +52,10 @@ second --context kind-kind
 skerry-agent uninstall --context kind-kind
 `;
 
-test("docs/start/local-cluster.md runs the chart of `helm create`, heals it and rolls it back", async ({ skip }) => {
+test("docs/start/local-cluster.md runs the chart of `helm create`, heals it and rolls it back", async ({
+  skip,
+  task,
+}) => {
   expect(UNTIL_IT_RUNS.match(/^skerry/gm)).toHaveLength(6);
   const [[site], tools, { kubectl }] = [await sitesOfThisRun(), await findBuildTools(), await findBinaries()];
   if ("cannotRun" in tools) return skip(tools.cannotRun);
@@ -78,7 +81,9 @@ test("docs/start/local-cluster.md runs the chart of `helm create`, heals it and 
   const env = { HOME: home, KUBECONFIG: kubeconfig, PATH: `${bin}:${process.env["PATH"]}`, REGISTRY: registry.host };
   // The trap ends the hub and the agent after a failure.
   const start = "exec >~/output 2>&1; trap 'kill $(jobs -p) 2>/dev/null || true' EXIT";
-  const shell = spawn("bash", ["--norc", "-euc", start + script], { cwd: home, env, stdio: "ignore" });
+  // A script that hangs is ended before the test is, so that the failure shows its output.
+  const timeout = task.timeout - 30_000;
+  const shell = spawn("bash", ["--norc", "-euc", start + script], { cwd: home, env, timeout, stdio: "ignore" });
   onTestFinished(() => void shell.kill());
   const [code] = await once(shell, "exit");
   const output = readFileSync(join(home, "output"), "utf8");
