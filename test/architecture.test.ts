@@ -83,6 +83,9 @@ describe("a violation", () => {
     ["of a listed file", "cli/git/file.ts", 'import { HubClient } from "../hub-client.ts";\n'],
     ["in hub/common", "hub/common/contract/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
     ["in hub/rollout", "hub/rollout/facts/file.ts", 'import { begin } from "../gates/pass-gates.ts";\n'],
+    ["in a converter", "hub/old-releases/old-agents.ts", 'import { step } from "../rollout/step.ts";\n'],
+    ["of a converter", "hub/rollout/step.ts", 'import { runToRow } from "../old-releases/run-row.ts";\n'],
+    ["a converter that has no place yet", "hub/old-releases/file.ts", "export const a = 1;\n"],
     ["a file outside of the modules", "agent/file.ts", "export const a = 1;\n"],
     ["a module that has no place yet", "agent/new-module/file.ts", "export const a = 1;\n"],
   ])("of layers is found: %s", (_title, path, text) => {

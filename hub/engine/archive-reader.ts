@@ -1,10 +1,10 @@
+import { withSummary } from "../old-releases/stores/earlier-releases.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { runFromStore } from "../rollout/model/stored-run.ts";
 import { finalStatus } from "../rollout/status/phase.ts";
 import type { Store } from "../store/store.ts";
 import type { RunSnapshot } from "../views/snapshot.ts";
-import { withSummary } from "./old-stores/earlier-releases.ts";
 
 /** A page ends with the run that reaches one of these limits. */
 const PAGE = { runs: 100, sites: 30_000 };

@@ -4,6 +4,7 @@ import { acceptEntry, entriesToAccept } from "../crashes/accept-crashes.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
+import { upgradeWaits, withoutUpgradeWaits } from "../old-releases/stores/upgrade-waits.ts";
 import type { RunCommand } from "../people/commands.ts";
 import { resumeCatchUp } from "../rollout/desired/catch-up.ts";
 import { isStop } from "../rollout/facts/blockers.ts";
@@ -20,7 +21,6 @@ import { startNotices } from "./apply-changes.ts";
 import type { AuditedCommand } from "./audit-entries.ts";
 import type { DecisionInput } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
-import { upgradeWaits, withoutUpgradeWaits } from "./old-stores/upgrade-waits.ts";
 import { restartRollout } from "./rollout-changes.ts";
 import { afterCommandBy } from "./site-commands.ts";
 

@@ -2,6 +2,7 @@ import { AppError } from "../../shared/errors.ts";
 import type { SiteChange } from "../common/contract/verb.ts";
 import { entryOf, type Freeze, isInEffect, isSameEntry, type PauseEntry } from "../fleet/pause-entry.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";
+import { upgradeWaits, withoutUpgradeWaits } from "../old-releases/stores/upgrade-waits.ts";
 import type { FleetCommand, FleetCommandResult } from "../people/commands.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
 import { hasPause, isFinal, type Run } from "../rollout/model/run.ts";
@@ -13,7 +14,6 @@ import { endRestore } from "./commands.ts";
 import { type DecisionInput, hasResumed } from "./decide.ts";
 import type { EngineState } from "./engine-state.ts";
 import { describeDates, freezesAt, pausesAt, withFreeze } from "./freezes.ts";
-import { upgradeWaits, withoutUpgradeWaits } from "./old-stores/upgrade-waits.ts";
 
 type State = Pick<EngineState, "runs" | "rollouts" | "rolloutFiles" | "meta" | "members" | "hubFacts">;
 

@@ -8,11 +8,11 @@ import {
   type RunStatus,
   type SiteSample,
 } from "../common/contract/run-status.ts";
+import { releasedReason } from "../old-releases/released-names.ts";
 import { type Blocker, isPausing, isStop } from "../rollout/facts/blockers.ts";
 import { UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { FAILURES, NEVER_COUNTED, type SiteProgress } from "../rollout/model/site-progress.ts";
-import { releasedReason } from "../rollout/status/released-names.ts";
 
 const SAMPLE_SIZE = 10;
 /** Replaces the name of a rollout, run or site that the person may not see. */

@@ -1,5 +1,6 @@
 import type { RunStatus } from "../common/contract/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
+import { releasedStatus } from "../old-releases/released-names.ts";
 import { followFile, followSteps, judgeLateSites, rolloutWithStable } from "./desired/catch-up.ts";
 import type { Desired } from "./desired/desired-version.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
@@ -15,7 +16,6 @@ import { standingsOf } from "./progress/behind.ts";
 import { statusAfterEnd, withEndOfRollout } from "./requests/deleted-files.ts";
 import { SiteEvaluator, type Tallies } from "./site-evaluator.ts";
 import { finalStatus, withPhase } from "./status/phase.ts";
-import { releasedStatus } from "./status/released-names.ts";
 import type { Standing } from "./status/standing.ts";
 
 export interface StepInput {

@@ -4,12 +4,14 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import type { AuditHead } from "../common/audit/chain.ts";
 import type { AuditEntry } from "../common/audit/entry.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
-import { withStoredBlockCodes } from "../fleet/old-agents.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Site } from "../fleet/site.ts";
 import type { TroubleTimes } from "../fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
+import { withStoredBlockCodes } from "../old-releases/old-agents.ts";
+import { runFromRow } from "../old-releases/run-row.ts";
+import { assignedFromRow, progressFromRow } from "../old-releases/stored-names.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
@@ -17,7 +19,6 @@ import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
 import type { StoredRun } from "../rollout/model/stored-run.ts";
 import type { AlertState } from "./alert-state.ts";
-import { runFromRow } from "./run-row.ts";
 import { STORED_BEFORE } from "./schema.ts";
 import {
   type CommitStatus,
@@ -29,7 +30,6 @@ import {
   type Store,
   type StoredState,
 } from "./store.ts";
-import { assignedFromRow, progressFromRow } from "./stored-names.ts";
 import type { Value } from "./table.ts";
 
 /** Reads rows. The SQL is valid in both databases, with `?` for each value. */

@@ -183,7 +183,7 @@ CREATE TABLE IF NOT EXISTS freezes (
 
 /**
  * The column holds a list of `PastRequest` as JSON. From this schema on, runs are stored as facts,
- * which earlier hubs cannot read. See `hub/engine/old-stores/earlier-releases.ts`.
+ * which earlier hubs cannot read. See `hub/old-releases/stores/earlier-releases.ts`.
  */
 const REQUESTS = "ALTER TABLE meta ADD COLUMN requests TEXT;";
 
@@ -228,7 +228,7 @@ CREATE TABLE IF NOT EXISTS crashes (
 
 /**
  * From this schema on, a run can inherit from a deleted file, and a rollout can end. Earlier hubs
- * would misread both. See `hub/engine/old-stores/upgrade-deleted-files.ts`.
+ * would misread both. See `hub/old-releases/stores/upgrade-deleted-files.ts`.
  */
 const DELETED_FILES = "UPDATE meta SET unconverted = 2 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
 

@@ -1,10 +1,10 @@
 import { signedDocumentColumns } from "../../shared/database/rows.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { chainRows } from "../common/audit/chain.ts";
-import { runToRow } from "./run-row.ts";
+import { runToRow } from "../old-releases/run-row.ts";
+import { assignedToRow, progressToRow } from "../old-releases/stored-names.ts";
 import { STORED_BEFORE } from "./schema.ts";
 import { EVENT_DAYS } from "./store.ts";
-import { assignedToRow, progressToRow } from "./stored-names.ts";
 import type { Changes, Table, Value } from "./table.ts";
 
 /**

@@ -1,10 +1,10 @@
 import { followCrashes } from "../../hub/crashes/follow-crashes.ts";
 import { applyMessage } from "../../hub/fleet/apply-message.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
+import { releasedReason } from "../../hub/old-releases/released-names.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
 import type { Run } from "../../hub/rollout/model/run.ts";
 import { pendingProgress } from "../../hub/rollout/model/site-progress.ts";
-import { releasedReason } from "../../hub/rollout/status/released-names.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { CrashDiary, DAY_MS, HOUR_MS, MINUTE_MS } from "../hub/crashes/crash-diary.ts";

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { Engine } from "../../hub/engine/engine.ts";
 import { EngineState } from "../../hub/engine/engine-state.ts";
-import { upgradeStore } from "../../hub/engine/old-stores/upgrade-store.ts";
+import { upgradeStore } from "../../hub/old-releases/stores/upgrade-store.ts";
 import { RecordProofs } from "../../hub/repository/record-proof.ts";
 import { verifyStoredDocuments } from "../../hub/repository/verify-stored-documents.ts";
 import { sqliteStore } from "../../hub/store/sqlite.ts";

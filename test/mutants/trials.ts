@@ -15,7 +15,8 @@ const GOAL_PERCENT = 90;
 const NO_TIMEOUT = 0;
 
 const filters: string[] = JSON.parse(process.env["SKERRY_MUTANTS"] ?? "[]");
-const mutants = instrumentOnImport(globSync(FOLDERS.map((folder) => `${folder}/**/*.ts`)).toSorted()).filter(
+const sources = [...FOLDERS.map((folder) => `${folder}/**/*.ts`), "hub/old-releases/released-names.ts"];
+const mutants = instrumentOnImport(globSync(sources).toSorted()).filter(
   ({ file }) => filters.length === 0 || filters.some((filter) => file.includes(filter)),
 );
 if (mutants.length === 0) throw new Error(`no file with conditions in ${FOLDERS.join(" or ")} matches ${filters}`);

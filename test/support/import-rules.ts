@@ -55,6 +55,19 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 /** The folders of `hub/rollout` are layers too. The files directly in it come last. */
 const ROLLOUT_LAYERS = "model status facts desired progress requests gates retention".split(" ");
 
+/**
+ * Each converter in `hub/old-releases` follows the rules of the folder whose data it converts: it
+ * has the same layer, and is pure if that folder is pure.
+ */
+const CONVERTS_FOR: Readonly<Record<string, string>> = {
+  "old-agents.ts": "hub/fleet",
+  "released-names.ts": "hub/rollout/status",
+  "run-row.ts": "hub/store",
+  "stored-names.ts": "hub/store",
+  "released-fields.ts": "hub/views/findings",
+  stores: "hub/engine",
+};
+
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
   /^(?:agent\/store\/(?!(?:store|outbox-limit|delete-old-versions)\.ts)|agent\/kube\/(?:connect|rest)|agent\/identity\/kube-backup|agent\/hub-link\/(?:mqtt|reconnect)|hub\/store\/(?!(?:store|roster|notice|alert-state)\.ts)|hub\/broker\/(?!bus\.ts)|shared\/source\/(?:git|directory|http-mirror|mirror(?!-layout|-files)))/;
@@ -71,7 +84,7 @@ const PURE =
 
 /** These files convert for old releases, or have a table or a format with their numbers. */
 const NAMES_RELEASES =
-  /^(?:shared\/(?:features|version|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/fleet\/old-agents\.ts|hub\/engine\/old-stores\/|hub\/store\/(?:schema|store)\.ts|cli\/old-releases\/)/;
+  /^(?:shared\/(?:features|version|messages\/compression-dictionary)\.ts|agent\/hub-link\/for-hub\.ts|hub\/store\/(?:schema|store)\.ts|(?:cli|hub)\/old-releases\/)/;
 
 const IMPURE: readonly (readonly [RegExp, string])[] = [
   [/\basync\b|\bawait\b/, "async"],
@@ -88,12 +101,13 @@ export function breaches(sources: readonly Source[]): Breach[] {
   return [...sources.flatMap((source) => breachesOf(source, graph.get(source.path) ?? [])), ...cycles(graph)];
 }
 
-function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[] {
+function breachesOf({ path: file, text }: Source, imports: readonly string[]): Breach[] {
   const found: Breach[] = [];
-  const say = (rule: Breach["rule"], words: string) => found.push({ path, rule, words });
+  const say = (rule: Breach["rule"], words: string) => found.push({ path: file, rule, words });
+  const path = pathForRules(file);
   const { program, module } = placeOf(path);
   const layers = LAYERS[program] ?? [];
-  for (const to of imports) {
+  for (const to of imports.map(pathForRules)) {
     if (to.startsWith("node:")) {
       if (BROWSER_SAFE.test(path)) say("browser-safe", "Node");
       continue;
@@ -121,10 +135,14 @@ function breachesOf({ path, text }: Source, imports: readonly string[]): Breach[
     for (const [pattern, words] of IMPURE) if (pattern.test(code)) say("pure-is-pure", words);
   }
   const [release] = /"0\.[1-9]\d*\.\d+"/.exec(withoutComments(text)) ?? [];
-  if (release !== undefined && !NAMES_RELEASES.test(path)) say("releases-in-one-place", release);
+  if (release !== undefined && !NAMES_RELEASES.test(file)) say("releases-in-one-place", release);
   if (/^export default\b/m.test(text)) say("no-default-exports", "export default");
   if (/^export (?:\*|\{[^}]*\}) from\b/m.test(text)) say("no-barrels", "re-export");
   return found;
+}
+
+function pathForRules(path: string): string {
+  return path.replace(/^hub\/old-releases(?=\/([^/]+))/, (folder, name: string) => CONVERTS_FOR[name] ?? folder);
 }
 
 /** The module is empty for a file directly in the folder of its program, unless it is listed. */

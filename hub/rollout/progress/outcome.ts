@@ -5,6 +5,7 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
+import { verdictOfWait } from "../../old-releases/released-names.ts";
 import type { Desired } from "../desired/desired-version.ts";
 import type { RollbackPlan } from "../desired/revert-destination.ts";
 import { preparesFirst } from "../facts/dry-run.ts";
@@ -16,7 +17,6 @@ import type { Revision } from "../model/revision.ts";
 import { lastOpenedWave } from "../model/run.ts";
 import { PENDING, pendingProgress, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import type { Wait } from "../model/wait.ts";
-import { verdictOfWait } from "../status/released-names.ts";
 import { withVerdict } from "./deadline.ts";
 import { assignedAs, followAssignment, onItsWay } from "./follow-assignment.ts";
 import { withHealthMarks } from "./health-marks.ts";

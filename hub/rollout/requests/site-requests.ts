@@ -4,6 +4,7 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
+import { releasedReason } from "../../old-releases/released-names.ts";
 import { type Desired, desiredVersion } from "../desired/desired-version.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { activePin } from "../desired/pin.ts";
@@ -14,7 +15,6 @@ import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from 
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { describePause } from "../status/pause-text.ts";
-import { releasedReason } from "../status/released-names.ts";
 
 /**
  * This file handles what people request for one bundle at one site. Each request becomes a fact

@@ -2,9 +2,9 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
 import type { PauseReason } from "../../common/contract/run-status.ts";
 import { targetName } from "../../common/texts/labels.ts";
+import { personOf, releasedReason } from "../../old-releases/released-names.ts";
 import { hasEnded, openWave, type Phase, type Run } from "../model/run.ts";
 import { describePause, pauseDetails } from "./pause-text.ts";
-import { releasedReason } from "./released-names.ts";
 import { describeRollback } from "./run-status.ts";
 
 /** Describes an event of a run for people to read. */
@@ -44,7 +44,7 @@ export function noticesOf(before: Run, after: Run): RunNotice[] {
 /** Returns the person who brought the run into this phase. */
 function actorOf(phase: Phase): string | null {
   if (phase.kind === "aborted") return phase.who;
-  return "because" in phase && phase.because.kind === "person" && !phase.because.crashes ? phase.because.who : null;
+  return "because" in phase ? personOf(phase.because) : null;
 }
 
 function describeChange(before: Run, after: Run): string | null {

@@ -1,8 +1,8 @@
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { RunStatus } from "../../common/contract/run-status.ts";
+import { NO_SUCCESSOR, releasedReason } from "../../old-releases/released-names.ts";
 import { type GateStatus } from "../model/gate-status.ts";
 import { blamesVersion, type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
-import { NO_SUCCESSOR, releasedReason } from "./released-names.ts";
 
 const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
 

@@ -3,10 +3,10 @@ import { listFirst } from "../../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
 import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
 import { formatProgress } from "../../common/texts/time-text.ts";
+import { NO_SUCCESSOR } from "../../old-releases/released-names.ts";
 import type { Revert, Run } from "../model/run.ts";
 import { NO_PODS } from "../model/site-progress.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
-import { NO_SUCCESSOR } from "./released-names.ts";
 import { aboutSites, joinSentences, MAX_NAMES, type Sentence } from "./sentences.ts";
 
 type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;

@@ -6,7 +6,7 @@ import { markRestored } from "../../../hub/admin/restore-command.ts";
 import type { Bus } from "../../../hub/broker/bus.ts";
 import { Engine } from "../../../hub/engine/engine.ts";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
-import { upgradeStore } from "../../../hub/engine/old-stores/upgrade-store.ts";
+import { upgradeStore } from "../../../hub/old-releases/stores/upgrade-store.ts";
 import { TroubleWatch } from "../../../hub/process/trouble-watch.ts";
 import { RecordProofs } from "../../../hub/repository/record-proof.ts";
 import type { PolledRepository } from "../../../hub/repository/repository-poller.ts";

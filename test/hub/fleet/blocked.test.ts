@@ -6,8 +6,8 @@ import { decide } from "../../../agent/target/decide.ts";
 import type { DesiredState } from "../../../agent/target/desired-state.ts";
 import { applyMessage, newSite } from "../../../hub/fleet/apply-message.ts";
 import { obstacleOf } from "../../../hub/fleet/blocked.ts";
-import { withStoredBlockCodes } from "../../../hub/fleet/old-agents.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
+import { withStoredBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import {
   assignmentOf,

@@ -1,8 +1,8 @@
 import type { NotCounted, SiteSample } from "../../../hub/common/contract/run-status.ts";
 import type { Target } from "../../../hub/common/waves/plan.ts";
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
-import { withBlockCodes } from "../../../hub/fleet/old-agents.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { type RunOrder, startRun } from "../../../hub/rollout/requests/start-run.ts";

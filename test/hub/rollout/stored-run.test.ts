@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
+import { runFromRow, runToRow } from "../../../hub/old-releases/run-row.ts";
 import { countedWaves } from "../../../hub/rollout/model/archived-run.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { changesToStore, runFromStore } from "../../../hub/rollout/model/stored-run.ts";
-import { runFromRow, runToRow } from "../../../hub/store/run-row.ts";
 import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

@@ -1,6 +1,6 @@
 import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
-import { withBlockCodes } from "../../../hub/fleet/old-agents.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
+import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
 import { ProgressMap } from "../../../hub/rollout/model/progress-map.ts";
 import { type Phase, type Run, UNTOUCHED } from "../../../hub/rollout/model/run.ts";

@@ -3,11 +3,11 @@
  * newer ones under an old name. This file has these translations.
  */
 
-import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts";
-import { type GateStatus } from "../model/gate-status.ts";
-import type { PauseCause } from "../model/run.ts";
-import { PENDING, type SiteVerdict } from "../model/site-progress.ts";
-import type { Wait } from "../model/wait.ts";
+import type { PauseReason, RunStatus } from "../common/contract/run-status.ts";
+import { type GateStatus } from "../rollout/model/gate-status.ts";
+import type { PauseCause } from "../rollout/model/run.ts";
+import { PENDING, type SiteVerdict } from "../rollout/model/site-progress.ts";
+import type { Wait } from "../rollout/model/wait.ts";
 
 export function releasedStatus(status: GateStatus): RunStatus {
   if (status.kind === "paused") {
@@ -43,6 +43,10 @@ export function releasedReason(cause: PauseCause): PauseReason {
 /** The database has only the released reason of a phase, and of a pause for late sites. */
 export function isForCrashes(why: PauseReason): boolean {
   return why.kind === "person" && why.crashes === true;
+}
+
+export function personOf(why: PauseReason): string | null {
+  return why.kind === "person" && !isForCrashes(why) ? why.who : null;
 }
 
 /** The API names this as the successor of a run whose rollout has ended. */

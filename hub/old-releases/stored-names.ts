@@ -1,5 +1,5 @@
 import type { SiteProgress } from "../rollout/model/site-progress.ts";
-import type { SiteAssignment } from "./store.ts";
+import type { SiteAssignment } from "../store/store.ts";
 
 /**
  * The rows say `return` for the glossary's rollback. Released hubs wrote this name, so it stays in

@@ -5,7 +5,7 @@
 import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
 import { type Purpose, type Repeats, repeatsFor, withRepeats } from "../rollout/model/purpose.ts";
 import { type LateSites, type Pause, type Run, type SiteRules, UNTOUCHED } from "../rollout/model/run.ts";
-import { isForCrashes, NO_SUCCESSOR, releasedReason } from "../rollout/status/released-names.ts";
+import { isForCrashes, NO_SUCCESSOR, releasedReason } from "./released-names.ts";
 
 /** A live run and the summary of an archived run both have these facts. */
 type RunFacts = Omit<Run, "spec" | "plan" | "sites">;

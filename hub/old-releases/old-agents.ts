@@ -2,8 +2,8 @@ import { type BlockedVersion, RUNNING_NOT_ON_DISK, runningProblem } from "../../
 import type { SiteEvent } from "../../shared/messages/event.ts";
 import { isSettled, MAX_BLOCKED_ENTRIES, type Report, type ReportItem } from "../../shared/messages/report.ts";
 import { isAtLeast } from "../../shared/semver.ts";
-import { OBSTACLE_KINDS, parseBlocked } from "./blocked.ts";
-import type { Site } from "./site.ts";
+import { OBSTACLE_KINDS, parseBlocked } from "../fleet/blocked.ts";
+import type { Site } from "../fleet/site.ts";
 
 /**
  * This file converts the messages of old agents when they arrive, so that the rest of the hub sees

@@ -1,5 +1,7 @@
 import type { Clock, Log } from "../../../shared/ports.ts";
 import { upgradeWaitLines } from "../../common/texts/upgrade-text.ts";
+import { EngineState } from "../../engine/engine-state.ts";
+import { pausesAt } from "../../engine/freezes.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Pin, Site } from "../../fleet/site.ts";
 import type { AcceptedRecord } from "../../repository/repository-state.ts";
@@ -10,8 +12,6 @@ import type { SeenRollout } from "../../rollout/model/seen-rollout.ts";
 import { runFromStore, type StoredRun } from "../../rollout/model/stored-run.ts";
 import { notice } from "../../store/notice.ts";
 import type { Store, StoredState, Writer } from "../../store/store.ts";
-import { EngineState } from "../engine-state.ts";
-import { pausesAt } from "../freezes.ts";
 import { convertState, withSummary } from "./earlier-releases.ts";
 import { runsAfterDeletions } from "./upgrade-deleted-files.ts";
 import { upgradeWaits, withUpgradeWaits, withWaitsForDeletions } from "./upgrade-waits.ts";
