@@ -1,4 +1,5 @@
-import { chmodSync, cpSync, mkdirSync, readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { chmodSync, cpSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
@@ -19,6 +20,9 @@ const example = (file: string): string => readFileSync(join(CHECKOUT, "examples/
 let [resticImage, password] = ["", ""];
 
 function addRestic(root: string): void {
+  // This build needs no library, but it starts through the system's loader, as the shell does.
+  const [loader = ""] = /\/\S*ld-linux\S+/.exec(execFileSync("ldd", ["/bin/sh"], { encoding: "utf8" })) ?? [];
+  cpSync(realpathSync(loader), join(root, loader));
   cpSync(RESTIC, join(root, "bin/restic"));
   // restic keeps its packs there until they are uploaded.
   mkdirSync(join(root, "tmp"));
