@@ -5,6 +5,7 @@ import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { type LabelSelector, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import type { VariableDeclaration } from "../../shared/documents/variable.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { listFirst } from "../../shared/list-first.ts";
@@ -53,10 +54,10 @@ export async function requireAcceptedValues(folder: string, changes: readonly Si
 /** Returns the check of `requireAcceptedValues`, for a caller that judges each site by itself. */
 export async function valueCheck(folder: string): Promise<(changes: readonly SiteChange[]) => void> {
   const bundles = [...Map.groupBy(await readVersions(folder), ({ name }) => name).values()];
-  const refusedByAll = (site: Site): Refusal[] =>
+  const refusedByAll = (site: Site, former = site): Refusal[] =>
     bundles.flatMap((versions) => {
       const own = versions.filter((version) => reaches(version, site));
-      const [first = [], ...others] = own.map((version) => refusalsOf(version, site));
+      const [first = [], ...others] = own.map((version) => refusalsOf(version, site, former));
       // Until a rollout reaches the site, the bundle may still gain the variable.
       const isDecided = (variable: string): boolean =>
         own.some(({ sites, variables = {} }) => sites !== undefined || Object.hasOwn(variables, variable));
@@ -67,7 +68,7 @@ export async function valueCheck(folder: string): Promise<(changes: readonly Sit
     });
   return (changed) => {
     const refusals = changed.flatMap(({ record, draft }) =>
-      without(refusedByAll(draft), record ? refusedByAll(record) : []),
+      without(refusedByAll(draft, record), record ? refusedByAll(record) : []),
     );
     if (refusals.length > 0) throw combineErrors(asErrors(refusals));
   };
@@ -88,11 +89,49 @@ export async function requireValuesFit({ draft, built, before, outdated, isPubli
   for (const record of await readSiteRecords(draft.folder)) {
     if (!outdated.some(({ sites }) => matchesLabels(sites, record.labels)) || newlyRefused(record).length === 0)
       continue;
-    const file = join(draft.folder, `sites/${record.id}.yaml`);
-    const readDraft = async (): Promise<Site> => readYaml(await readText(file), file, siteDraft);
-    refusals.push(...newlyRefused(await new ErrorList().attempt(readDraft, record)));
+    refusals.push(...newlyRefused(await draftOrRecord(draft.folder, record)));
   }
   if (refusals.length > 0) throw combineErrors(asErrors(refusals));
+}
+
+/**
+ * Names the selected sites that lack a value which this version is the first to need. That is no
+ * error, because people may set the values after the release, before the site's wave opens.
+ */
+export async function lackingValueWarnings({ draft, built, before, outdated }: ReleasePlan): Promise<string[]> {
+  const { name: bundle, variables = {} } = built.manifest;
+  const warnings: string[] = [];
+  for (const [name, declaration] of Object.entries(variables)) {
+    if (!needsSiteValue(declaration) || needsSiteValue(ownValue(before?.manifest.variables, name))) continue;
+    const lacksIt = (site: Site): boolean =>
+      outdated.some(({ sites }) => reaches({ ...built.manifest, sites }, site)) &&
+      !variablesSetAt(site, built.manifest).includes(name);
+    const ids: string[] = [];
+    for (const record of (await readSiteRecords(draft.folder)).filter(lacksIt))
+      if (lacksIt(await draftOrRecord(draft.folder, record))) ids.push(record.id);
+    const setting = declaration.label === undefined ? `values.${bundle}.${name}` : `the label ${declaration.label}`;
+    if (ids.length > 0)
+      warnings.push(
+        `${name} has no value at ${listFirst(ids, NAMED_SITES)}, so they refuse this version; give it a default, or set ${setting} for these sites`,
+      );
+  }
+  return warnings;
+}
+
+function needsSiteValue(declaration: VariableDeclaration | undefined): boolean {
+  return declaration !== undefined && declaration.default === undefined && declaration.settable !== "hub";
+}
+
+function draftOrRecord(folder: string, record: Site): Promise<Site> {
+  const file = join(folder, `sites/${record.id}.yaml`);
+  return new ErrorList().attempt<Site>(async () => readYaml(await readText(file), file, siteDraft), record);
+}
+
+function variablesSetAt({ labels, values }: Site, { name: bundle, variables = {} }: Version): string[] {
+  const fromLabels = Object.entries(variables).flatMap(([name, { label }]) =>
+    label && Object.hasOwn(labels, label) ? name : [],
+  );
+  return [...Object.keys(ownValue(values, bundle) ?? {}), ...fromLabels];
 }
 
 function reaches({ name, scope, sites = {} }: Version, { labels, bundles, retired }: Site): boolean {
@@ -100,13 +139,15 @@ function reaches({ name, scope, sites = {} }: Version, { labels, bundles, retire
   return retired !== true && matchesAnyPattern(bundles, name) && isSelected;
 }
 
-/** A site stops at its first wrong value, so each variable is resolved alone. */
-function refusalsOf({ name: bundle, variables = {} }: Version, { id, labels, values = {} }: Site): Refusal[] {
+/**
+ * A site stops at its first wrong value, so each variable is resolved alone. A missing value counts
+ * only if the `former` record had it.
+ */
+function refusalsOf(version: Version, site: Site, former = site): Refusal[] {
+  const [{ name: bundle, variables = {} }, { id, labels, values }] = [version, site];
   const own = ownValue(values, bundle) ?? {};
-  const fromLabels = Object.entries(variables).flatMap(([name, { label }]) =>
-    label && Object.hasOwn(labels, label) ? name : [],
-  );
-  return [...new Set([...Object.keys(own), ...fromLabels])].flatMap((variable) => {
+  const needed = variablesSetAt(former, version).filter((name) => needsSiteValue(ownValue(variables, name)));
+  return [...new Set([...variablesSetAt(site, version), ...needed])].flatMap((variable) => {
     const only = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
       Object.fromEntries(Object.entries(all).filter(([name]) => name === variable));
     try {

@@ -29,7 +29,7 @@ import { compareWithWaiting } from "./next-signer.ts";
 import { type SigningRule } from "./own-keys.ts";
 import { type ReleasePlan } from "./plan-release.ts";
 import { printCommit } from "./print-commit.ts";
-import { requireValuesFit } from "./refused-values.ts";
+import { lackingValueWarnings, requireValuesFit } from "./refused-values.ts";
 import { warnOfLostEffects } from "./release-warnings.ts";
 import type { RolloutOfBundle } from "./rollout-files.ts";
 import type { SigningContext } from "./signing-context.ts";
@@ -62,6 +62,7 @@ export async function reviewRelease(
   const hasOldHub = toSign.some(({ text }) => text === null) && (await isHubOlderThan(context, SINCE.pauseForCrashes));
   const fleet = { sites: await countSites(signing, plan), hasOldHub };
   await requireValuesFit(plan);
+  context.printNotes("warning", await lackingValueWarnings(plan));
   await warnOfLostEffects(signing, plan);
   context.printNotes("warning", await takenBackWarnings(signing, plan));
   await checkImages(signing, plan, mirror);

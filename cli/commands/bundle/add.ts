@@ -31,6 +31,7 @@ import {
 } from "../../release/extend-root.ts";
 import { openBundle } from "../../release/plan-release.ts";
 import { printCommit } from "../../release/print-commit.ts";
+import { requireAcceptedValues } from "../../release/refused-values.ts";
 import { describeLabelChange } from "../../release/relabel.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
 import { lockSources } from "../../release/update-lock.ts";
@@ -94,6 +95,10 @@ export function bundleAddCommand(context: CliContext): Command {
     if (rows.size > 0)
       context.printNotes("left out", [`${listFirst([...rows.keys()], 10)}: not accepted yet, or retired`]);
     const changes = pendingChanges(await withCurrentValues(signing, listed));
+    await requireAcceptedValues(
+      checkout.repository.folder,
+      changes.map(({ record, next }) => ({ record, draft: next })),
+    );
     for (const { delegation, root } of bundles) {
       // Each root is shown with only its own delegation, so that no note about rights is repeated.
       if (delegation !== null) await printNextRoot(signing, roots, { ...root, bundles: [delegation] }, delegation);

@@ -131,3 +131,26 @@ test("the advice for a tag that was pushed again works, and so does `from` with 
   await fleet.ok("release", "pos", ...ADA);
   expect(fleet.newest()).toMatchObject({ version: "1.4.3", from: [1, 1], images: [{ digest: second }] });
 });
+
+test("a required value is missed by a release, checked in a list of sites, and cannot be removed", async () => {
+  const fleet = await releaseFleet();
+  await addSites(fleet, { "s-1": "role: store" });
+  const draft = fleet.read("sites/s-1.yaml");
+  await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}variables: { LIMIT: { type: integer } }\n`);
+  const warnings = async (): Promise<string> => (await fleet.skerry("release", "pos", "--dry-run")).err.join();
+  expect(await warnings()).toContain("LIMIT has no value at s-1");
+  const add = async (cell: string) => {
+    await fleet.write("../list.csv", `site,bundles,value:pos/LIMIT\ns-1,pos,${cell}\n`);
+    return await fleet.skerry("bundle", "add", "pos", "--from", "../list.csv", ...ADA);
+  };
+  const refs = fleet.refs();
+  expect(await add('"1,200"')).toMatchObject({ code: 1, err: [expect.stringContaining('LIMIT: "1,200"')] });
+  expect(fleet.refs()).toBe(refs);
+  expect(await add("1200")).toMatchObject({ code: 0 });
+  expect(await warnings()).not.toContain("LIMIT");
+  await fleet.write("sites/s-1.yaml", draft);
+  expect(await fleet.skerry("site", "sign", "sites/s-1.yaml", ...ADA)).toMatchObject({
+    code: 1,
+    err: [expect.stringContaining("s-1 would refuse pos, because LIMIT has no value")],
+  });
+});
