@@ -3,6 +3,7 @@ import { dump } from "js-yaml";
 import { AppError } from "../../shared/errors.ts";
 import { agentDeployment, deploymentNameOf } from "../../shared/kubernetes/agent-deployment.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { schemaComment } from "../sign/editor-schemas.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 
 const FOLDER = "bundles/agent";
@@ -24,7 +25,10 @@ export async function writeAgentBundle(
       where: bundleFile,
       fix: "add it, or delete the file",
     });
-  const text = existing === "" ? bundleYaml(version) : existing.replace(VERSION_LINE, `version: ${version}`);
+  const text =
+    existing === ""
+      ? schemaComment(repository, FOLDER, "bundle") + bundleYaml(version)
+      : existing.replace(VERSION_LINE, `version: ${version}`);
   const deployment = agentDeployment({ name: deploymentNameOf(version), image });
   const manifest = `# Written by \`skerry agent bundle\`.\n${dump(deployment, { lineWidth: 100 })}`;
   await writeJournaled(join(repository, manifestFile), manifest, journal);

@@ -12,6 +12,7 @@ import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
 import { STAGING_FOLDER } from "../build/staged-bundle.ts";
 import { yamlText } from "../build/yaml-text.ts";
 import { relativePath } from "../relative-path.ts";
+import { schemaComment } from "../sign/editor-schemas.ts";
 import { readBytesOrNull, readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import { cached } from "./cached.ts";
 import type { Files } from "./convert/draft.ts";
@@ -59,13 +60,14 @@ export class Output {
    * Throws `busy` if both a person and the old repository have changed the same file, or if the
    * bundle was imported for other clusters. Returns a note if it replaces files from elsewhere.
    */
-  async addBundle(name: string, files: Files, old: OldRepository): Promise<AppError[]> {
+  async addBundle(name: string, converted: Files, old: OldRepository): Promise<AppError[]> {
     const record = `${FOLDER}/written/${name}.yaml`;
     const before = readYamlWithLines(
       (await readTextOrEmpty(join(this.#fleet, record))) || "{}",
       record,
       hashesFile,
     ).value;
+    const files = this.#withSchema(name, converted, before);
     const changes = new Map<string, string | Uint8Array | null>();
     const conflicts: string[] = [];
     for (const path of new Set([...files.keys(), ...Object.keys(before)])) {
@@ -91,6 +93,14 @@ export class Output {
       yamlText(Object.fromEntries([...files].map(([path, content]) => [path, hashOf(content)]))),
     );
     return notes;
+  }
+
+  /** The line for editors alone must not make a file differ from that of an earlier import. */
+  #withSchema(name: string, files: Files, before: Readonly<Record<string, string>>): Files {
+    const path = `bundles/${name}/bundle.yaml`;
+    const text = files.get(path);
+    if (typeof text !== "string" || before[path] === hashOf(text)) return files;
+    return new Map(files).set(path, schemaComment(this.#fleet, `bundles/${name}`, "bundle") + text);
   }
 
   /** Records the folder that a changed bundle comes from, and compares it with the earlier one. */

@@ -354,3 +354,20 @@ test.each([
   await follow(await ada.ok(IMPORT));
   expect("CustomResourceDefinition tills.example.com" in (await atSite("till"))).toBe(expected);
 });
+
+test("a new bundle points to the schema for editors, and an earlier one is left as it is", async () => {
+  const { ada, sh, fleet } = await oldFleet({
+    "clusters/north/till.yaml": kustomization("till", "till"),
+    "clusters/north/menu.yaml": kustomization("menu", "menu"),
+    "till/a.yaml": object("ConfigMap", "a"),
+    "menu/b.yaml": object("ConfigMap", "b"),
+  });
+  sh("git init --quiet");
+  await ada.ok(["import", "../old/clusters/north", "till"]);
+  const edited = `# Mine.\n${fleet.read("bundles/till/bundle.yaml")}`;
+  await fleet.write("bundles/till/bundle.yaml", edited);
+  await fleet.write("schemas/bundle.schema.json", "{}");
+  await ada.ok(["import", "../old/clusters/north"]);
+  expect(fleet.read("bundles/till/bundle.yaml")).toBe(edited);
+  expect(fleet.read("bundles/menu/bundle.yaml")).toContain("$schema=../../schemas/bundle.schema.json\n");
+});
