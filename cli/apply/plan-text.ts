@@ -2,6 +2,7 @@
 
 import { formatCount } from "../../hub/common/texts/labels.ts";
 import { plainText } from "../../shared/plain-text.ts";
+import { PLAN_MARKER } from "../init/pipeline-steps.ts";
 import { type Notice, type Step } from "./comparison.ts";
 
 export interface FleetPlan {
@@ -9,8 +10,6 @@ export interface FleetPlan {
   notices: readonly Notice[];
 }
 
-/** A pipeline finds its earlier comment by this line. */
-const MARKER = "<!-- skerry plan -->";
 /** GitHub refuses a comment of more than 65,536 characters. */
 const MARKDOWN_MAX = 59_000;
 const LINES_PER_PART = 40;
@@ -41,7 +40,7 @@ export function planMarkdown(own: FleetPlan, elsewhere: FleetPlan): string {
     const rest = blocks(elsewhere);
     const folded =
       rest.length === 0 ? [] : ["<details><summary>Not from this pull request</summary>", ...rest, "</details>"];
-    const text = `${[`${MARKER}\n### ${headline(own)}`, ...blocks(own), ...folded].join("\n\n")}\n`;
+    const text = `${[`${PLAN_MARKER}\n### ${headline(own)}`, ...blocks(own), ...folded].join("\n\n")}\n`;
     if (Buffer.byteLength(text) <= MARKDOWN_MAX) return text;
     return lines > 1 ? write(Math.floor(lines / 2), parts) : write(lines, Math.floor(parts / 2));
   };

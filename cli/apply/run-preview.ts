@@ -18,10 +18,11 @@ import { explainError } from "../error-details.ts";
 import { type PublishedVersion, versionOrder } from "../git/bundle-history.ts";
 import { withExclusiveSites } from "../inspect/exclusive-sites.ts";
 import { withVersion } from "../release/edit-yaml.ts";
+import { variableOf } from "../secrets/values-file.ts";
 import { isValid } from "../sign/newer-in-history.ts";
 import { type Comparison, someOf } from "./comparison.ts";
 import { type OpenRollout } from "./fleet-files.ts";
-import { type RecordState } from "./signed-documents.ts";
+import { type EntryIds, entryIdsOf, type RecordState } from "./signed-documents.ts";
 
 /** This is a version that is published, or is about to be. */
 export type PreviewedVersion = Pick<PublishedVersion, "manifest" | "digest">;
@@ -90,11 +91,17 @@ export class RunPreview {
   }
 
   /** Returns the sites that would refuse the version until their merged values are published. */
-  sitesLackingValues({ spec }: OpenRollout, { name, variables }: BundleManifest): string[] {
-    const fits = (record: SiteRecord): boolean => isValid(() => resolveVariables(name, variables, record, spec.values));
-    return [...this.#records.values()].flatMap(({ record, waiting }) =>
-      waiting && matchesLabels(spec.sites, record.labels) && fits(waiting) && !fits(record) ? record.id : [],
-    );
+  sitesLackingValues(
+    { spec }: OpenRollout,
+    { name: bundle, variables, secretVariables = [] }: BundleManifest,
+  ): string[] {
+    const fits = (record: SiteRecord, entries: EntryIds): boolean =>
+      secretVariables.every((name) => variableOf({ bundle, name }) in entries) &&
+      isValid(() => resolveVariables(bundle, variables, record, spec.values));
+    return [...this.#records.values()].flatMap(({ record, waiting }) => {
+      if (waiting === undefined || !matchesLabels(spec.sites, record.labels)) return [];
+      return fits(waiting.record, waiting.entries) && !fits(record, entryIdsOf(record)) ? record.id : [];
+    });
   }
 
   /** Returns true if the floor of a selected site forbids this version. */

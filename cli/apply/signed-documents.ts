@@ -32,7 +32,7 @@ export interface RecordState {
   /** If a step seals other values for the site, this has the ids of their entries. */
   entries?: EntryIds;
   /** This edit is merged, but this command has not published it. */
-  waiting?: SiteRecord;
+  waiting?: { record: SiteRecord; entries: EntryIds };
 }
 
 /** Maps names such as `pos/DB_PASSWORD` to the entries of `sealed/values.json`. */

@@ -210,7 +210,7 @@ async function signEdits(
   for (const edit of edits) {
     const { id } = edit.record;
     const before = states.get(id)?.before ?? null;
-    states.set(id, done.has(edit) ? { ...edit, before } : { before, record: edit.before, waiting: edit.record });
+    states.set(id, done.has(edit) ? { ...edit, before } : { before, record: edit.before, waiting: edit });
   }
 }
 

@@ -23,12 +23,12 @@ export const GIT_LOGIN = [
   "fi",
 ].join("; ");
 
-/** The first line of a plan's comment. */
-const MARK = "<!-- skerry plan -->";
+/** A pipeline finds its earlier comment by this first line. */
+export const PLAN_MARKER = "<!-- skerry plan -->";
 
 /** If a job fails before it has a plan, this text replaces the plan of the previous commit. */
 export function withoutPlan(file: string): string {
-  return `printf '%s\\n' '${MARK}' 'There is no plan for this commit. The log of the job says why.' > ${file}`;
+  return `printf '%s\\n' '${PLAN_MARKER}' 'There is no plan for this commit. The log of the job says why.' > ${file}`;
 }
 
 /** The key is copied, because a host may drop its last newline, or let everybody read its file. */
@@ -68,7 +68,7 @@ const me = ${me};
 let old;
 for (let page = 1; !old; page += 1) {
   const comments = await call("GET", COMMENTS + "?per_page=100&page=" + page);
-  old = comments.find((each) => ${author} === me && each.body.startsWith("${MARK}"));
+  old = comments.find((each) => ${author} === me && each.body.startsWith("${PLAN_MARKER}"));
   if (comments.length < 100) break;
 }
 const plan = readFileSync(PLAN, "utf8");

@@ -1,5 +1,7 @@
+import { execFile } from "node:child_process";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseDocument } from "yaml";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
@@ -11,6 +13,7 @@ import { type Clone, PullRequests } from "../lab/git/pull-requests.ts";
 import { type JoinStage, joinStage } from "../lab/join/stage.ts";
 import { seeded } from "../support/clock.ts";
 import { blockOf } from "../support/page-blocks.ts";
+import { releasedPrograms } from "../support/released-programs.ts";
 import { waitFor } from "../support/wait.ts";
 
 /**
@@ -324,4 +327,18 @@ test.each<[number, string]>([
         );
     }
   }, SLOWLY);
+});
+
+test("a watch fails if the completed run had other content under the same version", LONG, async () => {
+  host.merge(host.open((clone) => addApplication(clone, "team-lost", "first")));
+  const watch = ["release", "team-lost", ...keys("pos"), "--watch", "--timeout", "3m"];
+  await succeed(host.job(), ...watch);
+  host.origin.git("branch", "-D", "bundles/team-lost");
+  host.merge(host.open((clone) => clone.edit("bundles/team-lost/text.yaml", "first", "second")));
+  // A colleague who still has 0.8.0 signs the old number again.
+  const old = [join(releasedPrograms("0.8.0", undo), "skerry.js"), "release", "team-lost", ...keys("pos")];
+  const { stdout } = await promisify(execFile)(process.execPath, old, { cwd: host.job().folder });
+  expect(stdout).toContain("published team-lost@1.4.2");
+  expect(await host.job().skerry(...watch)).toEqual({ code: 1, text: expect.stringContaining("other content") });
+  expect(await texts("team-lost")).toEqual(["first", "first"]);
 });

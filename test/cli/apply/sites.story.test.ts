@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
 import { ADA } from "../release/release-fleet.ts";
 import { boxOf, SET, secretFleet } from "../secrets/secret-fleet.ts";
-import { teamOf } from "./team.ts";
+import { rolloutYaml, teamOf } from "./team.ts";
 
 /** s-1 and s-2 are in the south, and s-3 is in the north. */
 async function sites({ hasApplied = true } = {}) {
@@ -116,4 +116,17 @@ test("a site that moves while its new region's secret is rotated gets the new pa
   host.merge(revert);
   await apply("ada", 1);
   expect(values()).toEqual(["second-password", null, "second-password"]);
+});
+
+test("a version waits for the secret that a merged label gives to a site", async () => {
+  const { host, ship, asAda, values } = await sites();
+  await asAda([...SET, "-l", "region=south"], "south-password");
+  const { text } = await ship((clone) => {
+    move("s-3", "south")(clone);
+    clone.write("rollouts/pos.yaml", rolloutYaml("pos"));
+  });
+  expect(text).toContain("needs the merged values of s-3");
+  expect(host.origin.git("branch", "--list", "bundles/pos")).toBe("");
+  await asAda(["apply"]);
+  expect([values()[2], host.origin.git("branch", "--list", "bundles/pos")]).toEqual(["south-password", "bundles/pos"]);
 });

@@ -32,14 +32,8 @@ export interface JobResult {
   read(file: string): string;
 }
 
-/** From now on, `main` takes a push only with the pipeline's deploy key or token. */
-export function protectMain(fleet: ReleaseFleet): void {
-  const hook = `#!/bin/sh\ngrep -q ' refs/heads/main$' || exit 0\n[ -n "$MAY_BYPASS" ] || { echo "main is protected"; exit 1; }\n`;
-  writeFileSync(join(fleet.origin, "hooks/pre-receive"), hook, { mode: 0o755 });
-}
-
 function bypassUrl({ origin }: ReleaseFleet): string {
-  return `ext::env MAY_BYPASS=1 git %s ${origin}`;
+  return `ext::env MAY_PUSH_MAIN=1 git %s ${origin}`;
 }
 
 /** Merges a branch as the button "Squash and merge" does. */

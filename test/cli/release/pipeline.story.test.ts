@@ -4,12 +4,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { ScriptedHub } from "../../hub/http/hub.ts";
 import { serveApi } from "../../hub/http/serve.ts";
+import { protectMain } from "../../lab/git/pull-requests.ts";
 import { imageOf, noise } from "../../support/oci-image.ts";
 import { startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { startApplication } from "./application-repository.ts";
 import { type Comment, serveComments } from "./comment-server.ts";
-import { type Job, protectMain, RUNNERS, squashMerge } from "./pipeline-runner.ts";
+import { type Job, RUNNERS, squashMerge } from "./pipeline-runner.ts";
 import { ADA, addSites, ONE_SIGNER, type ReleaseFleet, releaseFleet } from "./release-fleet.ts";
 
 const FILES = { github: ".github/workflows/skerry.yml", gitlab: ".gitlab/skerry.yml" };
@@ -104,7 +105,7 @@ test.each(["github", "gitlab"] as const)("at %s, a merge into a protected main d
   await fleet.ok("init", "--pipeline", kind);
   fleet.commit("a pipeline");
   fleet.git("push", "--quiet");
-  protectMain(fleet);
+  protectMain(fleet.origin);
   const keys = { SKERRY_RELEASE_KEY: keyOf(fleet, "ada"), SKERRY_SITE_KEY: keyOf(fleet, "bob") };
   const set = { ...LOGINS[kind], ...keys, SKERRY_PACKAGE: PACKAGE, SKERRY_SIGNS_SITES: "true" };
   // These fill the first page of comments, and only look like plans.

@@ -13,6 +13,12 @@ while read old new ref; do
 done
 `;
 
+/** From now on, `main` takes a push only from the identity that may bypass its protection. */
+export function protectMain(bare: string): void {
+  mkdirSync(join(bare, "hooks"), { recursive: true });
+  writeFileSync(join(bare, "hooks/pre-receive"), PROTECTION, { mode: 0o755 });
+}
+
 export interface Outcome {
   code: number;
   text: string;
@@ -70,8 +76,7 @@ export class PullRequests {
   constructor(bare: string, scratch: string) {
     this.origin = new Clone(bare);
     this.#scratch = scratch;
-    mkdirSync(join(bare, "hooks"), { recursive: true });
-    writeFileSync(join(bare, "hooks/pre-receive"), PROTECTION, { mode: 0o755 });
+    protectMain(bare);
   }
 
   clone(...options: string[]): Clone {

@@ -1,0 +1,60 @@
+/** These tests ask which jobs of the generated pipelines an event starts. */
+import { runInNewContext } from "node:vm";
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { GITHUB } from "../../../cli/init/github-pipeline.ts";
+import { GITLAB } from "../../../cli/init/gitlab-pipeline.ts";
+
+interface HostEvent {
+  kind: "pull_request" | "push" | "schedule";
+  /** For a pull request, this is the branch into which it is to be merged. */
+  branch: string;
+  editsSite?: boolean;
+  signsSites?: boolean;
+}
+
+/** The conditions of both hosts mean the same in JavaScript. */
+function holds(condition: string, names: object): boolean {
+  return runInNewContext(condition.replace(/^\$\{\{(.*)\}\}$/, "$1"), names) === true;
+}
+
+function jobsAtGitHub({ kind, branch, editsSite, signsSites }: HostEvent): string[] {
+  const { on, jobs } = parse(GITHUB.text);
+  if (on[kind].branches?.includes(branch) === false) return [];
+  const outputs = { differs: "" };
+  const vars = { SKERRY_SIGNS_SITES: signsSites ? "true" : "" };
+  const names = { github: { event_name: kind }, vars, needs: { release: { outputs } }, cancelled: () => false };
+  const compare = jobs.release.steps.find(({ id }: { id?: string }) => id === "compare");
+  if (editsSite && holds(jobs.release.if, names) && holds(compare.if, names)) outputs.differs = "true";
+  return Object.keys(jobs).filter((name) => holds(jobs[name].if, names));
+}
+
+function jobsAtGitLab({ kind, branch, editsSite, signsSites }: HostEvent): string[] {
+  const jobs: Record<string, { rules?: { if: string; changes?: string[] }[] }> = parse(GITLAB.text);
+  const isRequest = kind === "pull_request";
+  const names = {
+    $CI_PIPELINE_SOURCE: isRequest ? "merge_request_event" : kind,
+    $CI_COMMIT_BRANCH: isRequest ? null : branch,
+    $CI_MERGE_REQUEST_TARGET_BRANCH_NAME: isRequest ? branch : null,
+    $SKERRY_SIGNS_SITES: signsSites ? "true" : null,
+  };
+  // A scheduled pipeline has no push to compare, so `changes` is always true there.
+  const hasChanges = editsSite || kind === "schedule";
+  return Object.entries(jobs)
+    .filter(([, { rules }]) => rules?.some((rule) => holds(rule.if, names) && (hasChanges || !rule.changes)))
+    .map(([name]) => name.replace("skerry-", ""));
+}
+
+const SITE = { editsSite: true, signsSites: true };
+
+test.each<[HostEvent, string[]]>([
+  [{ kind: "pull_request", branch: "main", ...SITE }, ["check"]],
+  [{ kind: "pull_request", branch: "feature", ...SITE }, []],
+  [{ kind: "push", branch: "feature", ...SITE }, []],
+  [{ kind: "push", branch: "main", signsSites: true }, ["release"]],
+  [{ kind: "push", branch: "main", editsSite: true }, ["release"]],
+  [{ kind: "push", branch: "main", ...SITE }, ["release", "sites"]],
+  [{ kind: "schedule", branch: "main", ...SITE }, ["release"]],
+])("%j starts the jobs %j", (event, jobs) => {
+  expect({ github: jobsAtGitHub(event), gitlab: jobsAtGitLab(event) }).toEqual({ github: jobs, gitlab: jobs });
+});
