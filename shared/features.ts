@@ -42,6 +42,7 @@ export const SINCE = {
   // `skerry-agent adopt` can read these sources.
   folderFromStdin: "0.3.0",
   drives: "0.8.0",
+  earlierRecords: "0.9.0",
 } as const;
 
 export type Feature = keyof typeof SINCE;

@@ -2,7 +2,7 @@ import { formatError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { type BlockedVersion, type BlockReason, describeBlocked } from "../../shared/messages/blocked.ts";
 import type { Source } from "../../shared/source/source.ts";
-import type { Adoption, AgentStore } from "../store/store.ts";
+import type { Adoption, AgentStore, StoredRecord } from "../store/store.ts";
 import { type Choice, chooseAdoption, chooseRollback, NOT_NEWER, type SiteBundle } from "./choose-adoption.ts";
 import { driveChoices } from "./drive-choices.ts";
 import { type DriveDeps, offeredVersion, readDrive, storedManifest } from "./read-drive.ts";
@@ -58,8 +58,15 @@ export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<Ado
   const source = deps.openSource(request.folder);
   let results: Result[];
   let remembered: Map<string, Adoption> | undefined;
+  let records: readonly StoredRecord[];
   try {
-    const { assignment, offers, refusals, bringsRecord } = await readDrive(source, request.folder, deps);
+    const { assignment, earlierRecords, offers, refusals, bringsRecord } = await readDrive(
+      source,
+      request.folder,
+      deps,
+    );
+    records = earlierRecords;
+    addRecords(records, store);
     const ofDrive =
       assignment &&
       driveChoices(assignment, {
@@ -82,7 +89,13 @@ export async function adopt(request: AdoptRequest, deps: AdoptDeps): Promise<Ado
   } finally {
     await source.close();
   }
+  // The agent deletes unused records, and may have done so while the images were copied.
+  addRecords(records, store);
   return keep(id, results, store, remembered);
+}
+
+function addRecords(records: readonly StoredRecord[], store: AgentStore): void {
+  for (const record of records) if (store.recordByNumber(record.number) === null) store.saveRecord(record);
 }
 
 function keep(

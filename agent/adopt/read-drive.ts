@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { compareVersionOrder, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError, isRefusal } from "../../shared/errors.ts";
 import { openRegularFile } from "../../shared/files/regular-file.ts";
 import { decompressZstd } from "../../shared/files/zstd.ts";
@@ -13,13 +14,14 @@ import type { Source } from "../../shared/source/source.ts";
 import { verifyDriveAssignment } from "../../shared/verify/drive-assignment.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { compareVersions } from "../../shared/version-order.ts";
-import type { AgentStore, Refusal } from "../store/store.ts";
+import type { AgentStore, Refusal, StoredRecord } from "../store/store.ts";
 import type { Offer, OfferedVersion } from "./choose-adoption.ts";
+import { readEarlierRecords } from "./earlier-records.ts";
 
 export interface DriveDeps {
   store: AgentStore;
   site: string;
-  trust(): { root: TrustedRoot | null; record: { number: number; bundles: readonly string[] } | null };
+  trust(): { root: TrustedRoot | null; record: SiteRecord | null };
   /** Returns the term and the number of the current assignment set. */
   assignmentNumber(): readonly [number, number] | null;
   /** `needed` has digests by bundle. These versions are fetched however old they are. */
@@ -29,6 +31,8 @@ export interface DriveDeps {
 export interface DriveContent {
   /** This is null for a plain mirror, which has `offers` instead. */
   assignment: DriveAssignment | null;
+  /** The assignment names these site records, which are verified but not stored yet. */
+  earlierRecords: StoredRecord[];
   offers: Offer[];
   /** These refusals keep the site from getting something that was meant for it. */
   refusals: Refusal[];
@@ -45,9 +49,16 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
   await deps.pullOnce(source, new Map());
   const { root, record } = deps.trust();
   if (root === null || record === null)
-    return { assignment: null, offers: [], refusals: refusalsOf(store, source), bringsRecord: false };
+    return {
+      assignment: null,
+      earlierRecords: [],
+      offers: [],
+      refusals: refusalsOf(store, source),
+      bringsRecord: false,
+    };
 
   const assignment = await readAssignment(folder, site, root);
+  const earlierRecords = assignment === null ? [] : await readEarlierRecords(folder, assignment, record, root);
   const inMirror = assignment === null ? await newVersionsIn(source, record.bundles, store) : [];
   const listed = new Map(
     (assignment?.items ?? inMirror).map(({ bundle, versions }) => [bundle, versions.map(({ digest }) => digest)]),
@@ -73,7 +84,7 @@ export async function readDrive(source: Source, folder: string, deps: DriveDeps)
   });
   for (const { bundle, id } of refusalsOf(store, source))
     if (!refusals.some((kept) => kept.bundle === bundle && kept.id === id)) store.deleteRefusal(bundle, id);
-  return { assignment, offers, refusals, bringsRecord: assignment === null && hasOurRecord };
+  return { assignment, earlierRecords, offers, refusals, bringsRecord: assignment === null && hasOurRecord };
 }
 
 function refusalsOf(store: AgentStore, { address }: Source): Refusal[] {

@@ -55,7 +55,9 @@ async function write(
     await hub.close();
   }
   if (wantsData(options.output))
-    return context.printData({ sites: sites.map(({ assignment: _assignment, ...site }) => site) });
+    return context.printData({
+      sites: sites.map(({ assignment: _assignment, earlierRecords: _records, ...site }) => site),
+    });
   for (const { site, record, bundles } of sites)
     context.print(`${site}: site record ${record}`, bundles.map(bundleLine));
   if (joinFile !== null) context.print("At the new machine, run: sudo skerry-agent install --from FOLDER --images");

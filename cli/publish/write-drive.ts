@@ -10,7 +10,7 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { compressZstd } from "../../shared/files/zstd.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import { DRIVE_PATHS, driveAssignmentPath } from "../../shared/messages/drive.ts";
+import { DRIVE_PATHS, driveAssignmentPath, driveRecordPath } from "../../shared/messages/drive.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { mirrorPath, readIndex, unpackSignedDocument } from "../../shared/source/mirror-layout.ts";
 import { mirrorSource } from "../../shared/source/mirror-source.ts";
@@ -91,11 +91,13 @@ async function readDocuments(from: ImageMirror, sites: Drive["sites"]): Promise<
     const bytes = await read(path);
     if (bytes !== null) documents.set(path, bytes);
   }
-  for (const { site, record, assignment } of sites) {
+  for (const { site, record, earlierRecords = [], assignment } of sites) {
     const bytes = await read(mirrorPath.record(site));
     if (bytes === null || JSON.parse(Buffer.from(unpackSignedDocument(bytes).body).toString()).number < record)
       throw notInMirror(`record ${record} of ${site}`);
     documents.set(mirrorPath.record(site), bytes);
+    for (const { number, file } of earlierRecords)
+      documents.set(driveRecordPath(site, number), Buffer.from(file, "base64"));
     documents.set(driveAssignmentPath(site), compressZstd(Buffer.from(assignment, "base64")));
   }
   return documents;

@@ -7,7 +7,7 @@ import { type TopicKind, topicOf } from "../../shared/messages/protocol.ts";
 import type { DriveContent } from "../common/contract/drives.ts";
 import { rememberDrive } from "../fleet/commits.ts";
 import { importReport } from "../fleet/import-report.ts";
-import type { FleetMember, Site } from "../fleet/site.ts";
+import type { EarlierRecord, FleetMember, Site } from "../fleet/site.ts";
 import { openMessage } from "../messages/open-message.ts";
 import type { Signer } from "../messages/sign-frame.ts";
 import { type DriveVersions, versionsForDrive } from "../rollout/desired/versions-for-drive.ts";
@@ -16,6 +16,7 @@ import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 import { withOrigin } from "./change-origin.ts";
 import type { EngineState } from "./engine-state.ts";
+import { withUsableRecords } from "./replaced-records.ts";
 
 /** Says and signs what the hub would assign to a site now. `noted` must be stored first. */
 export function driveContentFor(
@@ -24,7 +25,7 @@ export function driveContentFor(
   signer: Signer,
   now: number,
 ): { content: DriveContent; noted: Site | null } {
-  const member = activeMember(site, state);
+  const member = withUsableRecords(activeMember(site, state), state);
   const hub = state.hubFacts();
   const names = new Set([...hub.runs.values()].map(({ target }) => target.bundle));
   const offers = [...names].toSorted().flatMap((bundle) => {
@@ -41,9 +42,11 @@ export function driveContentFor(
   const channel = driveAssignmentChannel(signer.fleet, site);
   const frame = encodeFrame({ ...channel, json: stringifySorted(assignment), format: "plain", key: signer.key });
   const architectures = report?.body.facts?.nodes.map(({ architecture }) => architecture) ?? [];
+  const earlierRecords = earlierRecordsFor(member.site, offers).map(({ number, file }) => ({ number, file }));
   const content: DriveContent = {
     site,
     record: member.record,
+    ...(earlierRecords.length > 0 && { earlierRecords }),
     assignment: Buffer.from(frame).toString("base64"),
     bundles: offers.map(({ bundle, targets, note }) => ({
       bundle,
@@ -54,6 +57,10 @@ export function driveContentFor(
   };
   const noted = offers.reduce((each, { bundle, entries }) => rememberDrive(each, bundle, entries), member.site);
   return { content, noted: noted === member.site ? null : noted };
+}
+
+export function earlierRecordsFor({ earlierRecords = [] }: Site, offers: readonly DriveVersions[]): EarlierRecord[] {
+  return earlierRecords.filter(({ number }) => offers.some(({ record }) => record === number));
 }
 
 export function assignedByDrive(

@@ -8,7 +8,6 @@ import type { DriveContent } from "../common/contract/drives.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
 import type { Site } from "../fleet/site.ts";
-import { withNewRecord } from "../fleet/values-since.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
@@ -47,6 +46,7 @@ import { Publisher } from "./publisher.ts";
 import { isRebuilt, REBUILT } from "./rebuilt-hub.ts";
 import { ReconnectWait } from "./reconnect-wait.ts";
 import { RefusalLog } from "./refusal-log.ts";
+import { sitesWithNewRecords } from "./replaced-records.ts";
 import { rewind } from "./rewind.ts";
 import { rolloutChanges } from "./rollout-changes.ts";
 import { afterCommandBy, planSiteCommand, previewSiteCommands } from "./site-commands.ts";
@@ -559,10 +559,7 @@ export class Engine implements HubPort, BusEvents {
     }
     const records = [...read.records].filter(([site, accepted]) => state.record(site) !== accepted);
     notices.push(...refusals.newFileRefusals(read.refusals));
-    const sites = records.flatMap(([site, { record }]) => {
-      const before = state.record(site)?.record;
-      return (before && withNewRecord(state.site(site), before, record, now)) ?? [];
-    });
+    const sites = sitesWithNewRecords(records, state, now);
     await this.commit("follow", {
       notices,
       sites,

@@ -67,7 +67,9 @@ function applyReport(site: Site, sent: Report, at: number): Site {
   };
   const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
   const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(site, body), body, at), body);
-  return withRefusals({ ...known, boot: body.boot, heardAt: at, presence: "online", report }, refusals);
+  // A connected site needs no drive, and each of its reports would write these records again.
+  const connected = known.earlierRecords === undefined ? known : { ...known, earlierRecords: undefined };
+  return withRefusals({ ...connected, boot: body.boot, heardAt: at, presence: "online", report }, refusals);
 }
 
 /**

@@ -39,6 +39,8 @@ export interface Site {
    * entry, because its drive may still be in the post.
    */
   onDrives?: Readonly<Record<string, readonly DriveEntry[]>>;
+  /** Keeps the replaced site records that a USB drive may still have to bring, oldest first. */
+  earlierRecords?: readonly EarlierRecord[] | undefined;
   /** Keeps by bundle the crash counts of earlier versions. Use `earlierCrashesOf` to read them. */
   earlierCrashes?: Readonly<Record<string, readonly StoredCrashCounts[]>>;
   /** This is the highest event number that is stored. */
@@ -120,6 +122,13 @@ export interface Commit {
 
 export interface DriveEntry extends Required<Commit> {
   run: string;
+}
+
+export interface EarlierRecord extends Pick<Site, "valuesChangedAt"> {
+  number: number;
+  replacedAt: number;
+  /** This is the signed record as a mirror has it, in base64. */
+  file: string;
 }
 
 /** This form is short, because every report rewrites its whole site in the store. */

@@ -22,6 +22,11 @@ export function driveAssignmentPath(site: string): string {
   return `${DRIVE_PATHS.assignments}/${site}.zst`;
 }
 
+/** The mirror on a drive has the site's newest record. The assignment may name earlier ones. */
+export function driveRecordPath(site: string, number: number): string {
+  return `${DRIVE_PATHS.assignments}/${site}.record-${number}.zst`;
+}
+
 /** The topic and the namespace are part of the signature, so no broker can deliver this message. */
 export function driveAssignmentChannel(fleet: string, site: string): { topic: string; namespace: string } {
   return { topic: `skerry/1/${fleet}/${site}/drive`, namespace: "skerry-drive@v1" };

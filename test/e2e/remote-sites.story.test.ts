@@ -240,6 +240,35 @@ describe("a ship and a plant", LONG, () => {
     expect(await ship.runs()).toBe("1.2.0 second");
   });
 
+  test("the ship gets the password that has passed the waves, although a newer one was reverted", async () => {
+    const rotate = async (password: string) => {
+      const recordOfPlant = async () => (await plant.status()).record ?? 0;
+      const before = await recordOfPlant();
+      await setPassword(password);
+      await waitFor(async () => expect(await recordOfPlant()).toBeGreaterThan(before));
+      await skerry("rollout", "start", "pos", "--records-only", "--reason", "a new password");
+      await approveAtPlant("1.2.0");
+      await waitFor(async () => expect(await plant.runs()).toBe(`1.2.0 ${password}`));
+      await untilCompleted("1.2.0");
+    };
+    const visit = async () => {
+      await writeDrive("pos 1.2.0");
+      expect(await ship.run("adopt", drive, "--report")).toMatchObject({ code: 0 });
+      return await ship.runs();
+    };
+    await untilCompleted("1.2.0");
+    // No drive is written while this password is the newest, and no report comes back.
+    await rotate("third");
+    await rotate("wrong");
+    expect(await visit()).toBe("1.2.0 wrong");
+    await skerry("rollout", "revert", "pos", "--reason", "the password is wrong");
+    await waitFor(async () => expect(await plant.runs()).toBe("1.2.0 third"));
+    expect(await visit()).toBe("1.2.0 third");
+
+    await rotate("second");
+    expect(await visit()).toBe("1.2.0 second");
+  });
+
   test("the ship comes online before its last report was read, and keeps what it has", async () => {
     await ship.start({});
     await waitFor(async () => expect(await viewOf("ship")).toMatchObject({ connection: "online", held: null }));
@@ -247,7 +276,7 @@ describe("a ship and a plant", LONG, () => {
     expect(await skerry("drive", "read", drive)).toContain("ship: the hub already has this report, or a newer one");
     expect(await ship.runs()).toBe("1.2.0 second");
     const { events } = (await stage.get("/api/v1/events?site=ship&limit=1000")) as { events: { kind: string }[] };
-    expect(events.filter(({ kind }) => kind === "applying")).toHaveLength(4);
+    expect(events.filter(({ kind }) => kind === "applying")).toHaveLength(7);
     expect(JSON.stringify(await stage.get("/api/v1/events?limit=1000"))).not.toMatch(/restored|two machines/);
   });
 

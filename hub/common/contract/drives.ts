@@ -9,6 +9,8 @@ export const driveContent = z.object({
   site: siteId,
   /** This is the number of the site's newest record. */
   record: positiveInteger,
+  /** The assignment names these replaced records. Each file is a signed record, in base64. */
+  earlierRecords: z.optional(z.array(z.object({ number: positiveInteger, file: z.string() }))),
   /** This is the hub's signed assignment for the drive, in base64. */
   assignment: z.string(),
   bundles: z.array(

@@ -20,6 +20,7 @@ import {
   waitsAfterUpgrade,
 } from "../facts/evidence.ts";
 import { completionsOf, type History, stopsReaching } from "../facts/history.ts";
+import { passedRecord } from "../facts/passed-record.ts";
 import { isReturn, keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
 import { lastOpenedWave, plannedSites, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
@@ -243,8 +244,8 @@ export function runsNothing(site: SiteState, facts: BundleFacts): boolean {
 /**
  * Returns the site record with which a site catches up to a completed run. Values that have not
  * passed the waves must not reach a late site first. Such a site keeps the record that it runs,
- * because an agent has only its newest record and those that it has used. A site that is new to the
- * rollout has no earlier values there.
+ * because an agent has only its newest record and those that it has used. Only a drive can bring
+ * another one. A site that is new to the rollout has no earlier values there.
  */
 export function completedRecord(run: Run, site: SiteState, facts: BundleFacts): number {
   const { history } = facts;
@@ -254,7 +255,8 @@ export function completedRecord(run: Run, site: SiteState, facts: BundleFacts): 
   if (changedAt <= (history.rollouts.get(run.rollout)?.completedAt ?? 0)) return member.record;
   const isNew = (run.sites.indexOf(member.id) ?? Number.POSITIVE_INFINITY) >= plannedSites(run);
   const isForbidden = item.record < (ownValue(member.recordFloors, bundle) ?? 0);
-  return (isNew || isForbidden) && !isSameVersion(item, run.target) ? member.record : item.record;
+  if ((isNew || isForbidden) && !isSameVersion(item, run.target)) return member.record;
+  return Math.max(item.record, (site.asOffer === "drive" && passedRecord(member, run.rollout, facts)) || 0);
 }
 
 /**

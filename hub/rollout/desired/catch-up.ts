@@ -62,7 +62,8 @@ function lacksRevision(run: Run, site: SiteState, facts: BundleFacts): boolean {
   if (!isSameVersion(item, run.target)) return !isUpdating(item);
   if (!isSettled(item)) return assignmentOfRun(run, site) !== undefined;
   // The site may have missed a run that only brought new values in its site record.
-  if (item.record >= valuesSince(site) || run.sites.get(member.id)?.outcome === "succeeded") return false;
+  if (item.record >= valuesSince(site)) return false;
+  if (site.asOffer !== "drive" && run.sites.get(member.id)?.outcome === "succeeded") return false;
   return completedRecord(run, site, facts) > item.record;
 }
 

@@ -9,11 +9,11 @@ import type { DriveEntry, FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, contentOf, targetOf } from "../facts/bundle-facts.ts";
 import { siteState, valuesSince } from "../facts/evidence.ts";
 import { stopsOf } from "../facts/history.ts";
-import { comesAfter } from "../facts/lineage.ts";
 import type { Wait } from "../model/wait.ts";
 import type { Desired } from "./desired-version.ts";
-import { afterCommit, asServedByDrive, entryOf, type Move, movesOf, runOfEntry } from "./drive-outcome.ts";
+import { afterCommit, asServedByDrive, entryOf, type Move, movesOf } from "./drive-outcome.ts";
 import { offeredVersion } from "./offered-version.ts";
+import { recordForDrive } from "./record-for-drive.ts";
 import { rollbackPlan as planRollback } from "./revert-destination.ts";
 import { pathTo } from "./steps.ts";
 
@@ -70,27 +70,31 @@ export function versionsForDrive(reported: FleetMember, facts: BundleFacts): Dri
   const rollout = owner?.run.rollout ?? "";
   const isStopped = target && !way.some(isRollback) && stopsOf(facts.history, versionKey(target), rollout).length > 0;
   const path =
-    target && owner && (isGuessed || !moves.some(isRollback)) ? pathTo({ rollout, target }, site, facts) : null;
+    target && owner && (isGuessed || !moves.slice(-1).some(isRollback))
+      ? pathTo({ rollout, target }, site, facts)
+      : null;
   const steps = path?.kind === "steps" ? path.steps.map(({ run }) => run) : [];
   const targets = target === undefined || isStopped ? [] : [...steps.map((run) => run.target), target];
   const isKnownBack = moves.some((move) => isRollback(move) || move.revision.mayGoDown);
-  const back = isKnownBack || guess !== null;
-  const record =
-    back && offered.reason !== "pinned" ? Math.max(wanted, lastGoodRecord(member, rollout, facts)) : wanted;
+  const byRules = { rollout, record: wanted, lastMove: moves.at(-1), back: isKnownBack || guess !== null };
+  const { record, reverted } =
+    offered.reason === "pinned" ? { record: wanted, reverted: [] } : recordForDrive(member, byRules, facts);
+  const backFrom = [...new Set([...(guess?.from ?? []), ...reverted])];
   const given = [
-    ...steps.map((run) => ({ target: run.target, record, run: run.id })),
+    // The record belongs to the run of the last version, and is reverted with that run.
+    ...steps.map((run) => ({ target: run.target, record: Math.min(record, item?.record ?? record), run: run.id })),
     ...way
       .filter((move) => !isRollback(move))
       .slice(-1)
-      .map((move) => move.revision),
+      .map(({ revision: each }) => ({ ...each, record: Math.min(record, each.record) })),
   ];
   const note = noteOf(moves.find(isRollback) ?? moves.at(-1) ?? offered, target, record < valuesSince(site));
   const ofGuess = guess && "a rollback, if the site still needs it";
   return {
     targets,
     record,
-    back,
-    ...(!isKnownBack && guess !== null && { backFrom: guess.from }),
+    back: isKnownBack || backFrom.length > 0,
+    ...(!isKnownBack && backFrom.length > 0 && { backFrom }),
     stopped: stoppedVersions(rollout, targets, site.asked?.pin?.from, facts),
     entries: given.map(entryOf),
     note: isStopped
@@ -128,15 +132,6 @@ function unreportedRollback(
   const end = moves.at(-1)?.revision;
   // A hold or an irreversible phase may keep the site where it is. Only its report can tell.
   return end === undefined || ways.some((way) => way.length === 0) ? null : { ...end, from, moves };
-}
-
-/** With `back`, a site takes an older record too, which must not undo an unreported rotation. */
-function lastGoodRecord({ site }: FleetMember, rollout: string, facts: BundleFacts): number {
-  const { proven = [] } = facts.history.rollouts.get(rollout) ?? {};
-  // A later run has taken the record of a reverted run through the waves again.
-  const isGood = (entry: DriveEntry): boolean =>
-    runOfEntry(entry, facts)?.revert === undefined || proven.some((run) => comesAfter(run, entry.run));
-  return Math.max(0, ...(ownValue(site.onDrives, facts.bundle) ?? []).filter(isGood).map(({ record }) => record));
 }
 
 /** `pinnedFrom` is the `versionKey` of the version that `site revert` took from this site alone. */

@@ -13,7 +13,7 @@ import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { commitToMirror } from "../../lab/mirror/folder.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
-import { filesOfBundle, NOW, signedBundle } from "../../support/fleet.ts";
+import { filesOfBundle, NOW, signedBundle, siteDocument } from "../../support/fleet.ts";
 import { imageOf, noise, writeBlobs, writeMirrorFile } from "../../support/oci-image.ts";
 import { quiet } from "../../support/quiet-log.ts";
 
@@ -56,7 +56,7 @@ function siteWithStick() {
         store,
         openSource,
         site: "s-1",
-        trust: () => ({ root: {} as TrustedRoot, record: { number: 1, bundles: ["*"] } }),
+        trust: () => ({ root: {} as TrustedRoot, record: siteDocument({ number: 1, bundles: ["*"] }) }),
         assignmentNumber: () => null,
         pullOnce: async () => {},
         copyImages: (source, images) => mirror.copyFrom(source, images),

@@ -201,6 +201,9 @@
     - rule: One drive rolls a site back and lets it catch up
       when: north completes v3, c adopts its drive, revert north
       expect: { c gets by drive: v2 back }
+    - rule: A site that must leave a reverted version gets the steps to the stable one
+      when: c adopts its drive, north names v1, north completes v3, v4 is from v3, north completes v4, north names v5 soaking
+      expect: { c gets by drive: v3 v4 back }
     - rule: A drive has the stable version while a candidate soaks
       when: north names v3 soaking
       expect: { c gets by drive: v2, c has the drive note: 'not 1.3.0: its wave has not begun' }
@@ -210,3 +213,25 @@
     - rule: A pin ends when a drive has a later version
       when: c returns, c commits, c is pinned, c is visited, north completes v3, c adopts its drive, north names v4 soaking
       expect: { c gets by drive: v3 }
+
+# The site has missed record 2, which has passed the waves.
+- given: a opens, b opens, c opens, c has agent 0.9.0, north completes v1, c is visited, 5m pass, c has a new secret, north completes v2, 5m pass
+  rules:
+    - rule: A drive has the record that has passed the waves, and not a newer one
+      when: c has a new secret
+      expect: { c gets by drive: v2#2, c has the drive note: /^not its newest values/ }
+    - rule: An agent that cannot read an earlier record from a drive keeps its own
+      when: c has agent 0.8.0, c has a new secret
+      expect: { c gets by drive: v2 }
+    - rule: A drive has no record that `--no-return` forbids
+      when: c has a new secret with --no-return
+      expect: { c gets by drive: v2#3 }
+    - rule: A rollback by drive goes to the record that the site has missed
+      when: c has a new secret, north completes v3, c adopts its drive, revert north
+      expect: { c gets by drive: v2#2 back }
+    - rule: A reverted rotation is undone, although it came together with a version
+      when: c has a new secret, start north --records-only, c is sent a drive, c adopts its drive, revert north
+      expect: { c gets by drive: v2#2 back }
+    - rule: A held site keeps the reverted record
+      when: c has a new secret, start north --records-only, c is sent a drive, c adopts its drive, c is held, revert north
+      expect: { c gets by drive: v2#3 }

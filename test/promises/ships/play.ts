@@ -6,7 +6,9 @@ import { type Drive, Ship } from "./ship.ts";
 
 /** The site `a` is the canary, `b` is online, and `c` is its twin on a ship. */
 class Voyage {
-  readonly fleet = fleetAfter("a opens, b opens, c opens, c leaves, north completes v1 half-present");
+  readonly fleet = fleetAfter(
+    "a opens, b opens, c opens, c has agent 0.9.0, c leaves, north completes v1 half-present",
+  );
   readonly ship = new Ship(this.fleet.site("c"));
   readonly drives: Drive[] = [];
   readonly reports: (() => void)[] = [];
@@ -42,24 +44,12 @@ class Voyage {
     return this.runs(id).replace(/#.*/, "");
   }
 
-  /**
-   * Like any late site, a ship cannot fetch a record that is no longer the newest. It returns only
-   * to a record with which it has just run the version.
-   */
-  hasMissedRecord(): boolean {
-    const [twin, ship] = ["b", "c"].map((id) => this.fleet.site(id).disk.state);
-    const isNewer = (ship?.running.record ?? 0) > (twin?.running.record ?? 0);
-    return isNewer
-      ? nameOf(ship?.previous ?? undefined) !== this.runs("b")
-      : !this.ship.hasRecord(twin?.running.record ?? 1);
-  }
-
   visit(): () => void {
     this.ship.adopt(this.ship.writeDrive());
     const [twin, ship] = [this.runs("b"), this.runs("c")];
     const difference = `the ship runs ${ship}, and its twin ${twin}`;
     if (this.versionOf("b") !== this.versionOf("c")) this.breach ??= `another version: ${difference}`;
-    else if (twin !== ship && !this.hasMissedRecord()) this.breach ??= `other secrets: ${difference}`;
+    else if (twin !== ship) this.breach ??= `other secrets: ${difference}`;
     this.overtaken = this.drives.length;
     return this.ship.writeReport();
   }
@@ -79,6 +69,7 @@ const ACTIONS: Readonly<Record<string, (voyage: Voyage) => void>> = {
   "release with a password": (voyage) => voyage.release({ withPassword: true }),
   "release to the canary": (voyage) => voyage.release({ waves: " soaking" }),
   promote: (voyage) => voyage.play("promote north --wave lab"),
+  "set a password": (voyage) => voyage.setPassword(),
   rotate: (voyage) => {
     voyage.setPassword();
     voyage.play("start north --records-only");

@@ -2,7 +2,7 @@ import { remainingSteps } from "../../../agent/adopt/active-adoption.ts";
 import type { SiteBundle } from "../../../agent/adopt/choose-adoption.ts";
 import { driveChoices } from "../../../agent/adopt/drive-choices.ts";
 import type { Adoption } from "../../../agent/store/store.ts";
-import { assignedByDrive } from "../../../hub/engine/drives.ts";
+import { assignedByDrive, earlierRecordsFor } from "../../../hub/engine/drives.ts";
 import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { type DriveAssignment, driveAssignment } from "../../../shared/messages/drive.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
@@ -12,8 +12,8 @@ import { nameOf } from "../../hub/rollout/tables/vocabulary.ts";
 
 export interface Drive {
   assignment: DriveAssignment;
-  /** A drive has only the site's newest record. */
-  record: number;
+  /** Lists the site's newest record, and the earlier ones that the hub has added. */
+  records: number[];
 }
 
 /** Carries drives and reports for a site of the rule tables. The agent's code chooses what starts. */
@@ -31,16 +31,18 @@ export class Ship {
     const offer = this.#site.writeDrive();
     const head = { writtenAt: formatTimestamp(this.#site.hub.now), lastSet: [1, 0], stored: { report: 0, event: 0 } };
     const assigned = assignedByDrive(offer === null ? [] : [{ bundle: "pos", ...offer }]);
-    return { assignment: driveAssignment.parse({ ...head, ...assigned }), record: this.#site.state.member.record };
+    const { record, site } = this.#site.state.member;
+    const earlier = earlierRecordsFor(site, offer === null ? [] : [offer]).map(({ number }) => number);
+    return { assignment: driveAssignment.parse({ ...head, ...assigned }), records: [record, ...earlier] };
   }
 
-  adopt({ assignment, record }: Drive): void {
+  adopt({ assignment, records }: Drive): void {
     const { hub, disk } = this.#site;
-    this.#newestRecord = Math.max(this.#newestRecord, record);
+    this.#newestRecord = Math.max(this.#newestRecord, ...records);
     const { choices, remembered } = driveChoices(assignment, {
       adoptions: this.#adoptions,
       lastSet: null,
-      siteBundle: () => this.#bundle(),
+      siteBundle: () => this.#bundle(records),
       verified: (_bundle, digest) => [hub.version(nameOf({ digest, values: "" }))],
     });
     for (const [bundle, adoption] of remembered) this.#adoptions.set(bundle, adoption);
@@ -71,14 +73,10 @@ export class Ship {
     };
   }
 
-  hasRecord(number: number): boolean {
-    const { running, previous } = this.#site.disk.state ?? {};
-    return [this.#newestRecord, running?.record, previous?.record].includes(number);
-  }
-
-  #bundle(): SiteBundle {
+  #bundle(onDrive: readonly number[]): SiteBundle {
     const { state, marks } = this.#site.disk;
-    const hasRecord = (number: number) => this.hasRecord(number);
+    const records = new Set([...onDrive, this.#newestRecord, state?.running.record, state?.previous?.record]);
+    const hasRecord = (number: number) => records.has(number);
     return {
       state,
       marks,

@@ -1,10 +1,12 @@
 import type { Revision } from "../../../../agent/store/store.ts";
 import { isSameRevision } from "../../../../agent/target/bundle-state.ts";
 import { rememberDrive } from "../../../../hub/fleet/commits.ts";
+import { mayNeedByDrive, withEarlierRecord } from "../../../../hub/fleet/earlier-records.ts";
 import type { FleetMember, Site } from "../../../../hub/fleet/site.ts";
 import { withEndedPins } from "../../../../hub/rollout/desired/pin.ts";
 import { type DriveVersions, versionsForDrive } from "../../../../hub/rollout/desired/versions-for-drive.ts";
 import { type SiteState, siteState } from "../../../../hub/rollout/facts/evidence.ts";
+import { lastCompletions } from "../../../../hub/rollout/facts/passed-record.ts";
 import type { Answer } from "../../../../hub/rollout/requests/site-requests.ts";
 import { compareVersionOrder, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
@@ -131,7 +133,11 @@ export class TableSite {
 
   /** Gives the site a newer record with other values, and returns the record's number. */
   changeValues(): number {
-    const record = this.state.member.record + 1;
+    const { site, record: number } = this.state.member;
+    const record = number + 1;
+    const completions = lastCompletions([...this.hub.runs.values(), ...this.hub.archive.values()]);
+    if (mayNeedByDrive(site, number))
+      this.store(withEarlierRecord(site, { number, replacedAt: this.hub.now, file: "" }, completions));
     this.hub.changeSite(this.id, { record }, { valuesSince: { pos: record }, valuesChangedAt: { pos: this.hub.now } });
     return record;
   }
