@@ -53,7 +53,9 @@ export function siteObjects(
       ...(problem !== undefined && { podsMissing: cut(problem) }),
     };
     answer.push(bundle);
-    const drifts = new Map(drifted.map(({ object, message }) => [object, message || "changed; is put back"]));
+    const drifts = new Map(
+      drifted.map(({ object, message }) => [object, message || "someone changed it, and the agent is undoing that"]),
+    );
     for (const [object, verdict] of health)
       entries.push({ bundle, entry: entryOf(object, verdict, drifts.get(object), pods.get(object)?.length) });
   }

@@ -46,7 +46,7 @@ export const OBJECTS: SiteObjects = [
         object: "batch/v1 Job shop/migrate-4",
         pods: { total: 1, first: [{ name: "migrate-4-h7x2p", phase: "Succeeded", ready: [0, 1], restarts: 0 }] },
       },
-      { object: "v1 ConfigMap shop/rates", drift: "data.rate was changed by kubectl; it is put back" },
+      { object: "v1 ConfigMap shop/rates", drift: "data.rate was changed by kubectl, and the agent is undoing that" },
       { object: "v1 Service shop/till" },
     ],
   },

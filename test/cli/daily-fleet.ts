@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Terminal } from "../../cli/output/table.ts";
 import { runSkerry } from "../../cli/program.ts";
-import { apiServer } from "../../hub/http/server.ts";
 import { Sessions } from "../../hub/people/sessions.ts";
 import { notice } from "../../hub/store/notice.ts";
 import type { Person } from "../../hub/store/store.ts";
@@ -12,6 +11,7 @@ import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-ty
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
 import { siteJoins } from "../hub/http/joins.ts";
+import { startApi } from "../hub/http/start-api.ts";
 import { trustedRoot } from "../support/fleet.ts";
 import { quiet } from "../support/quiet-log.ts";
 
@@ -84,7 +84,7 @@ const OBJECTS: SiteObjects = [
     objects: [
       {
         object: "apps/v1 Deployment shop/till",
-        drift: "changed; is put back",
+        drift: "someone changed it, and the agent is undoing that",
         pods: { total: 1, first: [{ name: "till-7f6b-q8mzt", phase: "Running", ready: [1, 1], restarts: 2 }] },
       },
       { object: "v1 Service shop/till" },
@@ -127,7 +127,6 @@ async function addPeople(lab: HubLab): Promise<void> {
 /** The API of the hub, and `skerry` in a folder with a token file. */
 export async function operator(lab: HubLab, terminal?: Terminal): Promise<Omit<DailyFleet, "lab">> {
   const folder = mkdtempSync(join(tmpdir(), "skerry-daily-"));
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(folder, file), "");
   writeFileSync(join(folder, "token"), `${TOKEN}\n`);
   const joins = siteJoins({ clock: lab.clock });
   const tokens = [{ hash: "a".repeat(64), limit: 3 }];
@@ -143,18 +142,11 @@ export async function operator(lab: HubLab, terminal?: Terminal): Promise<Omit<D
     clock: lab.clock,
     log: quiet,
   });
-  const api = await apiServer({
-    hub: lab.hub,
+  const api = await startApi(lab.hub, {
     joins,
     people: { sessions, provider: null, groups, store: lab.store },
-    connections: () => new Map(),
-    host: "127.0.0.1",
-    port: 0,
     token: TOKEN,
-    mirror: "",
-    assets: folder,
     clock: lab.clock,
-    log: quiet,
   });
   const env = { SKERRY_HUB: api.url, SKERRY_TOKEN_FILE: "token" };
   const run = async (args: string[], reply?: string) => {

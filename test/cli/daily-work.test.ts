@@ -72,7 +72,7 @@ test("why does s-2 not update?", async () => {
     `  last failure  09:01 with 1.1.0: unhealthy: ${FAILURE}`,
     "",
     "objects:",
-    "  Deployment shop/till   healthy: changed; is put back",
+    "  Deployment shop/till   healthy: someone changed it, and the agent is undoing that",
     "    Pod till-7f6b-q8mzt  Running, 1 of 1 ready, 2 restarts",
     "  Service shop/till      healthy",
     "",

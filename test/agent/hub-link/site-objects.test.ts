@@ -25,7 +25,7 @@ it("failed, waiting and drifted objects come first", () => {
     ["batch/v1 Job shop/migrate", "failed", undefined],
     ["apps/v1 Deployment shop/till", "progressing", undefined],
     ["v1 ConfigMap shop/c-1", undefined, "contested: data.rate"],
-    ["v1 ConfigMap shop/c-2", undefined, "changed; is put back"],
+    ["v1 ConfigMap shop/c-2", undefined, "someone changed it, and the agent is undoing that"],
     ["v1 ConfigMap shop/c-0", undefined, undefined],
     ["v1 ConfigMap shop/c-3", undefined, undefined],
   ]);
