@@ -1,6 +1,6 @@
 import { constants } from "node:fs";
 import { type FileHandle, open, realpath } from "node:fs/promises";
-import { join, sep } from "node:path";
+import paths, { join } from "node:path";
 import { AppError } from "../errors.ts";
 
 /** With these flags, `open` does not follow a link and does not wait for the writer of a pipe. */
@@ -29,8 +29,8 @@ export async function openRegularFile(folder: string, path: string): Promise<Fil
 }
 
 /** Compares two real paths. The top of a file system, such as `E:\`, ends with a separator. */
-export function isWithin(folder: string, path: string): boolean {
-  return join(path, sep).startsWith(join(folder, sep));
+export function isWithin(folder: string, path: string, system = paths): boolean {
+  return system.join(path, system.sep).startsWith(system.join(folder, system.sep));
 }
 
 function notRegular(path: string, message: string, cause?: unknown): AppError {

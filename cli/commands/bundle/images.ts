@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { Command } from "commander";
 import { AppError } from "../../../shared/errors.ts";
 import type { CliContext } from "../../context.ts";
@@ -17,6 +19,13 @@ export function pruneImagesCommand(context: CliContext): Command {
   return withHubAddress(command).action(async (options: MirrorOptions & { keep: string; dryRun?: true }) => {
     if (!/^[1-9]\d*$/.test(options.keep))
       throw new AppError("usage", `--keep ${options.keep} is not a number of versions`, { fix: "give 1 or more" });
+    // Skerry never writes this file, and cannot tell the layers of another tool from its own.
+    if (options.to !== undefined && existsSync(join(context.path(options.to), "images/oci-layout"))) {
+      throw new AppError("usage", "another tool keeps its images in images/ of this mirror, so nothing is deleted", {
+        where: options.to,
+        fix: "copy those images to another folder, and delete images/oci-layout",
+      });
+    }
     await withImageMirror(context, options, async (mirror, hub) => {
       const rule = { newest: Number(options.keep), inUse: await versionsInUse(hub), now: Date.now() };
       const unused = await unusedImageFiles(mirror, rule);

@@ -1,9 +1,10 @@
 import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { join, parse, relative } from "node:path";
+import { join, parse, relative, win32 } from "node:path";
 import { expect, test } from "vitest";
 import { replaceDriveFiles } from "../../../cli/publish/drive-folder.ts";
 import { listImageFiles } from "../../../hub/common/mirror/image-files.ts";
 import { MirrorFolder, withMirrorLock } from "../../../hub/common/mirror/mirror-folder.ts";
+import { isWithin } from "../../../shared/files/regular-file.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
@@ -124,6 +125,16 @@ test("a mirror can be at the top of a file system", async () => {
   const mirror = new MirrorFolder(root, noJournal);
   await mirror.write(relative(root, file), "{}");
   expect(String(await mirror.read(relative(root, file)))).toBe("{}");
+});
+
+test.for([
+  ["E:\\", "E:\\", true],
+  ["E:\\", "E:\\images\\blobs", true],
+  ["E:\\", "C:\\images", false],
+  ["E:\\ship", "E:\\ship-2\\index.zst", false],
+  ["\\\\server\\share\\", "\\\\server\\share\\index.zst", true],
+] as const)("on Windows, a drive at %s contains %s: %s", ([folder, path, isInside]) => {
+  expect(isWithin(folder, path, win32)).toBe(isInside);
 });
 
 test("the files of people do not count as images that can be pruned", async () => {

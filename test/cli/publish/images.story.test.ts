@@ -115,6 +115,9 @@ describe("to a folder", () => {
       utimesSync(join(mirror, "images", file), 0, 0);
     expect(await prune("--keep", "1", "--dry-run")).toEqual([`would delete from ${mirror}: 2.4 MB (files: 11)`]);
     await prune("--keep", "2");
+    writeFileSync(join(mirror, "images/oci-layout"), "{}");
+    const refused = await fleet.skerry("bundle", "prune-images", "--to", "../mirror", "--keep", "1");
+    expect(refused.err.join()).toContain("another tool keeps its images");
     expect([V1, V2, OTHER].map((image) => has(layerOf(image)))).toEqual([false, true, true]);
     expect(readdirSync(join(mirror, "images/deltas"))).toHaveLength(1);
   });
