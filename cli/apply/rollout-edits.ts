@@ -14,6 +14,7 @@ import { findVersion } from "../inspect/versions.ts";
 import { rolloutRule } from "../release/half-signed.ts";
 import { missingSigners } from "../release/own-keys.ts";
 import { namedVersions, rolloutsOf } from "../release/rollout-files.ts";
+import { stepBackWarnings } from "../release/step-back.ts";
 import { readSignedDocument, writeUnsigned } from "../sign/signed-files.ts";
 import { draftAuthorization } from "../sign/write-rollout-authorization.ts";
 import { attempt, type Comparison, keysOfRule, type Step, someOf } from "./comparison.ts";
@@ -87,6 +88,8 @@ async function compareRollout(
     });
   const isRollback = isHigherVersion(from ?? "", spec.version);
   await warnOfTakenBack(comparison, rollout, from);
+  for (const warning of isRollback ? stepBackWarnings(versions, from ?? "", spec.version) : [])
+    comparison.notice("warning", [file], warning);
   await comparison.step({
     title: moveTitle(spec.bundle, from, spec.version, isRollback),
     changes: from === spec.version ? [] : describeVersion(before, after),

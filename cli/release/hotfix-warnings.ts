@@ -5,6 +5,7 @@ import { findVersion } from "../inspect/versions.ts";
 import type { Checkout } from "./checkout.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import { type RolloutOfBundle, rolloutsOf, withoutPartialRemovals } from "./rollout-files.ts";
+import { stepBackWarnings } from "./step-back.ts";
 import { hasJobs } from "./unseen-changes.ts";
 
 /**
@@ -21,6 +22,8 @@ export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Pro
   const higher = rollouts.filter(({ deployed }) => isHigherVersion(deployed ?? "", version));
   const back = higher.filter(({ file }) => outdated.some((each) => each.file === file));
   const warnings = back.map(({ file, deployed }) => `${file} steps back to ${version}, which reverts ${deployed}`);
+  for (const from of new Set(back.map(({ deployed }) => deployed ?? "")))
+    warnings.push(...stepBackWarnings((await readHistory(repository, name)).versions, from, version));
   warnings.push(...skippedVersions(plan, rollouts));
   const waiting = new Set(higher.filter((each) => !back.includes(each)).map(({ deployed }) => deployed));
   if (isPublished || waiting.size === 0) return warnings;

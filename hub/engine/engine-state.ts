@@ -21,6 +21,7 @@ import type { Run } from "../rollout/model/run.ts";
 import { runNumber } from "../rollout/model/run-id.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import { changesToStore, runFromStore, type StoredRun } from "../rollout/model/stored-run.ts";
+import type { VersionObjects } from "../rollout/requests/orphaned-objects.ts";
 import { type RollbackPreview, rollbackPreview } from "../rollout/requests/record-revert.ts";
 import { availableVerbs } from "../rollout/requests/verb-rules.ts";
 import { finalStatus } from "../rollout/status/phase.ts";
@@ -182,10 +183,13 @@ export class EngineState {
     const run = this.runs.get(id);
     if (run === undefined) return null;
     const members = [...this.members.values()].filter((member) => sites?.has(member.id) ?? true);
-    const versions = [...this.bundles].flatMap(([bundle, all]) =>
+    return rollbackPreview(run, factsOfBundle(run.target.bundle, this.hubFacts(), now), members, this.versionObjects());
+  }
+
+  versionObjects(): VersionObjects[] {
+    return [...this.bundles].flatMap(([bundle, all]) =>
       [...all.values()].flatMap((each) => (each.kind === "accepted" ? { objects: [], ...each, bundle } : [])),
     );
-    return rollbackPreview(run, factsOfBundle(run.target.bundle, this.hubFacts(), now), members, versions);
   }
 
   applyCommitted(batch: Omit<Batch, "records" | "root" | "runs">): void {

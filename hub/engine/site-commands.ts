@@ -137,7 +137,9 @@ function changeBundles(command: SiteCommand, member: FleetMember, state: EngineS
   for (const bundle of concerned) {
     const [ofBundle, facts] = [siteState(member, bundle), factsOfBundle(bundle, state.hubFacts(), now)];
     const answer =
-      verb === "revert" ? revertSite(ofBundle, facts) : askAgain(verb === "retry" ? verb : "redeploy", ofBundle, facts);
+      verb === "revert"
+        ? revertSite(ofBundle, facts, state.versionObjects())
+        : askAgain(verb === "retry" ? verb : "redeploy", ofBundle, facts);
     if (answer === null) continue;
     if ("refusal" in answer) refused.add(answer.refusal);
     else {

@@ -55,6 +55,10 @@ export function otherRolloutsText(others: NonNullable<RevertView["others"]>): st
   return others.map(({ rollout, sites }) => `${rollout} (${formatCount(sites, "site")})`).join(", ");
 }
 
+export function recreateWarning(sites: string): string {
+  return `If a \`recreate\` rule has replaced an object, the rollback fails at ${sites}. Agents before 0.9.0 cannot undo that, and no agent deletes the claims of a StatefulSet for it. Release the old content with the same rule instead`;
+}
+
 /** Names the effects of a revert that people may not expect. */
 export function revertWarnings({
   migrated,
@@ -69,8 +73,7 @@ export function revertWarnings({
   return [
     deleted.length > 0 &&
       `A revert deletes these moved objects, because neither the earlier version nor their old bundle has them: ${listFirst(deleted, 10)}. To keep them, release a fix instead`,
-    mayFail !== undefined &&
-      `If a \`recreate\` rule has replaced an object, the rollback fails at ${formatCount(mayFail, "site")}. Agents before 0.9.0 cannot undo that, and no agent deletes the claims of a StatefulSet for it. Release the old content with the same rule instead`,
+    mayFail !== undefined && recreateWarning(formatCount(mayFail, "site")),
     migrated !== undefined &&
       `${formatCount(migrated, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`,
     olderValues !== undefined &&

@@ -6,6 +6,7 @@ import type { ExcludedSite } from "../../common/waves/plan.ts";
 import type { Fleet, FleetMember } from "../../fleet/site.ts";
 import { desiredVersion } from "../desired/desired-version.ts";
 import { asServedByDrive } from "../desired/drive-outcome.ts";
+import { compareRunning } from "../desired/membership.ts";
 import { offeredVersion } from "../desired/offered-version.ts";
 import { type Destination, takesValuesBack } from "../desired/revert-destination.ts";
 import { type BundleFacts, bundleFacts } from "../facts/bundle-facts.ts";
@@ -87,7 +88,15 @@ export function rollbackPreview(
   }
   const ids = new Set(all.map(({ id }) => id));
   const sites = [...run.sites].filter(([site]) => ids.has(site)).length;
-  return { sites, left: run.plan.left.filter(({ site }) => ids.has(site)), jobs: jobsOfReturn(run) };
+  const withRules = versions.filter((each) => each.bundle === facts.bundle && each.recreate !== undefined);
+  const mayFail = all.filter(
+    (member) =>
+      run.sites.has(member.id) &&
+      compareRunning(siteState(member, facts.bundle), run.target, facts) > 0 &&
+      cannotUndoRecreate(facts.bundle, { member, to: run.target.digest }, withRules),
+  ).length;
+  const left = run.plan.left.filter(({ site }) => ids.has(site));
+  return { sites, ...(mayFail > 0 && { mayFail }), left, jobs: jobsOfReturn(run) };
 }
 
 /**

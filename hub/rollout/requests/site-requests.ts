@@ -1,6 +1,7 @@
 import { AppError } from "../../../shared/errors.ts";
 import { isReportOf } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { recreateWarning } from "../../common/texts/verb-effect.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
@@ -15,6 +16,8 @@ import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from 
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { describePause } from "../status/pause-text.ts";
+import type { VersionObjects } from "./orphaned-objects.ts";
+import { cannotUndoRecreate } from "./recreated-objects.ts";
 
 /**
  * This file handles what people request for one bundle at one site. Each request becomes a fact
@@ -31,7 +34,7 @@ export type Answer = { asked: Asked; message: string } | { refusal: string };
  * Pins the site to the version to which a revert would roll it back. Throws `usage` if there is no
  * such version.
  */
-export function revertSite(site: SiteState, facts: BundleFacts): Answer {
+export function revertSite(site: SiteState, facts: BundleFacts, versions: readonly VersionObjects[] = []): Answer {
   const { member, bundle, item, sent } = site;
   const refuse = (why: string) => new AppError("usage", `${member.id} cannot roll back ${bundle}: ${why}`);
   if (item === undefined) throw refuse("it does not run this bundle");
@@ -60,9 +63,11 @@ export function revertSite(site: SiteState, facts: BundleFacts): Answer {
   const values = takesValuesBack(record, site)
     ? "; warning: that record has older values, and may have an old password"
     : "";
+  const mayFail = cannotUndoRecreate(bundle, { member, to: target.digest }, versions);
+  const [verb, recreate] = mayFail ? ["tries to roll", `; warning: ${recreateWarning(member.id)}`] : ["rolls", ""];
   return {
     asked: { pin: { run: run.id, from: versionKey(from), target, record, at: facts.now, term: facts.hub.term } },
-    message: `${bundle} rolls back from ${from.version} to ${target.version} with site record ${record}${warning}${values}`,
+    message: `${bundle} ${verb} back from ${from.version} to ${target.version} with site record ${record}${warning}${values}${recreate}`,
   };
 }
 

@@ -1,6 +1,8 @@
 import { expect, it } from "vitest";
+import { stepBackWarnings } from "../../../cli/release/step-back.ts";
 import { revertEffect, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
+import { revertSite } from "../../../hub/rollout/requests/site-requests.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 const recreate = [{ kind: "StatefulSet" }];
@@ -14,12 +16,31 @@ it.each([
   ["0.9.0", {}, { recreate, pruneAllow: [{ kind: "PersistentVolumeClaim" }] }, false],
   ["0.9.0", {}, { recreate, pruneAllow: [{ name: "old" }] }, true],
 ])("agent %s goes back to %j from %j, and the status promises that: %s", (agent, v1, v2, isPromised) => {
-  const { hub } = fleetAfter("a opens, north completes v1, north completes v2");
-  const members = [...hub.fleet.values()].map((member) => ({ ...member, site: { ...member.site, agent } }));
+  const fleet = fleetAfter(`a opens, a has agent ${agent}, north completes v1, north completes v2`);
+  const { hub } = fleet;
   const versions = Object.entries({ v1, v2 }).map(([name, rules]) => ({ ...hub.version(name), objects: [], ...rules }));
-  const preview = rollbackPreview(hub.run("north"), hub.facts(), members, versions);
+  const preview = rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values(), versions);
   expect(revertEffect({ ...preview, left: [] })).toContain(
     isPromised ? "1 site would roll back" : "1 site would try to roll back",
   );
   expect(revertWarnings(preview)).toEqual(isPromised ? [] : [expect.stringContaining("the rollback fails at 1 site")]);
+  expect(revertSite(fleet.site("a").state, hub.facts(), versions)).toMatchObject({
+    message: expect.stringMatching(isPromised ? /^pos rolls back [^;]*$/ : /^pos tries to roll back .* fails at a\./),
+  });
+  fleet.play("north names v1");
+  expect(rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values(), versions).mayFail).toBe(preview.mayFail);
+});
+
+it.each([
+  ["1.1.0", "1.0.0", ["the sites with an old agent"]],
+  ["1.2.0", "1.0.0", ["the sites with an old agent"]],
+  ["1.2.0", "1.1.0", []],
+  ["1.3.0", "1.1.0", ["the sites that run 1.3.0"]],
+])("a file that steps back from %s to %s gets a warning about %j", (from, to, sites) => {
+  const published = [{}, { recreate }, {}, { recreate, prune: { share: "0%", allow: recreate } }].map(
+    (rules, index) => ({
+      manifest: { version: `1.${index}.0`, prune: { share: "0%" }, ...rules },
+    }),
+  );
+  expect(stepBackWarnings(published, from, to)).toEqual(sites.map((each) => expect.stringContaining(each)));
 });
