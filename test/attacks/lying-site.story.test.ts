@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Hello } from "../../shared/messages/protocol.ts";
-import { HubLab, rollout } from "../hub/engine/hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "../hub/engine/hub-lab.ts";
 import { ackBody, setOf, signedByHub } from "../hub/engine/shown-frames.ts";
 import { keys } from "../support/fleet.ts";
 
@@ -8,10 +8,7 @@ import { keys } from "../support/fleet.ts";
 
 let lab: HubLab;
 beforeEach(async () => {
-  lab = new HubLab();
-  for (const id of ["s-1", "s-2", "s-3"]) lab.addSite(id, id === "s-1" ? { ring: "lab" } : {});
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([{ ring: "lab" }, {}, {}]);
   lab.deploy(rollout("1.0.0"));
   await lab.pass(7);
 });

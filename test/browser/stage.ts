@@ -1,12 +1,12 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from "playwright-core";
-import { type Api, apiServer } from "../../hub/http/server.ts";
+import { type Api } from "../../hub/http/server.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { ScriptedHub } from "../hub/http/hub.ts";
 import { siteJoins } from "../hub/http/joins.ts";
-import { quiet } from "../support/quiet-log.ts";
+import { startApi } from "../hub/http/start-api.ts";
 import { openPage } from "./open-page.ts";
 import { eventsFor } from "./scenes.ts";
 
@@ -44,16 +44,10 @@ export class Stage {
   }
 
   async startHub(): Promise<void> {
-    const { hub } = this;
-    this.#api = await apiServer({
-      host: "127.0.0.1",
+    this.#api = await startApi(this.hub, {
       port: this.#port,
-      mirror: "",
       assets: ASSETS,
       token: TOKEN,
-      clock: systemClock,
-      log: quiet,
-      hub,
       joins: this.joins,
       connections: () => this.connections,
     });

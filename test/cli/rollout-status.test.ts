@@ -7,18 +7,16 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { watchRollout } from "../../cli/commands/rollout/status.ts";
 import type { CliContext } from "../../cli/context.ts";
 import { runSkerry } from "../../cli/program.ts";
-import { type Api, apiServer } from "../../hub/http/server.ts";
+import { type Api } from "../../hub/http/server.ts";
 import { deliveryMetrics } from "../../hub/metrics/delivery-metrics.ts";
 import type { RolloutFile } from "../../hub/repository/repository-state.ts";
 import type { Phase } from "../../hub/rollout/model/run.ts";
 import { AppError } from "../../shared/errors.ts";
-import { systemClock } from "../../shared/process/system-clock.ts";
 import { rollingHub, type ScriptedHub } from "../hub/http/hub.ts";
-import { siteJoins } from "../hub/http/joins.ts";
+import { startApi } from "../hub/http/start-api.ts";
 import { memberOf, targetOf } from "../hub/rollout/samples.ts";
 import { NOW, runOf, seen, siteOf } from "../hub/views/sample.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
-import { quiet } from "../support/quiet-log.ts";
 import { waitUntil } from "../support/wait.ts";
 
 const TOKEN = "a-long-random-word";
@@ -28,22 +26,10 @@ let api: Api;
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "skerry-cli-"));
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(folder, file), "");
   writeFileSync(join(folder, "token"), `${TOKEN}\n`);
   hub = rollingHub();
   hub.show({ rollouts: [{ name: "pos", commit: "c1", sha256: "h", version: "1.2.0", refused: null }] });
-  api = await apiServer({
-    hub,
-    joins: siteJoins(),
-    connections: () => new Map(),
-    host: "127.0.0.1",
-    port: 0,
-    token: TOKEN,
-    mirror: "",
-    assets: folder,
-    clock: systemClock,
-    log: quiet,
-  });
+  api = await startApi(hub, { token: TOKEN });
 });
 afterEach(async () => {
   await api.stop();

@@ -1,4 +1,3 @@
-import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { readConfig as readAgentConfig } from "../../agent/config.ts";
@@ -7,9 +6,10 @@ import type { Agent } from "../../agent/process/agent.ts";
 import type { EventList, FleetView } from "../../hub/common/contract/fleet.ts";
 import type { MeView } from "../../hub/common/contract/verb.ts";
 import { readConfig as readHubConfig } from "../../hub/config.ts";
-import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
+import { type RunningHub } from "../../hub/process/run-hub.ts";
 import { type Clock, noJournal } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
+import { startWholeHub } from "../hub/whole-hub.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { OPENED_AT, openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
 import { GIT_CHILD } from "../support/git-child.ts";
@@ -48,12 +48,7 @@ beforeAll(async () => {
   fleet = await openStoredFleet("0.1.0", undo);
   const { dir } = fleet;
   const config = join(dir, "hub.yaml");
-  const assets = join(dir, "ui");
-  mkdirSync(assets);
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(assets, file), "");
-  const started = await runHub(readHubConfig(config), { ...world, assets }, new AbortController().signal);
-  if (started === null) throw new Error("the hub did not start");
-  hub = started;
+  hub = await startWholeHub(dir, readHubConfig(config), clock);
   undo.add(() => hub.stop());
   for (const site of SITES) {
     await fleet.addCluster(site);

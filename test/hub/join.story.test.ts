@@ -1,30 +1,26 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type JoinList, joinBatchView, joinList } from "../../hub/common/contract/joins.ts";
 import { problem } from "../../hub/common/contract/verb.ts";
 import type { HubConfig } from "../../hub/config.ts";
-import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
+import { type RunningHub } from "../../hub/process/run-hub.ts";
 import { joinRequestFor, joinToken, joinTokenHash, openJoinRequest } from "../../shared/crypto/join-secret.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { HttpClient, readBody } from "../../shared/http/http-client.ts";
 import { type JoinStatement, joinAnswer } from "../../shared/messages/join.ts";
 import { fromRelay, trustMessage } from "../../shared/messages/relayed-documents.ts";
-import { noJournal } from "../../shared/ports.ts";
-import { systemClock } from "../../shared/process/system-clock.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { extendRootChain } from "../../shared/verify/root-chain.ts";
 import { verifyOwnSiteRecord } from "../../shared/verify/site-record.ts";
 import { commitFiles, createRepository } from "../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../lab/git/server.ts";
 import { keys, line, signedFiles, signedRoot, signedSite } from "../support/fleet.ts";
-import { GIT_CHILD } from "../support/git-child.ts";
-import { quiet } from "../support/quiet-log.ts";
 import { PATIENCE_MS, waitUntil } from "../support/wait.ts";
+import { configureHub, startWholeHub } from "./whole-hub.ts";
 
 const [ROOT, ROOT_2] = [signedRoot(), signedRoot({ number: 2 })];
 const DIGEST = sha256Hex(ROOT.body);
@@ -50,23 +46,11 @@ beforeEach(async () => {
   );
   commitFiles(repository, "main", { "README.md": "a fleet\n" }, "begin");
   git = await startGitServer({ root: dir });
-  mkdirSync(join(dir, "ui"));
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(dir, "ui", file), "");
-  writeFileSync(join(dir, "assign"), formatEd25519(keys.assign));
   writeFileSync(join(dir, "token"), TOKEN);
   config = {
-    fleet: "shops",
-    dataDir: join(dir, "hub"),
-    root: { digest: DIGEST },
-    repository: { git: `${git.url}/fleet.git` },
-    poll: "1s",
-    assignKey: join(dir, "assign"),
-    mqtt: { host: "127.0.0.1", port: 0 },
+    ...configureHub(dir, git),
     http: { host: "127.0.0.1", port: 0, tokenFile: join(dir, "token") },
     tls: { names: ["localhost"], https: { host: "127.0.0.1", port: 0 } },
-    lease: "15s",
-    assignmentsExpire: "30d",
-    log: "error",
   };
   await start();
 });
@@ -79,17 +63,7 @@ afterEach(async () => {
 });
 
 async function start(): Promise<void> {
-  const environment = {
-    journal: noJournal,
-    log: quiet,
-    clock: systemClock,
-    random: Math.random,
-    gitChild: GIT_CHILD,
-    assets: join(dir, "ui"),
-  };
-  const started = await runHub(config, environment, new AbortController().signal);
-  if (started === null) throw new Error("it was told to stop");
-  hub = started;
+  hub = await startWholeHub(dir, config);
   const url = `https://localhost:${new URL(hub.httpsUrl ?? "").port}`;
   client = new HttpClient({ url, ca: readFileSync(join(dir, "hub", "tls.pem"), "utf8"), idleTimeoutMs: PATIENCE_MS });
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -13,16 +13,15 @@ import { runSkerry } from "../../cli/program.ts";
 import { askForDependencies, isRunning } from "../../hub/admin/local-hub.ts";
 import type { FleetView } from "../../hub/common/contract/fleet.ts";
 import type { HubConfig } from "../../hub/config.ts";
-import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
+import { type RunningHub } from "../../hub/process/run-hub.ts";
 import { connectPassword } from "../../shared/crypto/connect-password.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { siteAuthorization } from "../../shared/crypto/site-login.ts";
-import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { HttpClient, readBody } from "../../shared/http/http-client.ts";
 import { parseTopic } from "../../shared/messages/protocol.ts";
-import { type Clock, noJournal } from "../../shared/ports.ts";
+import { type Clock } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { causeTrailers } from "../../shared/source/cause-trailer.ts";
 import { httpMirrorSource } from "../../shared/source/http-mirror.ts";
@@ -42,13 +41,12 @@ import {
   trustedRoot,
 } from "../support/fleet.ts";
 import { freePort } from "../support/free-port.ts";
-import { GIT_CHILD } from "../support/git-child.ts";
-import { quiet } from "../support/quiet-log.ts";
 import { PATIENCE_MS, waitFor, waitUntil } from "../support/wait.ts";
 import { recordingServer } from "./alerts/recording-server.ts";
 import { FakeSite, FLEET } from "./engine/fake-site.ts";
 import { samplesOf } from "./metrics/samples.ts";
 import { attentionOf } from "./views/shown.ts";
+import { configureHub, startWholeHub } from "./whole-hub.ts";
 
 const ROOT = signedRoot();
 const AT_ONCE = { firstSpreadMs: 0, baseMs: 50, maxMs: 200 };
@@ -73,22 +71,7 @@ beforeEach(async () => {
   const rollout = "kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: {}\nwaves: [{ name: all, soak: 1s }]\n";
   commitFiles(repository, "main", { "rollouts/pos.yaml": rollout }, "deploy");
   git = await startGitServer({ root: dir });
-  mkdirSync(join(dir, "ui"));
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(dir, "ui", file), "");
-  writeFileSync(join(dir, "assign"), formatEd25519(keys.assign));
-  config = {
-    fleet: FLEET,
-    dataDir: join(dir, "hub"),
-    root: { digest: sha256Hex(ROOT.body) },
-    repository: { git: `${git.url}/fleet.git` },
-    poll: "1s",
-    assignKey: join(dir, "assign"),
-    mqtt: { host: "127.0.0.1", port: 0 },
-    http: { host: "127.0.0.1", port: 0 },
-    lease: "15s",
-    assignmentsExpire: "30d",
-    log: "error",
-  };
+  config = configureHub(dir, git);
 });
 
 afterEach(async () => {
@@ -98,19 +81,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-async function start(clock: Clock = systemClock): Promise<RunningHub> {
-  const world = {
-    journal: noJournal,
-    log: quiet,
-    clock,
-    random: Math.random,
-    gitChild: GIT_CHILD,
-    assets: join(dir, "ui"),
-  };
-  const hub = await runHub(config, world, new AbortController().signal);
-  if (hub === null) throw new Error("it was told to stop");
-  return hub;
-}
+const start = (clock?: Clock): Promise<RunningHub> => startWholeHub(dir, config, clock);
 
 async function view(): Promise<FleetView> {
   const response = await fetch(`${hub?.url}/api/v1/fleet`);

@@ -1,7 +1,6 @@
 import {
   chmodSync,
   existsSync,
-  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -15,23 +14,20 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { CliEnvironment } from "../../cli/context.ts";
 import { runSkerry } from "../../cli/program.ts";
 import type { HubConfig } from "../../hub/config.ts";
-import { type RunningHub, runHub } from "../../hub/process/run-hub.ts";
+import { type RunningHub } from "../../hub/process/run-hub.ts";
 import { notice } from "../../hub/store/notice.ts";
 import { sqliteStore } from "../../hub/store/sqlite.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
 import { HttpClient, readBody } from "../../shared/http/http-client.ts";
 import { noJournal } from "../../shared/ports.ts";
-import { systemClock } from "../../shared/process/system-clock.ts";
 import { commitFiles, createRepository } from "../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../lab/git/server.ts";
-import { keys, signedFiles, signedRoot } from "../support/fleet.ts";
+import { signedFiles, signedRoot } from "../support/fleet.ts";
 import { freePort } from "../support/free-port.ts";
-import { GIT_CHILD } from "../support/git-child.ts";
-import { quiet } from "../support/quiet-log.ts";
 import { waitFor } from "../support/wait.ts";
 import { Browser } from "./people/browser.ts";
 import { TestProvider } from "./people/provider.ts";
+import { configureHub, startWholeHub } from "./whole-hub.ts";
 
 let dir: string;
 let git: GitServer;
@@ -44,22 +40,13 @@ beforeEach(async () => {
   const root = signedRoot();
   commitFiles(createRepository(dir, "fleet.git"), "trust", signedFiles("root/1.json", root), "root 1");
   git = await startGitServer({ root: dir });
-  mkdirSync(join(dir, "ui"));
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(dir, "ui", file), "");
-  writeFileSync(join(dir, "assign"), formatEd25519(keys.assign));
   writeFileSync(join(dir, "secret"), "a-client-secret\n");
   writeFileSync(join(dir, "token"), "the-shared-random-word");
   const port = await freePort();
   provider = await TestProvider.start(`http://127.0.0.1:${port}/login/callback`);
   provider.accounts.set("u-1", { email: "ada@example.com", groups: ["ops"] });
   config = {
-    fleet: "shops",
-    dataDir: join(dir, "hub"),
-    root: { digest: sha256Hex(root.body) },
-    repository: { git: `${git.url}/fleet.git` },
-    poll: "1s",
-    assignKey: join(dir, "assign"),
-    mqtt: { host: "127.0.0.1", port: 0 },
+    ...configureHub(dir, git),
     http: { host: "127.0.0.1", port, tokenFile: join(dir, "token") },
     login: {
       required: true,
@@ -71,9 +58,6 @@ beforeEach(async () => {
       },
       groups: [{ group: "ops", roles: ["admin"] }],
     },
-    lease: "15s",
-    assignmentsExpire: "30d",
-    log: "error",
   };
   hub = await start();
 });
@@ -85,10 +69,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-async function start(): Promise<RunningHub | null> {
-  const parts = { journal: noJournal, log: quiet, clock: systemClock, random: Math.random };
-  return runHub(config, { ...parts, gitChild: GIT_CHILD, assets: join(dir, "ui") }, new AbortController().signal);
-}
+const start = (): Promise<RunningHub> => startWholeHub(dir, config);
 
 async function skerry(args: string[], env: Record<string, string>, readLine?: CliEnvironment["readLine"]) {
   const lines: string[] = [];

@@ -1,25 +1,15 @@
 import { randomBytes } from "node:crypto";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../agent/kube/connect.ts";
 import type { Kube } from "../../agent/kube/kube.ts";
-import { LiveState } from "../../agent/observe/live-state.ts";
-import { BundleReconciler } from "../../agent/reconcile/bundle-reconciler.ts";
-import { newTrialState } from "../../agent/reconcile/trial-state.ts";
-import { newCounters } from "../../agent/status/counters.ts";
-import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
-import { systemClock } from "../../shared/process/system-clock.ts";
 import { compileHealthRules } from "../../shared/render/health-rules.ts";
-import { trustUnder } from "../agent/hub-link/session-site.ts";
 import { DEFINITION, IS_OPEN, TILL, TILL_PATH, till } from "../agent/observe/custom-kind.ts";
+import { reconcilingSite } from "../agent/reconcile/reconciling-site.ts";
 import { metaOf, podTemplate } from "../contract/kube/objects.ts";
 import { ask } from "../lab/demo/cluster.ts";
-import { DIGEST, IMAGE } from "../shared/render/sample.ts";
-import { inMemoryAgentStore } from "../support/agent-store.ts";
-import { signedBundle, signedRoot, signedSite, trustedRoot } from "../support/fleet.ts";
-import { quiet } from "../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../support/secrets.ts";
+import { IMAGE } from "../shared/render/sample.ts";
 import { waitUntil } from "../support/wait.ts";
 import { type SiteAccess, sitesOfThisRun } from "./sites.ts";
 
@@ -28,7 +18,6 @@ const NAMESPACE = `health-${randomBytes(4).toString("hex")}`;
 
 let site: SiteAccess;
 let kube: Kube & { close(): void };
-let live: LiveState;
 beforeAll(async () => {
   const [first] = await sitesOfThisRun();
   if (first === undefined) throw new Error("a run has sites");
@@ -38,7 +27,6 @@ beforeAll(async () => {
   await kube.apply(DEFINITION, ADMIN);
 });
 afterAll(async () => {
-  live?.close();
   for (const object of [{ ...DEFINITION }, { apiVersion: "v1", kind: "Namespace", metadata: { name: NAMESPACE } }]) {
     const found = await kube.get(refOf(object));
     if (found !== null) await kube.remove(refOf(found), { uid: metaOf(found, "uid"), propagation: "Background" });
@@ -53,51 +41,13 @@ const here = (object: KubeObject): KubeObject => ({
 
 /** An assigned bundle; `run` is one reconcile cycle. */
 function cycleOn(objects: readonly KubeObject[], health: BundleManifest["health"]) {
-  const store = inMemoryAgentStore();
   const root = {
     bundles: [{ pattern: "pos*", keys: ["pos"], threshold: 1, epoch: 1, namespaces: [NAMESPACE], kinds: ["*"] }],
   };
-  const made = signedBundle({ health, images: [{ ref: "registry.example/till:1", digest: DIGEST }] }, objects);
-  store.saveRoot(1, signedRoot(root));
-  store.saveRecord({ number: 1, root: 1, document: signedSite() });
-  const version = { bundle: "pos", version: "1.0.0", digest: made.digest, root: 1 };
-  store.saveManifest({ ...version, pair: [1, 1], floor: [1, 1] }, [...made.checked.keys()], made.document);
-  for (const bytes of made.files.values()) store.saveBlob(sha256Hex(bytes), bytes);
-  const { bundle, digest } = version;
-  const rest = { mode: "run" as const, run: "pos-1", wave: "all", values: {}, pair: [1, 1] as [number, number] };
-  const world = { clock: systemClock, random: () => 0.1, log: quiet, fingerprint };
-  live = new LiveState({ kube, onChange: () => {}, ...world });
-  const cycle = new BundleReconciler("pos", {
-    site: "s-1",
-    unseal: unsealing,
-    store,
-    live,
-    kube,
-    counters: newCounters(),
-    trial: newTrialState(null),
-    journal: () => {},
-    ...world,
-  });
-  return {
-    state: () => store.bundleStates()[0]?.state,
-    run: () =>
-      cycle.reconcile({
-        assignment: {
-          item: { bundle, version: version.version, digest, record: 1, ...rest },
-          expires: "2999-01-01T00:00:00Z",
-        },
-        adopt: false,
-        adoption: null,
-        trust: trustUnder(trustedRoot(root)),
-        time: { now: Date.parse("2026-11-02T08:00:00Z"), synced: true },
-        boot: "0".repeat(16),
-        versionMarksKnown: true,
-        maintenanceHold: null,
-        committedByOthers: new Map(),
-        agentNeeds: () => [],
-        ownership: new Map(),
-      }),
-  };
+  const agent = reconcilingSite(kube, { root, namespace: NAMESPACE });
+  onTestFinished(agent.close);
+  agent.assign(1, objects, { health });
+  return { state: () => agent.hold()?.state, run: agent.run, live: agent.live() };
 }
 
 const deployment = (name: string, spec: JsonObject): KubeObject => ({
@@ -114,7 +64,7 @@ const deployment = (name: string, spec: JsonObject): KubeObject => ({
 describe("health on a real server", () => {
   it("commits a custom resource only when its health rule is true", async () => {
     const health = { holdFor: "0", deadline: "60s", rules: [{ ...TILL, cel: IS_OPEN }] };
-    const { run, state } = cycleOn([here(till())], health);
+    const { run, state, live } = cycleOn([here(till())], health);
     const says = (status: JsonObject) =>
       ask({ ...site, agentTokenFile: "" }, "PATCH", `${TILL_PATH.replace("/shop/", `/${NAMESPACE}/`)}/status`, {
         status,

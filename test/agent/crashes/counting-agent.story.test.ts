@@ -5,26 +5,24 @@ import { crashFile } from "../../../agent/crashes/crash-file.ts";
 import { CrashFinder } from "../../../agent/crashes/crash-finder.ts";
 import { readLogs } from "../../../agent/logs/read-logs.ts";
 import { LiveState } from "../../../agent/observe/live-state.ts";
-import { ReconcileLoop, type ReconcileLoopDeps } from "../../../agent/reconcile/loop.ts";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
+import { ReconcileLoop } from "../../../agent/reconcile/loop.ts";
 import { newCounters } from "../../../agent/status/counters.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { type JsonObject, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import type { Assignment } from "../../../shared/messages/assignment.ts";
 import { report } from "../../../shared/messages/report.ts";
 import { type LogQuery, siteLogs } from "../../../shared/messages/site-logs.ts";
-import { noJournal } from "../../../shared/ports.ts";
 import { Client } from "../../lab/kube/client.ts";
 import type { Crash } from "../../lab/kube/crashes.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
 import { JumpingClock } from "../../support/clock.ts";
-import { NOW } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { fingerprint } from "../../support/secrets.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { waitFor } from "../../support/wait.ts";
 import { deployment, labSite } from "../reconcile/lab-site.ts";
 import { definition } from "../reconcile/recovery.ts";
+import { siteLoop } from "../reconcile/site-loop.ts";
 
 const LAST_WORDS = "cannot log in with hunter2";
 const PATIENT = { health: { holdFor: "0", deadline: "999d" } };
@@ -69,26 +67,22 @@ async function countingAgent(forbidden?: string) {
     onCrashes: (crashes) => crashCounter.add(crashes),
   });
   let items: Assignment[] = [];
-  const loop: ReconcileLoop = new ReconcileLoop({
+  const loop: ReconcileLoop = siteLoop({
     ...shared,
-    site: "s-1",
-    unseal: unsealing,
     live,
     crashCounter,
     crashFinder: finder,
-    journal: noJournal,
-    trial: newTrialState(null),
-    freeBytes: () => null,
-    hubSession: { sendReport: async () => {}, wakeIn: () => null },
-    backupSync: { areVersionMarksKnown: () => true, sync: () => {} },
-    holdTracker: { update: () => null, message: () => null },
-    boot: "0".repeat(16),
-    adopt: false,
-    time: () => ({ now: NOW, synced: true }),
     trust: () => site.trust,
-    assignments: () => ({ term: 1, number: 1, items, expires: "2999-01-01T00:00:00Z" }),
-    onMissingVersions: () => {},
-  } as unknown as ReconcileLoopDeps);
+    assignments: () => ({
+      fleet: "shops",
+      site: "s-1",
+      root: 1,
+      term: 1,
+      number: 1,
+      items,
+      expires: "2999-01-01T00:00:00Z",
+    }),
+  });
   onTestFinished(async () => {
     await loop.stop();
     finder.stop();

@@ -1,18 +1,16 @@
 import { expect, it } from "vitest";
 import type { Kube } from "../../../agent/kube/kube.ts";
 import { LiveState } from "../../../agent/observe/live-state.ts";
-import { ReconcileLoop, type ReconcileLoopDeps } from "../../../agent/reconcile/loop.ts";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
 import { newCounters } from "../../../agent/status/counters.ts";
 import type { BundleState } from "../../../agent/store/store.ts";
-import { noJournal } from "../../../shared/ports.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { NOW, trustedRoot } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { fingerprint } from "../../support/secrets.ts";
 import { waitFor } from "../../support/wait.ts";
 import { trustUnder } from "../hub-link/session-site.ts";
+import { siteLoop } from "./site-loop.ts";
 
 /** How often one cycle reads the store for this many unchanged bundles. */
 async function countReads(bundles: number): Promise<number> {
@@ -34,24 +32,8 @@ async function countReads(bundles: number): Promise<number> {
   const clock = new FakeClock(NOW);
   const kube = {} as Kube;
   const counters = newCounters();
-  const world = { site: "s-1", unseal: unsealing, fingerprint, store: counted, kube, clock, counters, log: quiet };
-  const loop = new ReconcileLoop({
-    ...world,
-    live: new LiveState({ kube, clock, random: () => 0, log: quiet, onChange: () => {}, fingerprint }),
-    random: () => 0,
-    journal: noJournal,
-    trial: newTrialState(null),
-    freeBytes: () => null,
-    hubSession: { sendReport: async () => {}, wakeIn: () => null } as Partial<ReconcileLoopDeps["hubSession"]>,
-    backupSync: { areVersionMarksKnown: () => true, sync: () => {} } as Partial<ReconcileLoopDeps["backupSync"]>,
-    holdTracker: { update: () => null, message: () => null },
-    boot: "0".repeat(16),
-    adopt: false,
-    time: () => ({ now: NOW, synced: true }),
-    trust: () => trustUnder(trustedRoot()),
-    assignments: () => null,
-    onMissingVersions: () => {},
-  } as unknown as ReconcileLoopDeps);
+  const live = new LiveState({ kube, clock, random: () => 0, log: quiet, onChange: () => {}, fingerprint });
+  const loop = siteLoop({ store: counted, kube, live, clock, counters, trust: () => trustUnder(trustedRoot()) });
   loop.wake();
   await waitFor(() => expect(counters.cycles).toBeGreaterThan(0));
   await loop.stop();

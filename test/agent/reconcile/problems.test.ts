@@ -1,19 +1,14 @@
 import { expect, onTestFinished, test } from "vitest";
 import { reportForHub } from "../../../agent/hub-link/for-hub.ts";
 import type { UnnumberedReport } from "../../../agent/hub-link/report.ts";
-import { ReconcileLoop, type ReconcileLoopDeps } from "../../../agent/reconcile/loop.ts";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
-import { newCounters } from "../../../agent/status/counters.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { isHealthy, report } from "../../../shared/messages/report.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
-import { NOW } from "../../support/fleet.ts";
-import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
 import { waitFor } from "../../support/wait.ts";
 import { storeOnDisk } from "../store/full-disk.ts";
 import { labSite } from "./lab-site.ts";
+import { siteLoop } from "./site-loop.ts";
 
 const till = (greeting: string) => [
   { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "till", namespace: "shop" }, data: { greeting } },
@@ -30,20 +25,11 @@ async function installed() {
 /** The loop of an agent that has just started. While `faults.cycle` is set, each cycle throws it. */
 function startLoop(site: Awaited<ReturnType<typeof labSite>>, faults: { cycle: string | null }) {
   const sent: UnnumberedReport[] = [];
-  const loop = new ReconcileLoop({
-    site: "s-1",
-    unseal: unsealing,
-    fingerprint,
+  const loop = siteLoop({
     store: site.cache,
     kube: site.kube,
     live: site.live(),
     clock: systemClock,
-    counters: newCounters(),
-    log: quiet,
-    random: () => 0,
-    journal: noJournal,
-    trial: newTrialState(null),
-    freeBytes: () => null,
     hubSession: { sendReport: async (each: UnnumberedReport) => void sent.push(each), wakeIn: () => null },
     backupSync: {
       areVersionMarksKnown: () => true,
@@ -51,14 +37,8 @@ function startLoop(site: Awaited<ReturnType<typeof labSite>>, faults: { cycle: s
         if (faults.cycle !== null) throw new Error(faults.cycle);
       },
     },
-    holdTracker: { update: () => null, message: () => null },
-    boot: "0".repeat(16),
-    adopt: false,
-    time: () => ({ now: NOW, synced: true }),
     trust: () => site.trust,
-    assignments: () => null,
-    onMissingVersions: () => {},
-  } as unknown as ReconcileLoopDeps);
+  });
   onTestFinished(() => loop.stop());
   return async () => {
     sent.length = 0;

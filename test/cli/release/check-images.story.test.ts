@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
 import { OCI_MANIFEST } from "../../../shared/images/oci.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
+import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";
 import { nodeOf } from "../../support/facts.ts";
 import { digestOf, imageOf, noise } from "../../support/oci-image.ts";
@@ -10,7 +11,6 @@ import { waitFor } from "../../support/wait.ts";
 import { startFakeRegistry } from "../build/fake-registry.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, releaseFleet } from "./release-fleet.ts";
-import { serveHub } from "./serve-hub.ts";
 
 const AMD = imageOf([noise("amd", 100)]);
 const BOTH = imageOf([noise("both", 100)], ["amd64", "arm64"]);
@@ -42,7 +42,8 @@ test("a dry run names the selected sites whose architecture an image lacks", asy
     withReport(memberOf(id), { ...reportOf({}, undefined), facts: { nodes: [nodeOf("box", { architecture })] } }, 0),
   );
   hub.show({ members, runs: [] });
-  const env = { SKERRY_HUB: await serveHub(hub, fleet.base) };
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
+  const env = { SKERRY_HUB: url };
   let printed: string[] = [];
   const warnings = async (till: string): Promise<string[]> => {
     await fleet.write("bundles/pos/manifests/till.yaml", till);
@@ -101,7 +102,8 @@ test("an image that the sites run costs no pull, and is named once the registry 
   const hub = rollingHub();
   const report = { ...reportOf({ digest }, undefined), facts: { nodes: [nodeOf("box", { architecture: "amd64" })] } };
   hub.show({ members: [withReport(memberOf("pc"), report, 0)], runs: [] });
-  const env = { SKERRY_HUB: await serveHub(hub, fleet.base) };
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
+  const env = { SKERRY_HUB: url };
   await fleet.write("bundles/pos/manifests/till.yaml", tillWith(`${registry.host}/till:1`, "hostname: till"));
   const warnings = async (): Promise<string> => {
     const err: string[] = [];

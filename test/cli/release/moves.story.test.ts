@@ -5,10 +5,10 @@ import { runSkerry } from "../../../cli/program.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
+import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";
 import { BUNDLE_YAML, SITE_YAML } from "../fleet-fixture.ts";
 import { ADA, ONE_SIGNER, preparedFleet, type ReleaseFleet } from "./release-fleet.ts";
-import { serveHub } from "./serve-hub.ts";
 
 const SPOOLER = "v1 ConfigMap shop/spooler";
 const MOVES = "annotations: { skerry.dev/moves-to: printer }";
@@ -68,7 +68,7 @@ test("an object that simply changes its bundle gets a warning with the steps, an
 test("a move names different copies, old agents, and the sites that still need the giver's copy @long", async () => {
   const fleet = await twoBundles();
   const hub = rollingHub();
-  const url = await serveHub(hub, fleet.base);
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
   const newest = (bundle: string) =>
     sha256Hex(Buffer.from(fleet.pushed(`bundles/${bundle}`, "bundle.json"))).slice(0, 32);
   const show = (sites: Record<string, Partial<ReportItem> & { agent?: string }>) => {
@@ -138,7 +138,8 @@ test("`movesTo` moves a whole bundle to a new one, and the diff of a removal mar
     await fleet.write(`bundles/labels/${file}`, fleet.read(`bundles/printer/${file}`));
   const hub = rollingHub();
   hub.show({ members: [], runs: [] });
-  const both = await release(fleet, ["release", "printer", "labels"], { hub: await serveHub(hub, fleet.base) });
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
+  const both = await release(fleet, ["release", "printer", "labels"], { hub: url });
   expect([both.code, both.warnings]).toEqual([0, ""]);
   expect((await marks()).filter((line) => line.endsWith("(stays with the bundle labels)"))).toHaveLength(3);
 });

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
+import { serveApi } from "../../hub/http/serve.ts";
 import { digestOf, memberOf, reportOf, targetOf, withReport } from "../../hub/rollout/samples.ts";
 import { BUNDLE_YAML, TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, ONE_SIGNER, releaseFleet } from "./release-fleet.ts";
-import { serveHub } from "./serve-hub.ts";
 
 test("a release of the agent names the sites that run a version which it cannot render", async () => {
   const delegation =
@@ -27,7 +27,7 @@ test("a release of the agent names the sites that run a version which it cannot 
     withReport(memberOf(id), reportOf({ digest: digestOf(number).slice(0, 32) }, undefined), 0),
   );
   hub.show({ members });
-  const url = await serveHub(hub, fleet.base);
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
   const warnings = async (version: string, env: Record<string, string>): Promise<string[]> => {
     await writeAgent(version);
     const err: string[] = [];
@@ -53,7 +53,7 @@ test("a release names the sites whose agent is too old, or says that it cannot",
     memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
   );
   hub.show({ members, runs: [] });
-  const url = await serveHub(hub, fleet.base);
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
   const warnings = async (lines: string, env: Record<string, string> = { SKERRY_HUB: url }): Promise<string[]> => {
     await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + lines);
     const err: string[] = [];
@@ -90,7 +90,7 @@ test.each([
     const fleet = await releaseFleet();
     const hub = rollingHub();
     hub.show({ members: [memberOf("s-1", {}, { site: { ...memberOf("s-1").site, agent } })], runs: [] });
-    const url = await serveHub(hub, fleet.base);
+    const { url } = await serveApi(hub, { token: "a-long-random-word" });
     rmSync(join(fleet.folder, "bundles/pos"), { recursive: true, force: true });
     if (command === "release") await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML);
     const err: string[] = [];

@@ -6,9 +6,11 @@ import { VALUES_PATH, type ValuesFile } from "../../../cli/secrets/values-file.t
 import { parseAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { openValue } from "../../../shared/crypto/sealed-value.ts";
 import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
+import { rollingHub } from "../../hub/http/hub.ts";
+import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";
 import { ADA } from "../release/release-fleet.ts";
-import { boxOf, hubOf, operator, SET, secretFleet } from "./secret-fleet.ts";
+import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
 
 const GET = ["secret", "get", "pos", "DB_PASSWORD"];
 const KEYS = ".config/skerry/fleets/demo/keys";
@@ -91,7 +93,8 @@ test("a database and its client get the same random value, also at a later site"
 
 test("after a reverted rotation, the values that the sites run can be read, and signed again @long", async () => {
   const { fleet, values, recordOf } = await secretFleet();
-  const { hub, url } = await hubOf(fleet);
+  const hub = rollingHub();
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
   const ada = operator(fleet, "ada", { SKERRY_HUB: url });
   const run = (...records: number[]): void => {
     const members = records.map((record, at) =>

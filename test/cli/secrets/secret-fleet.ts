@@ -1,18 +1,13 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished } from "vitest";
+import { expect } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
-import { apiServer } from "../../../hub/http/server.ts";
 import { type AgeIdentity, ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
 import { openValue } from "../../../shared/crypto/sealed-value.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
-import { systemClock } from "../../../shared/process/system-clock.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
-import { rollingHub } from "../../hub/http/hub.ts";
-import { siteJoins } from "../../hub/http/joins.ts";
-import { quiet } from "../../support/quiet-log.ts";
 import { BUNDLE_YAML } from "../fleet-fixture.ts";
 import { ADA, ONE_SIGNER, preparedFleet, type ReleaseFleet } from "../release/release-fleet.ts";
 
@@ -91,15 +86,4 @@ export async function secretFleet(rootYaml = ONE_SIGNER, keys = [ADA]) {
   };
   const values = () => Object.keys(REGIONS).map((site) => valueAt(site));
   return { fleet, ada: operator(fleet, "ada"), recordOf, valueAt, values };
-}
-
-/** The API of a hub whose state the test sets. */
-export async function hubOf(fleet: ReleaseFleet) {
-  const hub = rollingHub();
-  for (const file of ["app.js", "app.css"]) writeFileSync(join(fleet.base, file), "");
-  const server = { host: "127.0.0.1", port: 0, token: "a-long-random-word", mirror: "", assets: fleet.base };
-  const connections = () => new Map();
-  const api = await apiServer({ ...server, hub, joins: siteJoins(), connections, clock: systemClock, log: quiet });
-  onTestFinished(() => api.stop());
-  return { hub, url: api.url };
 }

@@ -5,10 +5,12 @@ import { parse as parseCsv } from "csv-parse/sync";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parse as parseYaml } from "yaml";
 import { recordFloor } from "../../../shared/documents/site-secrets.ts";
+import { rollingHub } from "../../hub/http/hub.ts";
+import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf } from "../../hub/rollout/samples.ts";
 import { BUNDLE_YAML, ROOT_YAML } from "../fleet-fixture.ts";
 import { ADA, BOB } from "../release/release-fleet.ts";
-import { boxOf, hubOf, operator, SET, secretFleet } from "./secret-fleet.ts";
+import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
 
 test("one command sets a value for all sites, a selector, a list, or a random one for each", async () => {
   const { fleet, ada, values, valueAt, recordOf } = await secretFleet();
@@ -111,7 +113,8 @@ test("mistakes are refused before anything is signed", async () => {
 
 test("selected sites whose agent is too old are named before anything is signed", async () => {
   const { fleet } = await secretFleet();
-  const { hub, url } = await hubOf(fleet);
+  const hub = rollingHub();
+  const { url } = await serveApi(hub, { token: "a-long-random-word" });
   const members = Object.entries({ "s-1": "0.3.0", "s-2": "0.4.0", "s-3": "0.3.0" }).map(([id, agent]) =>
     memberOf(id, {}, { site: { ...memberOf(id).site, agent } }),
   );

@@ -6,14 +6,14 @@ import { ArchiveReader } from "../../../hub/engine/archive-reader.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import { archived, progress, run as storedRun } from "../../contract/store/samples.ts";
 import { serveApi } from "../http/serve.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const by = { who: "ada", reason: "test" };
 let lab: HubLab;
 
 /** s-1 runs pos-2, which has completed without s-2. No site has begun pos-3. */
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   lab.deploy(rollout("1.0.0"));
   await lab.pass(20);
   lab.publish(2);

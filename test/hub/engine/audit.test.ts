@@ -4,11 +4,11 @@ import type { Origin } from "../../../hub/common/audit/entry.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { keys, line, rootDocument, signedFiles, signedRoot, signedSite } from "../../support/fleet.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
 });
 afterEach(() => lab.end());
 

@@ -1,12 +1,12 @@
 import { afterEach, expect, test } from "vitest";
 import { deliveryOf } from "../../../hub/rollout/status/delivery.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 afterEach(() => lab.end());
 
 test("the hub remembers how each run went, also when newer runs have superseded it", async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   lab.publish(2);
   const author = { name: "Ada", email: "ada@example.com", at: lab.clock.now() - 60_000 };
   for (const version of ["1.0.0", "1.1.0"]) {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { FleetCommand } from "../../../hub/people/commands.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const STOP: FleetCommand = { verb: "pause", who: "ada", reason: "tills are down" };
 const GO: FleetCommand = { verb: "resume", who: "bob", reason: "tills are back" };
@@ -8,7 +8,7 @@ const SLOW = rollout("1.0.0").replace("soak: 8s", "soak: 1h");
 
 let lab: HubLab;
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
 });
 afterEach(() => lab.end());
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const HOLIDAYS = { verb: "pause", who: "ada", reason: "holidays" } as const;
 const INCIDENT = { verb: "pause", who: "bob", reason: "tills are down" } as const;
@@ -11,7 +11,7 @@ const YEAR_MS = 365 * 86_400_000;
 let lab: HubLab;
 /** The site in the lab has 1.0.0, and the shop gets it after 8 s of soak. */
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   lab.deploy(rollout("1.0.0"));
   await lab.pass(6);
 });

@@ -304,12 +304,14 @@ site: { deadline: 60s, offlineAfter: 30s, reportEvery: 5s }
 ${rest}`;
 }
 
-/** A running hub with a site in the lab, one in a shop, and the first version. */
-export async function hubWithTwoSites(): Promise<HubLab> {
+/** Starts a hub with the first version, and with a site s-1, s-2 and so on for each set of labels. */
+export async function hubWithSites(
+  sites: readonly Record<string, string>[] = [{ ring: "lab" }, { ring: "shop" }],
+  manifest: Partial<BundleManifest> = {},
+): Promise<HubLab> {
   const lab = new HubLab();
-  lab.addSite("s-1", { ring: "lab" });
-  lab.addSite("s-2", { ring: "shop" });
-  lab.publish(1);
+  for (const [index, labels] of sites.entries()) lab.addSite(`s-${index + 1}`, labels);
+  lab.publish(1, undefined, manifest);
   await lab.start();
   return lab;
 }

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { EngineState } from "../../../hub/engine/engine-state.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 const looks = vi.spyOn(EngineState.prototype, "takeChanges");
 
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
 });
 
 afterEach(() => lab.end());

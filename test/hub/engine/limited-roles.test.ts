@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Grant } from "../../../hub/common/grants/grant.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const TEAM: Grant = { roles: ["operator"], bundles: ["pos"] };
 const BY = { who: "tom", reason: "our release" };
@@ -10,7 +10,7 @@ const STOP = { verb: "pause", who: "ada", reason: "tills are down" } as const;
 
 let lab: HubLab;
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   lab.deploy(rollout("1.0.0"));
   await lab.pass(7);
 });

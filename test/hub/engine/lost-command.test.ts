@@ -3,7 +3,7 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { attentionOf } from "../views/shown.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const BY = { who: "kim", reason: "wrong receipts" };
 const COMMANDS: Record<string, (lab: HubLab) => Promise<unknown>> = {
@@ -19,7 +19,7 @@ async function startWithSites(lab: HubLab): Promise<void> {
 }
 
 test.for(Object.entries(COMMANDS))("sites prove that a snapshot of the hub lacks only a %s", async ([, command]) => {
-  const lab = await hubWithTwoSites();
+  const lab = await hubWithSites();
   onTestFinished(() => lab.end());
   lab.deploy(rollout("1.0.0"));
   await lab.pass(8);

@@ -2,13 +2,13 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { BODY_MAX_BYTES, PACKET_MAX_BYTES, topicOf } from "../../../shared/messages/protocol.ts";
 import { keys } from "../../support/fleet.ts";
 import { FLEET } from "./fake-site.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 import { ackBody, setOf, signedByHub } from "./shown-frames.ts";
 
 let lab: HubLab;
 
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   lab.commits.length = 0;
   lab.trace.length = 0;
 });

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const BY = { who: "ada", reason: "tills are down" };
 
 let lab: HubLab;
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   lab.deploy(rollout("1.0.0"));
   await lab.pass(7);
 });

@@ -4,12 +4,12 @@ import { Sessions } from "../../../hub/people/sessions.ts";
 import { notice } from "../../../hub/store/notice.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { serveApi } from "../http/serve.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   const ada = { name: "ada", hash: "h1", roles: ["admin"], emails: ["lovelace@example.com"], createdAt: 0 } as const;
   await lab.store.createToken(ada, notice(0, "run", "ada came"));
 });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { waitFor } from "../../support/wait.ts";
-import { HubLab, rollout } from "./hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 /** Restores a copy of the database from the time when all sites ran 1.0.0. */
@@ -10,11 +10,7 @@ let putBack: (isMarked: boolean) => Promise<void>;
  * After the copy was made, 1.1.0 was started, paused and reverted, and then the database was lost.
  */
 beforeEach(async () => {
-  lab = new HubLab();
-  lab.addSite("s-1", { ring: "lab" });
-  lab.addSite("s-2", { ring: "shop" });
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites();
   lab.deploy(rollout("1.0.0"));
   await lab.pass(20);
   await lab.kill();

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { allRuns } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
 });
 
 afterEach(() => lab.end());

@@ -1,16 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { siteRows } from "../../../hub/views/site-list.ts";
-import { HubLab, rollout } from "./hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 
 beforeEach(async () => {
-  lab = new HubLab();
-  lab.addSite("s-1", { ring: "lab" });
-  lab.addSite("s-2", { ring: "shop" });
-  lab.addSite("s-3", { ring: "shop" });
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([{ ring: "lab" }, { ring: "shop" }, { ring: "shop" }]);
 });
 
 afterEach(() => lab.end());

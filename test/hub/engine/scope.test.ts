@@ -1,18 +1,20 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { exportFleet } from "../../../hub/views/fleet-export.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
-import { HubLab, rollout } from "./hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const NORTH = { scope: [{ sites: { region: "north" } }] };
 
 let lab: HubLab;
 beforeEach(async () => {
-  lab = new HubLab();
-  lab.addSite("s-1", { ring: "lab", region: "north" });
-  lab.addSite("s-2", { ring: "lab", region: "south" });
-  lab.addSite("s-3", { ring: "shop", region: "north" });
-  lab.publish(1, undefined, NORTH);
-  await lab.start();
+  lab = await hubWithSites(
+    [
+      { ring: "lab", region: "north" },
+      { ring: "lab", region: "south" },
+      { ring: "shop", region: "north" },
+    ],
+    NORTH,
+  );
 });
 afterEach(() => lab.end());
 

@@ -3,12 +3,12 @@ import { UNKNOWN_ORIGIN } from "../../../hub/common/audit/entry.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { line, signedFiles, signedSite } from "../../support/fleet.ts";
-import { HubLab, hubWithTwoSites, rollout, siteKey } from "./hub-lab.ts";
+import { HubLab, hubWithSites, rollout, siteKey } from "./hub-lab.ts";
 
 let lab: HubLab;
 
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   lab.deploy(rollout("1.0.0"));
   await lab.pass(20);
 });

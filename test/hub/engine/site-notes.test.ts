@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import { limitMember } from "../../../hub/people/limit-member.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
-import { HubLab, rollout } from "./hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 /** What a run does and says about sites that are suspended, away or not there yet. */
 
@@ -10,9 +10,7 @@ const SUSPENSION = { by: "hub", note: "a printer", seconds: 7200, until: "2026-1
 let lab: HubLab;
 
 beforeEach(async () => {
-  lab = new HubLab();
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([]);
 });
 
 afterEach(() => lab.end());

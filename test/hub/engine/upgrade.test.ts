@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { operator } from "../../cli/daily-fleet.ts";
-import { type HubLab, hubWithTwoSites, rollout } from "./hub-lab.ts";
+import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 /** These cases of an upgrade or a restore are in none of the fleets of `test/golden/released`. */
 
@@ -10,7 +10,7 @@ const CHANGE = { site: "s-3", rollout: "pos", bundle: "pos", from: "1.0.0", to: 
 let lab: HubLab;
 let end: () => Promise<void>;
 beforeEach(async () => {
-  lab = await hubWithTwoSites();
+  lab = await hubWithSites();
   end = () => lab.end();
   lab.addSite("s-3", { ring: "shop" });
   await release(1);

@@ -1,22 +1,18 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { exportFleet } from "../../../hub/views/fleet-export.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { HubLab, rollout } from "./hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
 
 beforeEach(async () => {
-  lab = new HubLab();
-  lab.addSite("s-1", { ring: "lab" });
-  lab.addSite("s-2", { ring: "shop" });
   const variables: BundleManifest["variables"] = {
     REPLICAS: { type: "integer", min: 1, max: 5, default: 1, settable: "hub" },
     TIER: { enum: ["a", "b"], default: "a", settable: "hub" },
     REGION: { label: "region", default: "none" },
     OWN: { default: "x" },
   };
-  lab.publish(1, undefined, { variables });
-  await lab.start();
+  lab = await hubWithSites([{ ring: "lab" }, { ring: "shop" }], { variables });
 });
 
 afterEach(() => lab.end());

@@ -9,7 +9,7 @@ import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { ERROR_CODES } from "../../../shared/errors.ts";
 import { EVENT_KINDS } from "../../../shared/messages/event.ts";
 import { BUNDLE_FLAGS, REPORTED_STATES } from "../../../shared/messages/report.ts";
-import { hubWithTwoSites, rollout } from "../engine/hub-lab.ts";
+import { hubWithSites, rollout } from "../engine/hub-lab.ts";
 import { serveApi } from "./serve.ts";
 
 const bundle = fc.constantFrom("constructor", "pos", "0", "x".repeat(63));
@@ -61,7 +61,7 @@ function messages(assignedDigest: string) {
 const OTHER_ROUTES = /\/(?:me|people|audit|joins|drive|objects|\{hash\})$/;
 
 test("no signed report or event of one site breaks a view of the fleet", async () => {
-  const lab = await hubWithTwoSites();
+  const lab = await hubWithSites();
   onTestFinished(() => lab.end());
   lab.deploy(rollout("1.0.0"));
   await lab.pass(7);
@@ -90,7 +90,7 @@ test("no signed report or event of one site breaks a view of the fleet", async (
 });
 
 test("a report that names more than 1,000 versions is refused", async () => {
-  const lab = await hubWithTwoSites();
+  const lab = await hubWithSites();
   onTestFinished(() => lab.end());
   const site = lab.site("s-1");
   const revision = { digest: "a".repeat(32), values: "", record: 1 };

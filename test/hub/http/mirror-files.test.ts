@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SiteLogin } from "../../../hub/http/auth/site-login.ts";
-import { type Api, apiServer } from "../../../hub/http/server.ts";
+import { type Api } from "../../../hub/http/server.ts";
 import { maySiteRead } from "../../../hub/mirror/may-site-read.ts";
 import { ServerCertificate } from "../../../hub/tls/server-certificate.ts";
 import { challengeNonce, siteAuthorization } from "../../../shared/crypto/site-login.ts";
@@ -14,7 +14,7 @@ import { keys } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { PATIENCE_MS } from "../../support/wait.ts";
 import { rollingHub } from "./hub.ts";
-import { siteJoins } from "./joins.ts";
+import { startApi } from "./start-api.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "skerry-mirror-files-"));
 const TOKEN = "a-long-random-word";
@@ -52,17 +52,11 @@ beforeAll(async () => {
   const mayRead = (id: string, path: string) => maySiteRead({ id, bundles: ["pos", "till-*"] }, path);
   const siteLogin = new SiteLogin({ fleet: "shops", keysOf, mayRead, clock: { monotonic: () => now } });
   const address = { host: "127.0.0.1", port: 0 };
-  api = await apiServer({
-    ...address,
-    hub: rollingHub(),
-    joins: siteJoins(),
-    connections: () => new Map(),
+  api = await startApi(rollingHub(), {
     token: TOKEN,
     mirror: folder,
     assets: folder,
     https: { ...address, names: [], certificate, siteLogin, admitHandshake: () => {}, onSite: () => {} },
-    clock: systemClock,
-    log: quiet,
   });
   client = new HttpClient({ url: api.httpsUrl ?? "", pins: certificate.current.cert, idleTimeoutMs: PATIENCE_MS });
 });

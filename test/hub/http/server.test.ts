@@ -5,14 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { createGunzip } from "node:zlib";
-import { afterAll, afterEach, expect, it } from "vitest";
+import { afterAll, expect, it } from "vitest";
 import { eventList, fleetView, rolloutList, runView } from "../../../hub/common/contract/fleet.ts";
 import { problem } from "../../../hub/common/contract/verb.ts";
 import { type ApiOptions } from "../../../hub/http/options.ts";
-import { type Api, apiServer } from "../../../hub/http/server.ts";
+import { type Api } from "../../../hub/http/server.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { validate } from "../../../shared/documents/validate.ts";
-import { systemClock } from "../../../shared/process/system-clock.ts";
 import type { UserRole } from "../../../shared/user-roles.ts";
 import { JumpingClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";
@@ -20,34 +19,15 @@ import { waitFor } from "../../support/wait.ts";
 import { memberOf, sampleOf } from "../rollout/samples.ts";
 import { NOW, seen, siteOf, snapshotOf } from "../views/sample.ts";
 import { rollingHub, ScriptedHub } from "./hub.ts";
-import { siteJoins } from "./joins.ts";
+import { serveApi } from "./serve.ts";
 
 const assets = mkdtempSync(join(tmpdir(), "skerry-api-"));
 writeFileSync(join(assets, "app.js"), "export {};\n");
 writeFileSync(join(assets, "app.css"), "body { color: black }\n");
-const running: Api[] = [];
-
-afterEach(async () => {
-  for (const api of running.splice(0)) await api.stop();
-});
 afterAll(() => rmSync(assets, { recursive: true, force: true }));
 
-async function serve(hub: ScriptedHub, more: Partial<ApiOptions> = {}): Promise<Api> {
-  const api = await apiServer({
-    host: "127.0.0.1",
-    port: 0,
-    assets,
-    mirror: join(assets, "mirror"),
-    clock: systemClock,
-    log: quiet,
-    hub,
-    joins: siteJoins(),
-    connections: () => new Map(),
-    ...more,
-  });
-  running.push(api);
-  return api;
-}
+const serve = (hub: ScriptedHub, more: Partial<ApiOptions> = {}): Promise<Api> =>
+  serveApi(hub, { assets, mirror: join(assets, "mirror"), ...more });
 
 const TOKEN = "a-long-random-word";
 const ANN = "ann (by the hub's token)";

@@ -1,30 +1,25 @@
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
 import { meView } from "../../../hub/common/contract/verb.ts";
 import { SiteLogin } from "../../../hub/http/auth/site-login.ts";
 import type { ApiOptions } from "../../../hub/http/options.ts";
-import { type Api, apiServer } from "../../../hub/http/server.ts";
+import { type Api } from "../../../hub/http/server.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { freePort } from "../../support/free-port.ts";
-import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { waitUntil } from "../../support/wait.ts";
 import { Browser } from "../people/browser.ts";
 import { TestProvider } from "../people/provider.ts";
 import { rollingHub, type ScriptedHub } from "./hub.ts";
-import { siteJoins } from "./joins.ts";
 import { peopleOf } from "./people.ts";
-
-const assets = mkdtempSync(join(tmpdir(), "skerry-sign-in-"));
-for (const file of ["app.js", "app.css"]) writeFileSync(join(assets, file), "");
-afterAll(() => rmSync(assets, { recursive: true, force: true }));
+import { startApi } from "./start-api.ts";
 
 const TOKEN = "the-own-token-of-bea";
 const ENDED = "This sign-in has ended, or began in another browser.";
@@ -52,18 +47,9 @@ afterEach(async () => {
 
 function serve(more: Partial<ApiOptions>): Promise<Api> {
   const clock = systemClock;
-  return apiServer({
-    hub,
-    joins: siteJoins(),
-    connections: () => new Map(),
-    host: "127.0.0.1",
-    port: 0,
-    assets,
-    mirror: assets,
+  return startApi(hub, {
     people: peopleOf(hub, provider.issuer),
     siteLogin: new SiteLogin({ fleet: "shops", keysOf: () => undefined, mayRead: () => false, clock }),
-    clock,
-    log: quiet,
     ...more,
   });
 }

@@ -6,17 +6,13 @@ import { describeHealth } from "../../../hub/common/texts/site-health.ts";
 import { revertEffect } from "../../../hub/common/texts/verb-effect.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { HubLab, rollout } from "../engine/hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "../engine/hub-lab.ts";
 import { attentionOf } from "./shown.ts";
 
 /** What people read first in an incident. s-1 and s-2 are the first wave, and all run 1.0.0. */
 let lab: HubLab;
 beforeEach(async () => {
-  lab = new HubLab();
-  for (const id of ["s-1", "s-2"]) lab.addSite(id, { ring: "lab" });
-  for (const id of ["s-3", "s-4"]) lab.addSite(id, { ring: "shop" });
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([{ ring: "lab" }, { ring: "lab" }, { ring: "shop" }, { ring: "shop" }]);
   lab.deploy(rollout("1.0.0"));
   await lab.pass(30);
   lab.publish(2);
@@ -113,10 +109,7 @@ test.each([
   ["only the dry run of its first version", "prepare: { ready: 100% }", "No site is unhealthy, and none is offline."],
 ])("the health of a site that refuses %s", async (_what, prepare, expected) => {
   await lab.end();
-  lab = new HubLab();
-  lab.addSite("s-1", { ring: "lab" });
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([{ ring: "lab" }]);
   const site = Object.assign(lab.site("s-1"), { waits: true });
   lab.deploy(rollout("1.0.0", prepare));
   await lab.pass(8);

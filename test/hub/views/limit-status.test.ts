@@ -2,17 +2,17 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { gateSentences } from "../../../hub/common/texts/gate-text.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
-import { HubLab, rollout } from "../engine/hub-lab.ts";
+import { HubLab, hubWithSites, rollout } from "../engine/hub-lab.ts";
 
 let lab: HubLab;
 /** The lab has s-1 of the team north, and s-2 and s-3 of the team south. */
 beforeEach(async () => {
-  lab = new HubLab();
-  lab.addSite("s-1", { ring: "lab", team: "north" });
-  for (const id of ["s-2", "s-3"]) lab.addSite(id, { ring: "lab", team: "south" });
-  lab.addSite("s-4", { ring: "shop", team: "south" });
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([
+    { ring: "lab", team: "north" },
+    { ring: "lab", team: "south" },
+    { ring: "lab", team: "south" },
+    { ring: "shop", team: "south" },
+  ]);
 });
 afterEach(() => lab.end());
 

@@ -7,17 +7,14 @@ import { forecastClause, forecastSentence } from "../../../hub/common/texts/fore
 import { exportFleet } from "../../../hub/views/fleet-export.ts";
 import { fleetView } from "../../../hub/views/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
-import { HubLab } from "../engine/hub-lab.ts";
+import { HubLab, hubWithSites } from "../engine/hub-lab.ts";
 
 /** The simulation checks the times against many runs. These tests check what people are told. */
 
 let lab: HubLab;
 /** The lab's clock begins on Monday, 2 November 2026 at 08:00 UTC. */
 beforeEach(async () => {
-  lab = new HubLab();
-  for (const index of [1, 2, 3, 4]) lab.addSite(`s-${index}`, { ring: index === 1 ? "lab" : "shop" });
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([{ ring: "lab" }, { ring: "shop" }, { ring: "shop" }, { ring: "shop" }]);
   await lab.pass(3);
 });
 afterEach(() => lab.end());

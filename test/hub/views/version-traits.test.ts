@@ -2,15 +2,11 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { bundleList } from "../../../hub/views/bundle-details.ts";
 import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
 import { siteRows } from "../../../hub/views/site-list.ts";
-import { HubLab } from "../engine/hub-lab.ts";
+import { HubLab, hubWithSites } from "../engine/hub-lab.ts";
 
 let lab: HubLab;
 beforeEach(async () => {
-  lab = new HubLab();
-  lab.addSite("s-1", { region: "south" });
-  lab.addSite("s-2", { region: "south" });
-  lab.publish(1);
-  await lab.start();
+  lab = await hubWithSites([{ region: "south" }, { region: "south" }]);
   for (const site of lab.sites.values()) await site.hello();
   await deploy("1.0.0");
 });

@@ -6,7 +6,7 @@ import { runAgent } from "../../../agent/main.ts";
 import type { Agent } from "../../../agent/process/agent.ts";
 import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
 import { type HubConfig, readConfig as readHubConfig } from "../../../hub/config.ts";
-import { type RunningHub, runHub } from "../../../hub/process/run-hub.ts";
+import { type RunningHub } from "../../../hub/process/run-hub.ts";
 import { runWithFailover } from "../../../hub/process/run-with-failover.ts";
 import { formatAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
@@ -15,6 +15,7 @@ import type { RootDocument } from "../../../shared/documents/root.ts";
 import { type Clock, type Log, noJournal, type SignedDocument } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
+import { startWholeHub } from "../../hub/whole-hub.ts";
 import {
   configMap,
   filesOfBundle,
@@ -171,8 +172,7 @@ ${more}`,
       commitFiles(bare, "main", { "rollouts/pos.yaml": rollout }, version);
     },
     startHub: async (certificate, root, dataDir = "hub", port = hubPort) => {
-      const hub = await runHub(hubConfig(certificate, root, dataDir, port), environment, new AbortController().signal);
-      if (hub === null) throw new Error("the hub did not start");
+      const hub = await startWholeHub(dir, hubConfig(certificate, root, dataDir, port), clock);
       return stoppedOnce(undo, hub);
     },
     startReplica: async (certificate, root, { dataDir, port, ...more }) => {

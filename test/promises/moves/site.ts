@@ -1,14 +1,12 @@
 import { setImmediate } from "node:timers/promises";
 import { LiveState } from "../../../agent/observe/live-state.ts";
-import { ReconcileLoop, type ReconcileLoopDeps } from "../../../agent/reconcile/loop.ts";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
-import { newCounters } from "../../../agent/status/counters.ts";
+import { ReconcileLoop } from "../../../agent/reconcile/loop.ts";
 import type { AgentStore } from "../../../agent/store/store.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { VersionOrder } from "../../../shared/documents/schema-types.ts";
 import type { Assignment, AssignmentSet } from "../../../shared/messages/assignment.ts";
-import { noJournal } from "../../../shared/ports.ts";
 import { trustUnder } from "../../agent/hub-link/session-site.ts";
+import { siteLoop } from "../../agent/reconcile/site-loop.ts";
 import { inMemoryAgentStore } from "../../support/agent-store.ts";
 import { FakeClock } from "../../support/clock.ts";
 import {
@@ -21,7 +19,7 @@ import {
   trustedRoot,
 } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
-import { fingerprint, unsealing } from "../../support/secrets.ts";
+import { fingerprint } from "../../support/secrets.ts";
 import type { ConfigMapCluster } from "./cluster.ts";
 import { BUNDLES, bundleOf, MOVED, VERSIONS, type VersionName } from "./versions.ts";
 
@@ -100,24 +98,13 @@ export class MovingSite {
     const { clock, store } = this;
     const common = { kube: this.cluster.kube, clock, random: () => 0.5, log: quiet, fingerprint };
     const live = new LiveState({ ...common, onChange: () => this.agent?.loop.wake() });
-    const loop = new ReconcileLoop({
+    const loop = siteLoop({
       ...common,
-      ...WITHOUT_HUB,
-      site: "s-1",
       store,
       live,
-      unseal: unsealing,
-      journal: noJournal,
-      counters: newCounters(),
-      trial: newTrialState(null),
-      boot: "0".repeat(16),
-      adopt: false,
-      holdTracker: { update: () => null, message: () => null },
-      freeBytes: () => null,
       time: () => ({ now: clock.now(), synced: true }),
       trust: () => TRUST,
       assignments: () => this.set,
-      onMissingVersions: () => {},
     });
     this.agent = { loop, live };
     loop.wake();
@@ -134,11 +121,6 @@ export class MovingSite {
     this.agent?.live.close();
   }
 }
-
-const WITHOUT_HUB = {
-  hubSession: { sendReport: async () => {}, wakeIn: () => null },
-  backupSync: { sync: () => {}, areVersionMarksKnown: () => true },
-} as unknown as Pick<ReconcileLoopDeps, "hubSession" | "backupSync">;
 
 /** All versions are on the disk. The agent fetches an old version again if it needs it. */
 function newDisk(): AgentStore {
