@@ -60,7 +60,7 @@ async function claimLostWithRelease(installer: KubeObject, allow: PruneAllow, ku
   if (mayDeleteClaimsOf(refOf(installer), allow, release.namespace)) return null;
   const claims = await claimsOfRelease(release, kube);
   if (claims === null) return "the volume claims of its Helm release, which the agent may not list";
-  const lost = claims.find((claim) => !mayDelete(claim, allow));
+  const lost = claims.map(refOf).find((claim) => !mayDelete(claim, allow));
   return lost === undefined ? null : `the volume claim ${lost.namespace}/${lost.name} of its Helm release`;
 }
 

@@ -1,20 +1,20 @@
 import { type HelmRelease, isOfRelease } from "../../shared/kubernetes/helm-releases.ts";
-import { type KubeObject, type ObjectRef, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
 type Reader = Pick<Kube, "get" | "list">;
 
 /** Returns the volume claims of a Helm release, or null if the agent may not list claims. */
-export async function claimsOfRelease(release: HelmRelease, kube: Reader): Promise<ObjectRef[] | null> {
+export async function claimsOfRelease(release: HelmRelease, kube: Reader): Promise<KubeObject[] | null> {
   // A chart can put objects into other namespaces than that of its release.
   const listed =
     (await unlessForbidden(kube.list(VOLUME_CLAIM, {}))) ??
     (await unlessForbidden(kube.list(VOLUME_CLAIM, { namespace: release.namespace })));
   if (listed === undefined) return null;
-  const claims: ObjectRef[] = [];
+  const claims: KubeObject[] = [];
   for (const claim of listed.objects)
-    if (isOfRelease(claim, release) || (await hasOwnerIn(release, claim, kube))) claims.push(refOf(claim));
+    if (isOfRelease(claim, release) || (await hasOwnerIn(release, claim, kube))) claims.push(claim);
   return claims;
 }
 
@@ -33,7 +33,7 @@ async function hasOwnerIn(release: HelmRelease, claim: KubeObject, kube: Reader)
   return false;
 }
 
-async function unlessForbidden<T>(answer: Promise<T>): Promise<T | undefined> {
+export async function unlessForbidden<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {

@@ -20,6 +20,7 @@ import { BundleResolver, type DecisionContext } from "./bundle-resolver.ts";
 import { type BundleView, emptyView, withDecision, withEvaluation } from "./bundle-view.ts";
 import { CauseTracker } from "./cause-tracker.ts";
 import { ownChecks, podToAsk, withCheckHealth } from "./check-health.ts";
+import { ClaimTracker } from "./claim-tracker.ts";
 import { type Evaluation, evaluate, isMoving, isUpdating } from "./evaluate.ts";
 import { Handover, type HandoverInput } from "./handover.ts";
 import type { ImageLoop } from "./image-loop.ts";
@@ -68,6 +69,7 @@ export class BundleReconciler {
   private readonly deps: BundleReconcilerDeps;
   private readonly applier: PlanApplier;
   private readonly causes: CauseTracker;
+  private readonly claims: ClaimTracker;
   private readonly handover: Handover;
   /** The kinds in these immutable lists are already watched, and a watch never ends. */
   private readonly watched = new WeakSet<RenderedBundle | readonly InventoryRow[]>();
@@ -84,6 +86,7 @@ export class BundleReconciler {
     this.checks = new CheckRunner({ ...deps, bundle, onChange });
     this.applier = new PlanApplier(bundle, deps, recordEvent);
     this.causes = new CauseTracker(deps);
+    this.claims = new ClaimTracker(deps, recordEvent);
     this.handover = new Handover(deps.trial);
   }
 
@@ -114,6 +117,7 @@ export class BundleReconciler {
       if (evaluation !== null && this.saveObservations(state, evaluation, now)) continue;
       // The disk may be an old copy, whose version must not be written over a newer one.
       if (!context.versionMarksKnown) return this.reportInput(state, evaluation, decision, trust);
+      if (evaluation && (await this.claims.check(state, evaluation, () => this.earlier(state, trust)))) continue;
       if (evaluation !== null) await this.applier.syncExemptions(state, evaluation);
 
       // Nothing is applied during a suspension. The backoffs are cleared, so that everything is
@@ -198,11 +202,7 @@ export class BundleReconciler {
       live: view,
       inventory: [...stored, ...returnedObjects(this.bundle, pruned, stored, view)],
       committed: committedObjects(state, contentOf),
-      earlier: () => {
-        const revision = state.state === "committed" ? state.previous : state.committed;
-        const before = revision && contentOf(revision);
-        return before === null || "renderError" in before ? null : before.rendered;
-      },
+      earlier: () => this.earlier(state, trust),
       backoff: retries.waiting,
       toleratedDrift: drift.toleratedDrift,
       ownership,
@@ -214,6 +214,13 @@ export class BundleReconciler {
     retries.forgetUnneeded(ofObjects.plan.steps, now);
     const checked = this.withChecks(ofObjects, moves, isUpdating(state));
     return isUpdating(state) ? checked : drift.otherTools.withHealth(checked, now);
+  }
+
+  /** Returns the version that ran before the last update, or null if there is none on disk. */
+  private earlier(state: BundleState, trust: Trust): RenderedBundle | null {
+    const revision = state.state === "committed" ? state.previous : state.committed;
+    const before = revision && this.resolver.content(revision, trust);
+    return before === null || "renderError" in before ? null : before.rendered;
   }
 
   /**

@@ -107,6 +107,9 @@ export function rbacFor(
     const hasHelmCharts = namespacedKinds.some((kind) => kind.endsWith(".helm.cattle.io"));
     if (runsCronJobs || hasHelmCharts) rules.push(rule("batch", ["jobs"], READ_VERBS));
     if (extent === "all" && hasHelmCharts) rules.push(...HELM_JOB_RULES);
+    // The agent reports the loss of a claim that a StatefulSet has created.
+    if (extent === "all" && kinds.includes("StatefulSet.apps") && !kinds.includes("PersistentVolumeClaim"))
+      rules.push(rule("", ["persistentvolumeclaims"], ["list"]));
     // A Helm release can have claims in any namespace, and the agent must not uninstall them.
     if (extent === "all" && kinds.some((kind) => HELM_KIND.test(kind)))
       clusterRules.push(rule("", ["persistentvolumeclaims"], ["list"]));

@@ -321,6 +321,11 @@ export interface BundleState {
   newReleases?: readonly string[];
   /** The objects that the site has recreated to change an immutable field, by `identityOf`. */
   recreated?: readonly string[];
+  /**
+   * The volume claims that StatefulSets and Helm releases have had since the update began, by their
+   * UIDs.
+   */
+  claims?: Readonly<Record<string, ObjectRef>>;
   /** The revision under which a volume claim was lost. The next update clears this field. */
   lostClaim?: Pick<Revision, "digest" | "values">;
 }

@@ -100,7 +100,7 @@ function previousVersion({ committed, previous, earlier }: BundleState): Revisio
  * nothing is committed, after an irreversible phase, or if a person must decide.
  */
 export function giveUp(state: BundleState, reason: GiveUpReason, since: string): BundleState {
-  const { spentMs: _, ...before } = state;
+  const { spentMs: _, claims: _claims, ...before } = state;
   const { running, committed, passed } = before;
   // A rollback that fails has no other target. The site keeps trying, and the committed revision
   // does not count as failed.

@@ -119,7 +119,7 @@ export function whyNoOperation({ hold, window }: Pick<OwnerState, "hold" | "wind
 /**
  * A machine is new until it commits its first version. Its other bundles may come a little later,
  * for example because they require that version. They still belong to the first installation if
- * they were signed before the site record, and the site has changed nothing since.
+ * their Git commit is no newer than the site record, and the site has changed nothing since.
  */
 export function isFirstInstallation(
   version: { bundle: string; pair: VersionOrder; createdAt: string },

@@ -1,3 +1,4 @@
+import { RELEASE_NAME, RELEASE_NAMESPACE } from "./helm-releases.ts";
 import { type KubeObject, objectAt } from "./kube-object.ts";
 
 export const PRUNE_ANNOTATION = "skerry.dev/prune";
@@ -24,13 +25,22 @@ export function keepMarkOf({ metadata }: KubeObject): string | undefined {
 }
 
 /**
- * Returns true for an object in `kube-system` that k3s applies from its manifests folder, and for
- * the storage class of k3s. k3s would create a deleted object again only at its next start.
+ * Returns true for an object in `kube-system` that k3s applies from its manifests folder, for its
+ * storage class, and for its Traefik. k3s would create a deleted object again only at its next
+ * start, or at the next upgrade of the chart.
  */
-export function isPartOfK3s({ kind, metadata }: KubeObject): boolean {
+export function isPartOfK3s(object: KubeObject): boolean {
+  const { kind, metadata } = object;
   const owner = objectAt(metadata, "annotations")["objectset.rio.cattle.io/owner-gvk"];
   const isStorage = kind === "StorageClass" && metadata.name === "local-path";
-  return owner === "k3s.cattle.io/v1, Kind=Addon" && (metadata["namespace"] === "kube-system" || isStorage);
+  const isAddon = owner === "k3s.cattle.io/v1, Kind=Addon" && (metadata["namespace"] === "kube-system" || isStorage);
+  return isAddon || isOfK3sChart(object);
+}
+
+/** k3s installs these releases with Helm, so their objects have only Helm's annotations. */
+export function isOfK3sChart({ metadata }: KubeObject): boolean {
+  const { [RELEASE_NAME]: name, [RELEASE_NAMESPACE]: namespace } = objectAt(metadata, "annotations");
+  return namespace === "kube-system" && (name === "traefik" || name === "traefik-crd");
 }
 
 /** Splits a comma-separated list into trimmed, lower-case values. */

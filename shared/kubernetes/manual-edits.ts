@@ -1,4 +1,5 @@
 import { RELEASE_NAME, RELEASE_NAMESPACE } from "./helm-releases.ts";
+import { isOfK3sChart } from "./keep-marks.ts";
 import type { KubeObject } from "./kube-object.ts";
 import {
   type FieldPath,
@@ -49,7 +50,10 @@ const TAKEN_AT_NEXT_APPLY: ReadonlySet<string> = new Set(["fleetagent", "kubectl
 /** `kubectl rollout restart` writes here. With `rollout pause`, the same manager blocks updates. */
 const POD_METADATA: FieldPath = ["f:spec", "f:template", "f:metadata"];
 
-/** A volume claim keeps these annotations, because they show whose uninstall would delete it. */
+/**
+ * A volume claim keeps these annotations, because they show whose uninstall would delete it. An
+ * object of k3s keeps them, because they protect it from a prune.
+ */
 const RELEASE_MARKS: readonly ObjectPath[] = [
   ["metadata", "annotations", RELEASE_NAME],
   ["metadata", "annotations", RELEASE_NAMESPACE],
@@ -70,7 +74,8 @@ export interface ManualFields {
  *   names in this version.
  */
 export function manuallyOwnedFields(object: KubeObject, ignored: readonly ObjectPath[]): ManualFields[] {
-  const kept = object.kind === "PersistentVolumeClaim" ? [...ignored, ...RELEASE_MARKS] : ignored;
+  const kept =
+    object.kind === "PersistentVolumeClaim" || isOfK3sChart(object) ? [...ignored, ...RELEASE_MARKS] : ignored;
   return managedFieldsEntries(object)
     .filter((entry) => isManualManager(entry, object.kind))
     .map((entry) => {

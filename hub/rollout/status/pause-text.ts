@@ -85,7 +85,7 @@ const TOO_FEW_WITNESSES: PauseText<Extract<PauseReason, { kind: "nobody" }>> = {
 
 const LOST_CLAIMS: typeof TOO_FEW_WITNESSES = {
   cause: ({ wave }, version) => `because a volume claim was deleted with its data while wave "${wave}" ran ${version}`,
-  sites: ({ lostClaims = [] }) => [aboutSites(lostClaims, (names) => `The claim was created again at ${names}`)],
+  sites: ({ lostClaims = [] }) => [aboutSites(lostClaims, (names) => `The claim was lost at ${names}`)],
   next: ({ lostClaims: [site = "SITE"] = [] }, rollout) =>
     `To see which claim it was, run \`skerry fleet events --site ${site}\`, and restore its data. If the version did not cause the loss, run \`skerry rollout resume ${rollout} --reason TEXT\``,
 };

@@ -124,6 +124,31 @@ function keepsRelease(kind: typeof HELM_CHART, releaseOf: (stage: Stage) => stri
   };
 }
 
+/** `create` makes the claim as the controller of `owner` would. */
+async function reportsLoss({ site }: Stage, owner: KubeObject, create: () => Promise<KubeObject>): Promise<void> {
+  const lose = async () => {
+    const lost = await create();
+    await site.kube.remove(refOf(lost), { uid: String(lost.metadata["uid"]), propagation: "Background" });
+    await gone(site, refOf(lost));
+    await create();
+  };
+  const reported = async () => {
+    site.restart();
+    return (await site.run())?.bundleState.lostClaim?.digest;
+  };
+  await reach(site, "committed", 1, [owner], WITH_HELM);
+  await create();
+  await reach(site, "committed", 2, [owner], WITH_HELM);
+  expect(await reported()).toBeUndefined();
+  await lose();
+  expect(await reported()).toBe(site.hold()?.running.digest);
+  await reach(site, "committed", 3, [owner], WITH_HELM);
+  expect(await reported()).toBeUndefined();
+  await reach(site, "committed", 4, [owner], { ...WITH_HELM, prune: { share: "50%", allow: [{ kind: owner.kind }] } });
+  await lose();
+  expect(await reported()).toBeUndefined();
+}
+
 export const K3S_SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   "k3s: a HelmChart stays while its release has a claim": keepsRelease(HELM_CHART, ({ unique }) => unique),
   "k3s: so does a HelmRelease of Flux": keepsRelease(HELM_RELEASE, ({ namespace, unique }) => `${namespace}-${unique}`),
@@ -313,6 +338,43 @@ export const K3S_SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise<void
     expect(await reportAfterLoss()).toMatchObject({ digest: site.hold()?.running.digest });
     await reach(site, "committed", 2, [claim(namespace)], { prune: { share: "50%", allow: [{ name: "files" }] } });
     expect(await reportAfterLoss()).toBeUndefined();
+  },
+
+  "k3s: a site reports the loss of a claim of a Helm release": async (stage) => {
+    const { site, namespace, unique } = stage;
+    await defineHelmKinds(site);
+    await reportsLoss(stage, helmChart(unique, namespace), () => installed(site, unique, claim(namespace)));
+  },
+
+  "a site reports the loss of a claim of a StatefulSet": (stage) => {
+    const { site, namespace } = stage;
+    const set = statefulSet(namespace, "ready", {
+      ...volumes("1Gi"),
+      replicas: 0,
+      persistentVolumeClaimRetentionPolicy: {},
+    });
+    return reportsLoss(stage, set, () => writeAs(site, "controller", claim(namespace, {}, { name: "data-db-0" })));
+  },
+
+  "k3s: a prune keeps what k3s has installed with Helm, but no object of another release": async ({
+    site,
+    namespace,
+    unique,
+  }) => {
+    const [traefik, other, conf] = [
+      map("kube-system", unique),
+      map("kube-system", `${unique}-2`),
+      map(namespace, "conf"),
+    ];
+    await installed(site, "traefik", traefik);
+    await installed(site, "ledger", other);
+    await reach(site, "committed", 1, [conf, traefik, other]);
+    await reach(site, "committed", 2, [conf], WITH_HELM);
+    await gone(site, refOf(other));
+    await untilSays(site, "is kept: it is part of k3s");
+    await read(site, traefik);
+    await reach(site, "committed", 3, [conf], { prune: { share: "100%", allow: [{ name: unique }] } });
+    await gone(site, refOf(traefik));
   },
 
   "going back deletes no claim that a recreated StatefulSet owns": async ({ site, namespace }) => {
