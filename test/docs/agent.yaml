@@ -52,9 +52,9 @@ keys:
   site: The id of the site, as in its [site record](site.md).
   dataDir: The folder for the agent's database and keys. It must be on a local disk.
   root.digest: The SHA-256 digest of the root that the site trusts first. `skerry root show` prints it.
-  poll: How often the agent looks for news in its sources. Each wait is up to 10% shorter or longer. With `5m` or more, a site skips polls for up to 6 hours while its hub has no news.
+  poll: How often the agent polls its sources. Each wait is up to 10% shorter or longer. A connected site [skips polls](agent-rules.md#how-often-a-site-polls).
   images.perSecond: The most bytes of [images from a mirror](../bundles/image-mirror.md#limit-the-downloads) in a second.
-  images.perDay: The most of them on one date, in UTC. An emergency passes both limits.
+  images.perDay: The most bytes of images in a day (UTC). An emergency rollout ignores both limits.
   hub.url: The address of the hub, if it is not the one in the root, as with a tunnel or a relay.
   hub.caFile: Certificates (PEM) that are trusted for the hub in addition to those of the root, as with a proxy that inspects TLS.
   adopt: >-
@@ -89,10 +89,10 @@ keys:
   kube.tokenFile: The file with a token for the API server.
   kube.caFile: The CA certificates (PEM) of the API server.
   join: >-
-    The machine is no site yet and asks a hub to become one. A path is that of a join file: then leave out `fleet`,
+    Lets a new machine ask a hub to become a site. If you give the path of a join file, leave out `fleet`,
     `site` and `root`, which the join file has, and every other key that it has.
-  join.url: "Without a join file: the address of the hub, as in `https://hub.example.com`. `site` is then the site that the machine asks to be."
-  join.caFile: The certificates (PEM) whose keys the hub may have, instead of one of a public authority.
+  join.url: "Without a join file: the address of the hub. `site` is then the site that the machine asks to be."
+  join.caFile: The certificates (PEM) to trust for the hub, instead of the public authorities.
 defaults:
   images.perSecond: no limit
   images.perDay: no limit

@@ -154,7 +154,7 @@ keys:
     compared.
   cosign[].images: The images of this rule, without a tag; `*` matches any text. By default all images.
   cosign[].key: The file of a public key, in the folder of `bundle.yaml`.
-  cosign[].identity: The signer in the certificate of a signature without a key.
+  cosign[].identity: The signer in the certificate of a keyless signature.
   cosign[].identityPattern: A regular expression for the signer, in place of `identity`.
   cosign[].issuer: The OIDC issuer of the identity.
   cosign[].transparencyLog: With `false`, a signature need not be in the transparency log of Sigstore.
@@ -169,7 +169,7 @@ keys:
     One more [values file](../bundles/site-values.md#helm-values-for-groups-of-sites) of the chart for these sites. Only with
     `helm`.
   secretVariables: >-
-    Names of [variables that stand only in Secrets](../bundles/secrets.md). `skerry secret set` gives them their values.
+    Names of [variables that only Secrets may use](../bundles/secrets.md). `skerry secret set` gives them their values.
   overlays[].releaseName: The chart that gets the `values`. Required if the bundle has several.
   secrets: The files that SOPS encrypted. `*` matches a part of a name.
   phases[].name: The name of the phase, unique in the file.
@@ -185,7 +185,7 @@ keys:
   recreate: Objects that a site may delete and create again if the API server refuses to change a field.
   prune.share: The largest share of the bundle's objects that one version may delete.
   prune.allow: Namespaces, volumes, volume claims and CRDs that may be deleted. All others of these kinds stay.
-  hold.atMost: How long the people at a site may put this version off. `"0"` is not at all.
+  hold.atMost: How long the people at a site may postpone this version. `"0"` forbids that.
   floor: "The lowest version that a site may return to: `previous`, `this`, or a published version."
   from: The lowest version that a site may upgrade from. A site with a lower version gets there in steps.
   epoch: The epoch of the delegation in the root.
@@ -198,7 +198,7 @@ keys:
   content.manifests: A folder with YAML or JSON manifests.
   content.kustomize: A folder with a `kustomization.yaml`.
   content.helm: A folder with a Helm chart, or a [chart of a repository](../bundles/charts.md#a-chart-of-a-repository).
-  content.helm.repository: The address of the repository, with `https://` or `oci://`.
+  content.helm.repository: The address of the repository.
   content.helm.name: The name of the chart in the repository.
   content.helm.version: Its version, or a range in which each release takes the highest version.
   content.charts[].helm: One of [several charts](../bundles/charts.md#charts-and-manifests), as `content.helm`.
@@ -241,7 +241,7 @@ keys:
   health.checks[].prometheus.max: The check fails if a value is above this.
   health.checks[].prometheus.allowNoData: If `true`, the check passes if the result is empty or NaN.
   health.checks[].initialDelay: How long an update waits with the first run, after all objects are healthy.
-  health.checks[].interval: The time between two runs, from `1s` to `1h`.
+  health.checks[].interval: The time between two runs.
   health.checks[].failureThreshold: >-
     An update fails after so many failed runs. A committed version is unhealthy after so many runs in a row that do not
     pass.
@@ -252,7 +252,7 @@ keys:
     The sites that the hub may ask for [repairs](../operate/repair.md). Without `repair`, it may ask none. It needs hub and agent
     0.4.0.
   repair.restart: The hub may restart the Deployments, StatefulSets and DaemonSets of this version.
-  repair.suspendAtMost: The hub may suspend this version for so long within a day, in one piece or in several.
+  repair.suspendAtMost: The total time within a day for which the hub may suspend this version.
   actions.NAME.description: What the action does, for the site's page and `skerry site show`.
   actions.NAME.job: >-
     The file with the Job of this [action](../operate/actions.md). It must be outside of `content`. Actions need hub and

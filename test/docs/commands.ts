@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command, Option } from "commander";
 import { EXAMPLES } from "../../cli/help/examples.ts";
 import { emptyProgram, leafCommands } from "../cli/program-tree.ts";
 import { markdown, table } from "./reference.ts";
@@ -20,12 +20,23 @@ The words of kubectl work too: \`skerry get sites\`, \`describe site s-0017\`, \
 
 const PROGRAM = await emptyProgram();
 
+/** An option that this many commands have with the same meaning is explained only once. */
+const COMMON_FROM = 7;
+
+const ALL_OPTIONS = leafCommands(PROGRAM).flatMap(({ command }) => command.options.map(optionRow));
+const COMMON_OPTIONS = [...Map.groupBy(ALL_OPTIONS, String).values()]
+  .filter((rows) => rows.length >= COMMON_FROM)
+  .flatMap((rows) => rows.slice(0, 1));
+
 /** From the same texts as \`--help\`. */
 export function commandsPage(): string {
   const groups = Map.groupBy(leafCommands(PROGRAM), ({ path }) => path.split(" ")[0] ?? "");
   return markdown([
     `# ${COMMANDS_TITLE}`,
     INTRO,
+    "## Common options",
+    "Each command lists which of these options it takes.",
+    table(["Option", "Meaning"], COMMON_OPTIONS),
     ...[...groups].flatMap(([name, commands]) => [
       `## ${name}`,
       ...commands.flatMap(({ path, command }) => commandParts(path, command)),
@@ -42,17 +53,27 @@ function commandParts(path: string, command: Command): string[] {
   });
   const usage = ["skerry", path, ...words].join(" ");
   const description = command.description();
-  const options = command.options.map(({ flags, description: text, mandatory, argChoices }) => [
-    `\`${flags}\``,
-    escaped(`${text}${argChoices === undefined ? "" : `: ${argChoices.join(", ")}`}${mandatory ? " (required)" : ""}`),
-  ]);
+  const options = command.options.filter((option) => !isCommon(option)).map(optionRow);
+  const common = command.options
+    .filter(isCommon)
+    .map(({ long, mandatory }) => `\`${long}\`${mandatory ? " (required)" : ""}`);
   return [
     ...(name === undefined ? [] : [`### ${group} ${name}`]),
-    `\`${usage}\``,
+    ...(words.length === 0 ? [] : [`\`${usage}\``]),
     wrapped(escaped(`${description.slice(0, 1).toUpperCase()}${description.slice(1)}.`)),
     `\`\`\`sh\n${(EXAMPLES[path] ?? []).join("\n")}\n\`\`\``,
     ...(options.length === 0 ? [] : [table(["Option", "Meaning"], options)]),
+    ...(common.length === 0 ? [] : [wrapped(`[Common options](#common-options): ${common.join(", ")}.`)]),
   ];
+}
+
+function optionRow({ flags, description, mandatory, argChoices }: Option): string[] {
+  const choices = argChoices === undefined ? "" : `: ${argChoices.join(", ")}`;
+  return [`\`${flags}\``, escaped(`${description}${choices}${mandatory ? " (required)" : ""}`)];
+}
+
+function isCommon(option: Option): boolean {
+  return COMMON_OPTIONS.map(String).includes(String(optionRow(option)));
 }
 
 function wrapped(text: string): string {

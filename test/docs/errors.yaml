@@ -246,7 +246,7 @@ exitCodes:
   "`skerry-agent once`":
     "0": The site runs what it should.
     "1": Something failed or was refused.
-    "3": The time `--within` was not enough.
+    "3": The site did not finish before the timeout.
   "`skerry-agent install`":
     "0": The agent is up.
     "1": It cannot be installed.

@@ -146,7 +146,7 @@ keys:
     snapshots. The hub then neither counts backups nor warns about old ones.
   store.caFile: The CA certificates (PEM) that PostgreSQL's certificate is checked against. The connection then uses TLS.
   root.digest: The SHA-256 digest of the root that the hub trusts first. `skerry root show` prints it.
-  poll: How often the hub looks for news in the fleet repository.
+  poll: How often the hub polls the fleet repository.
   assignKey: >-
     The file of the hub's private key: ed25519, in OpenSSH format, without a passphrase. The root names it in
     `roles.assign`.
@@ -159,7 +159,7 @@ keys:
   broker.passwordFile: The file with the password of `user`.
   broker.caFile: The certificates (PEM) that the broker's certificate is checked against, instead of the usual ones.
   broker.tokenFile: >-
-    The file with the secret with which the broker asks the hub who a site is, at least 16 characters.
+    The file with the token that the broker sends when it checks a site's login, at least 16 characters.
   tls.names: Host names by which sites and people reach the hub.
   tls.certFile: The file of the hub's certificate (PEM). Goes with `keyFile`.
   tls.keyFile: The file of the certificate's private key (PEM).
@@ -195,14 +195,14 @@ keys:
   http.hookSecretFile: The file with the secret of the Git server's webhook, at least 16 characters.
   http.names: Host names that people reach the web UI by. The hub refuses requests for other names.
   alerts.page: The address of the web UI, for links in messages.
-  alerts.offline: People are told of sites that are offline for so long.
-  alerts.stuck: People are told of sites that do not run what they should for so long, although they are online.
-  alerts.backup: People are told when the newest `skerry-hub backup` is so old.
-  alerts.certificate: People are told when the hub's certificate ends in so long.
+  alerts.offline: How long a site must be offline before an alert.
+  alerts.stuck: How long an online site may fail to run what it should before an alert.
+  alerts.backup: How old the newest `skerry-hub backup` may get before an alert.
+  alerts.certificate: How long before its certificate expires the hub sends an alert.
   alerts.webhook.url: The address that gets each alert as JSON.
   alerts.webhook.secretFile: "The file with the secret of the signature in `X-Hub-Signature-256`."
   alerts.webhook.caFile: The CA certificates (PEM) that the server's certificate is checked against.
-  alerts.slack.urlFile: The file with the address of an incoming webhook of Slack. Who has the address can write there.
+  alerts.slack.urlFile: The file with the address of an incoming webhook of Slack. Anyone with this address can post there.
   alerts.teams.urlFile: The file with the address of a workflow of Microsoft Teams.
   alerts.alertmanager.url: The address of Alertmanager.
   alerts.alertmanager.user: The user for HTTP basic authentication. Goes with `passwordFile`.
@@ -217,7 +217,7 @@ keys:
   alerts.email.caFile: The CA certificates (PEM) that the server's certificate is checked against.
   alerts.email.from: The sender.
   alerts.email.to: The recipients.
-  login.required: Whether looking needs a login also on the port without TLS. On the port with TLS it always does.
+  login.required: Whether viewing the fleet needs a login also on the port without TLS. On the port with TLS it always does.
   login.provider.issuer: The address of the OpenID provider.
   login.provider.clientId: The id of the hub at the provider.
   login.provider.clientSecretFile: The file with the hub's secret at the provider.
@@ -246,14 +246,14 @@ defaults:
   tls.certFile: the hub creates a certificate
   repository.status.page: no link
 sections:
-  alerts: Who is told of problems, and after which time. How it works, [monitoring.md](../operate/monitoring.md#alerts).
+  alerts: Who is told of problems, and after which time. See [how to set up alerts](../operate/monitoring.md#alerts).
   repository: >-
     The fleet repository, and where the hub reports the state of each rollout as a commit status (`status`).
-  store: A database on a server. How to set it up, [production.md](../hub/production.md#postgresql).
+  store: A database on a server. See [how to set it up](../hub/production.md#postgresql).
   http: The web UI and the API. The token and the secret also count at `tls.https`.
-  login: How people sign in, and what they may do. How it works, [people.md](../hub/people.md).
+  login: How people sign in, and what they may do. See [People and roles](../hub/people.md).
   broker: |-
     An MQTT broker or cluster outside of the hub, in place of `mqtt` or next to it. Without `mqtt`,
     the built-in broker is off, also on the TLS port. To set it up, see
     [mqtt-cluster.md](../hub/mqtt-cluster.md).
-  tls: One address for the open internet. How it works, [hub.md](../hub/hub.md#over-the-internet).
+  tls: One address for the open internet. See [how to set it up](../hub/hub.md#over-the-internet).

@@ -55,10 +55,10 @@ keys:
     A site that does not run the bundle yet [waits for an approval](rollout-rules.md#approve-a-takeover) if its dry
     run shows that values would change or Pods would restart. Needs a hub of 0.6.0.
   quorum: The share of a wave's sites that must be online, not held, and in their window before the next wave starts.
-  pace.concurrent: How many sites may be on their way to the version at once.
+  pace.concurrent: How many sites may update at once.
   pace.perMinute: How many sites are given the version in any minute.
   pace.ramp: >-
-    How many sites may be on their way for each site that is already healthy on the version. One site always may.
+    How many sites may update at once for each site that is already healthy on the version. The minimum is one site.
   failure.over: The share of a wave's finished sites that may fail. If more fail, `failure.then` applies.
   failure.minSample: How many sites of a wave must have finished before `failure.over` counts.
   failure.then: >-

@@ -40,9 +40,9 @@ keys:
   roles.move: Signs an order for each rollout file. With this role, the hub refuses files without an order.
   head.freshFor: How old the newest `head.json` may be before updates count as possibly withheld. Goes with `roles.head`.
   hubs[].url: The address of a hub. Agents try the addresses with TLS (`mqtts://`) in order, and then those without (`mqtt://`). Agents of 0.1.0 know only `mqtt://`.
-  hubs[].ca: The path of a certificate (PEM) that must vouch for the hub, or `""` for the usual ones. Its key counts, not its dates.
+  hubs[].ca: The path of a certificate (PEM) that must vouch for the hub, or `""` for the public authorities. Sites check its key, and ignore its dates.
   rights: >-
-    What `skerry-agent install` chooses. With `follow`, an agent grants itself the rights that a new root
+    How agents get their RBAC rights. With `follow`, an agent grants itself the rights that a new root
     asks for, and so is as powerful as `cluster-admin`: [agent.md](../sites/agent.md#rights). Agents, hubs and
     commands before 0.3.0 refuse a root with this key.
   bundles[].pattern: The bundles of this delegation. If several match a bundle, the most specific one counts.

@@ -41,8 +41,7 @@ keys:
   bundles: The bundles that the site may run. A `*` at the end matches any ending.
   reportKeys: The public key that the agent prints at its first start. Two while a machine is replaced.
   values: >-
-    Values for variables, by bundle. They replace the values of rollouts and the defaults of the bundle. `skerry-site`
-    is no bundle: there `site accept` notes `HOSTNAME` and `SERIAL` of the machine, and the signed form has the display
+    Values for variables, by bundle. They replace the values of rollouts and the defaults of the bundle. The name `skerry-site` is reserved. Under it, `site accept` notes `HOSTNAME` and `SERIAL` of the machine, and the signed form has the display
     name and the address, so that agents of every version can read the record.
   box: The public key that the agent prints at its first start for secrets.
   groups: Groups of sites. The site can decrypt the [secrets](../bundles/secrets.md) of these groups. Needs `box`.
