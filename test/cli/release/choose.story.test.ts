@@ -31,6 +31,11 @@ test.each([
   for (const tags of [TAGS, TAGS.toReversed()]) expect(chooseTag(tags, { name: "till", ...policy })).toBe(tag);
 });
 
+test("the newest of more tags than one batch holds is found", () => {
+  const tags = Array.from({ length: 2_500 }, (_, index) => `main-${index}`);
+  expect(chooseTag(tags, { name: "till", pattern: "^main-(\\d+)$" })).toBe("main-2499");
+});
+
 const manifest = (version: string, content: string, floor = 1) =>
   ({ name: "pos", version, images: [content], floor: [1, floor] }) as unknown as BundleManifest;
 

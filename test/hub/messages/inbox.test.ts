@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, test } from "vitest";
 import { Inbox } from "../../../hub/messages/inbox.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -59,4 +60,12 @@ test("a hub that stops does not wait", () => {
   void inbox.push(MESSAGE);
   inbox.flush();
   expect(batches).toBe(2);
+});
+
+test("more messages than one commit takes are all stored, without a further message", async () => {
+  const stored = Array.from({ length: 1_100 }, () => inbox.push(MESSAGE));
+  const sizes: number[] = [];
+  for (; sizes.length < batches; await setImmediate()) sizes.push(store(0));
+  expect(sizes).toEqual([500, 500, 100]);
+  await Promise.all(stored);
 });

@@ -1,4 +1,4 @@
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -61,4 +61,19 @@ test.each([
   await requestAndPoll();
   await mirror.stop();
   expect([content(), events]).toEqual([before, [expect.stringContaining("the hub writes it again")]]);
+});
+
+test("more damaged records than one poll checks are all found, as their sites ask again", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "skerry-mirror-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, "sites"));
+  for (let index = 0; index < 250; index += 1) writeFileSync(join(folder, `sites/s-${index}.zst`), "damaged");
+  const damaged = (): string[] => readdirSync(join(folder, "sites"));
+  const clock = new FakeClock(0);
+  const guard = new MirrorGuard({ folder, clock, log: quiet, report: async () => {} });
+  for (const left of [150, 50, 0]) {
+    for (const name of damaged()) await guard.onRequest(`sites/${name}`);
+    expect([await guard.removeDamaged(), damaged().length]).toEqual([true, left]);
+    clock.advance(60_000);
+  }
 });
