@@ -15,6 +15,7 @@ import { AppError } from "../../shared/errors.ts";
 import { readHistory } from "../git/bundle-history.ts";
 import { changesByCommit, commitsOf, type DocumentChange, writtenContents } from "../git/document-history.ts";
 import { HubClient } from "../hub-client.ts";
+import { querySites } from "../inspect/site-query.ts";
 import { waitForRecords } from "../inspect/wait-for-records.ts";
 import { rendersDifferently } from "../release/relabel.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
@@ -157,7 +158,7 @@ async function readRunningRecords(
   client: HubClient,
   states: ReadonlyMap<string, RecordState>,
 ): Promise<RunningRecords> {
-  const { sites } = await client.sites();
+  const sites = await querySites(client, {});
   const records = new Map<string, SiteRecord>();
   for (const { before } of states.values()) if (before !== null) records.set(`${before.id} ${before.number}`, before);
   // Only the newest few records of a site are read. One of them may have been signed just now.

@@ -17,6 +17,7 @@ import { checkKeys } from "../doctor/check-keys.ts";
 import { fetchOrigin, openRepository } from "../git/repository.ts";
 import { HubClient } from "../hub-client.ts";
 import { RENEW } from "../inspect/ends-soon.ts";
+import { readStatus } from "../inspect/read-status.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
 import { runProcess } from "../run-process.ts";
 import { readRootChain } from "../sign/root-chain.ts";
@@ -131,7 +132,7 @@ async function checkHubAccess(context: CliContext, options: PersonOptions): Prom
 }
 
 async function checkDependencies(client: HubClient): Promise<Finding[]> {
-  return usedDependencies(await client.sites())
+  return usedDependencies(await readStatus(client))
     .filter(isTried)
     .map((dependency) =>
       dependencyFinding("hub", { ...dependency, message: `${dependency.name}: ${dependency.message}` }),

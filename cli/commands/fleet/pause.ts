@@ -10,6 +10,7 @@ import { wantsData } from "../../../shared/output/option.ts";
 import type { FleetVerb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
+import { readStatus } from "../../inspect/read-status.ts";
 import { confirm } from "../../output/confirm.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { freezeTime } from "./freeze-time.ts";
@@ -71,7 +72,7 @@ async function sendVerb(context: CliContext, verb: FleetVerb, options: FleetVerb
  * otherwise null. Only people in a terminal are asked, so that existing scripts keep working.
  */
 async function askBeforeResume(context: CliContext, hub: HubClient): Promise<string | null> {
-  const fleet = context.isInteractive ? await hub.sites() : await hub.sites().catch(() => null);
+  const fleet = context.isInteractive ? await readPauses(hub) : await readPauses(hub).catch(() => null);
   if (fleet === null) return null;
   const changes = changeTexts(changesAfterRestore(fleet)).map((change) => `this allows the change of ${change}`);
   if (changes.length > 0) {
@@ -87,8 +88,16 @@ async function askBeforeResume(context: CliContext, hub: HubClient): Promise<str
   return (await confirm(context, "End the freeze, and let all rollouts continue?")) ? null : "the fleet stays frozen";
 }
 
+type Pauses = Pick<FleetView, "paused" | "freezes" | "restored" | "runs" | "sites" | "rollouts">;
+
+/** The sites matter only after a restore, and a very large fleet does not fit into one answer. */
+async function readPauses(hub: HubClient): Promise<Pauses> {
+  const { isRestored, paused, freezes } = await readStatus(hub);
+  return isRestored ? await hub.sites() : { paused, freezes, runs: [], sites: [], rollouts: [] };
+}
+
 /** Lists who catches up after a restore, unless `resume` first ends a pause without dates. */
-function changesAfterRestore({ paused, sites, rollouts }: FleetView): SiteChange[] {
+function changesAfterRestore({ paused, sites, rollouts }: Pauses): SiteChange[] {
   if (paused?.by.some(({ isFreeze }) => !isFreeze)) return [];
   return sites.flatMap(({ id, bundles, behind = [] }) =>
     behind.flatMap(({ rollout, bundle, reason }) => {

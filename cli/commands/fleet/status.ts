@@ -1,17 +1,14 @@
 import { Command } from "commander";
 import type { FindingView } from "../../../hub/common/contract/finding.ts";
-import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import type { JoinList } from "../../../hub/common/contract/joins.ts";
-import { type StatusView, statusView } from "../../../hub/common/contract/status.ts";
 import { joinFindings } from "../../../hub/common/findings/fleet-findings.ts";
-import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
 import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { endsSeenByClient } from "../../inspect/ends-soon.ts";
-import { fleetWithFindings } from "../../old-releases/older-hub.ts";
+import { readFleet, readStatus } from "../../inspect/read-status.ts";
 import { withHubOptions } from "../options.ts";
 import { statusData } from "./status-data.ts";
 import { statusLines } from "./status-text.ts";
@@ -32,21 +29,6 @@ export function fleetStatusCommand(context: CliContext): Command {
     const own = await ownFindings(hub, status.findings ?? [], status.now);
     for (const line of statusLines(status, own, context.terminal)) context.printAsIs(line);
   });
-}
-
-/** A hub before 0.9.0 can only send the whole fleet. */
-async function readStatus(hub: HubClient): Promise<StatusView> {
-  try {
-    return await hub.get(statusView, "/api/v1/status");
-  } catch (error) {
-    if (error instanceof AppError && error.code === "unsupported") return statusOf(await readFleet(hub));
-    throw error;
-  }
-}
-
-async function readFleet(hub: HubClient): Promise<FleetView> {
-  const answer = await hub.sites();
-  return answer.findings ? answer : fleetWithFindings(answer, await hub.metrics());
 }
 
 /** Returns the findings that only a client can make. `findings` are those of the hub. */
