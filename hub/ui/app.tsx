@@ -46,6 +46,8 @@ function Content() {
   const [status, fleet] = [fleetStatus.value, fleetView.value];
   if (status === null) return <Loading what="the fleet" />;
   if (page === undefined) return <FleetPage status={status} />;
+  if (page === "audit") return <AuditPage />;
+  if (page === "events") return <EventsPage />;
   return fleet === null ? <Loading what="the fleet" /> : <Page fleet={fleet} />;
 }
 
@@ -58,10 +60,6 @@ function Page({ fleet }: { fleet: FleetView }) {
       return name === undefined ? <SitesPage fleet={fleet} /> : <SitePage id={name} />;
     case "bundles":
       return name === undefined ? <BundlesPage /> : <BundlePage name={name} />;
-    case "audit":
-      return <AuditPage />;
-    case "events":
-      return <EventsPage />;
     default:
       return (
         <>
@@ -75,7 +73,8 @@ function Page({ fleet }: { fleet: FleetView }) {
 }
 
 effect(() => {
-  if (path.value.length > 0) loadWholeFleet();
+  const [page] = path.value;
+  if (page !== undefined && page !== "audit" && page !== "events") loadWholeFleet();
 });
 // Connecting first lets the hub prepare its response while the browser draws the empty page.
 connect();

@@ -18,18 +18,24 @@ import { type OpensAt, windowOpenings } from "./window-openings.ts";
 export interface LaggingRollout extends Standing, KnownVersions {
   opensAt: OpensAt;
   connected: Snapshot["connected"];
+  /** Whether the site's silence has reached the limit `alerts.offline`. */
+  isOverdue(member: FleetMember): boolean;
 }
 
 /** The list is usually empty, and the views then do no work for any site. */
 export function laggingRollouts(
-  { standings = [], runs, now, connected }: Snapshot,
+  { standings = [], runs, now, connected, trouble }: Snapshot,
   known: KnownVersions,
 ): LaggingRollout[] {
+  const isOverdue = ({ id, site }: FleetMember): boolean => {
+    const from = ownValue(trouble?.silences, id) ?? now;
+    return trouble !== undefined && from >= site.heardAt && now - from >= trouble.offlineMs;
+  };
   return standings
     .filter(({ behind }) => behind.size > 0)
     .map((standing) => {
       const run = runs.findLast((seen) => seen.run.rollout === standing.rollout && !keepsVersions(seen.run))?.run;
-      return { ...standing, ...known, connected, opensAt: windowOpenings(run?.spec.windows, now) };
+      return { ...standing, ...known, connected, isOverdue, opensAt: windowOpenings(run?.spec.windows, now) };
     });
 }
 
@@ -76,7 +82,8 @@ export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding 
   const wanted = wantedVersion(member, behind.reason, lagging);
   const isMoving = behind.reason === "updating" || behind.reason === "rolling-back" || behind.reason === "step";
   const isOffline = member.site.presence === "offline" || lagging.connected?.has(member.id) === false;
-  const reason = isMoving && isOffline ? "offline" : behind.reason;
+  const awaitsTurn = behind.reason === "candidate" || behind.reason === "window" || behind.reason === "pace";
+  const reason = (isMoving && isOffline) || (awaitsTurn && lagging.isOverdue(member)) ? "offline" : behind.reason;
   const mayHaveFailed = wanted !== undefined && (reason === "failed" || reason === "not-ready");
   const words = behind.why ?? (mayHaveFailed ? siteExplanation(member, bundle, shortenDigest(wanted.digest)) : null);
   const facts = {

@@ -140,8 +140,11 @@ function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts
   }
   const hasOtherTrouble =
     fleet.crashes.some(({ bundle }) => bundle === target.bundle) ||
-    (health.unhealthy > 0 &&
-      [...sites].some(([site, { outcome }]) => outcome === "succeeded" && fleet.healthOf(site) === "unhealthy"));
+    (health.unhealthy + health.silent > 0 &&
+      [...sites].some(
+        ([site, { outcome }]) =>
+          outcome === "succeeded" && ["unhealthy", "offline"].includes(fleet.healthOf(site) ?? ""),
+      ));
   // The cause of such a revert names the file's version, but sites may roll back to another one.
   const versions = new Set<string>();
   for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {

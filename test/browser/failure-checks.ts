@@ -67,7 +67,9 @@ export const FAILURE_CHECKS: readonly Check[] = [
       await changes.getByText("registry.example.com/shop/till 1.1.0 1.2.0").waitFor();
       await changes.getByText("shop/old-rates").waitFor();
       await page.getByText("1.2.0 (failed): 4 sites").waitFor();
-      await page.getByText("4 of 26 sites are updated, and pos is unhealthy at s-0021.").waitFor();
+      await page
+        .getByText("4 of 26 sites are updated, and pos is unhealthy at s-0021, which this run has not reached.")
+        .waitFor();
       await page.getByText("Both have rolled back to 1.1.0 and are healthy.").waitFor();
       await changes.getByText('till:1.2.0@sha256:bbbbbbbbbbbb"').waitFor();
       const logs = await page.getByRole("link", { name: "Logs of s-0005" }).getAttribute("href");

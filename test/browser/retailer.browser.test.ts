@@ -101,6 +101,12 @@ test("a site is found by its name, and its page begins with what is wrong and wh
   await expectToFit(page, "site");
 });
 
+test("a long silence is a warning on the site's page too, and old changes have their year", async () => {
+  const page = await open("/sites/de-frankfurt-hypermarket-0022");
+  await page.locator(".card.tone-warn", { hasText: "has been offline since" }).waitFor();
+  expect(await page.locator(".site-changes time").first().innerText()).toMatch(/ 20\d\d, /);
+});
+
 test("a bundle's page shows the commit of a version, and its way through the stages", async () => {
   const page = await open("/bundles/self-checkout-kiosk");
   const stages = page.getByRole("region", { name: "Stages of 3.21.0" });

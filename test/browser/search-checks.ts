@@ -94,6 +94,30 @@ export const SEARCH_CHECKS: readonly Check[] = [
     },
   },
   {
+    what: "the pages of a search for events skip none, and do without the whole fleet",
+    run: async (stage) => {
+      const many = Array.from({ length: 1_100 }, (_, index) => {
+        const row = index + 1;
+        const event = { number: row, at: "2020-03-01T23:30:00Z", kind: "started", words: `boot ${row}.` } as const;
+        return { row, site: "s-0001", at: Date.now(), event };
+      });
+      const before = stage.hub.stored.splice(0, Number.POSITIVE_INFINITY, ...many);
+      try {
+        const page = await stage.open({}, "events?find=boot");
+        await page.route("**/api/v1/changes", (route) => route.abort());
+        await page.reload();
+        for (const last of [901, 701, 501, 301, 101]) {
+          await page.getByText(`boot ${last}.`).waitFor();
+          await counts(page.locator(".events li"), 200);
+          await page.getByRole("link", { name: "Older" }).click();
+        }
+        await counts(page.locator(".events li"), 100);
+      } finally {
+        stage.hub.stored.splice(0, Number.POSITIVE_INFINITY, ...before);
+      }
+    },
+  },
+  {
     what: "each count of the fleet's page leads to a list of exactly that many sites in that state",
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));

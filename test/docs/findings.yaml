@@ -91,8 +91,9 @@ rules: |
   Each site has its `state` and its `findings`, and the fleet has the findings that are about no site.
   A finding has its `cause`, its subject, `since`, the `words` of whoever gave a reason, `facts`, and
   `explainedBy`. Later releases may add causes and states. In `skerry fleet status -o json`,
-  `findings` groups them by cause and bundle, with their texts. `GET /api/v1/status` has the entries
-  as people see them, including silence and outages.
+  `findings` groups them by cause and bundle, with their texts. `headline` and `entries` are what
+  people see, and only they include silence: an outage is the entry with the `key` `outage`.
+  `GET /api/v1/status` has the same entries.
 
   The older fields are computed from the findings. `causes` lists the released cause of each finding,
   and the first one (`cause`) sets the `condition`. `attention` has the entries that need a person,

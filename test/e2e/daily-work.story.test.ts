@@ -72,6 +72,17 @@ test("a fleet with this hub", async () => {
   expect(await scan("for image in", 10)).toMatch(/^image .*\nSITE .*\ns-1 .*\ns-2 .*\n$/);
 });
 
+test("the status of a hub of 0.8.0 has the same parts", async () => {
+  const { skerry } = await fleet(releasedPrograms("0.8.0", undo));
+  const { out, err } = await skerry("fleet status");
+  expect([out, err]).toEqual([expect.stringMatching(WELL), ""]);
+  expect(out).toMatch(/^shops: The hub has no backup\.\n.*\npos +1\.0\.0 +done\n/s);
+  expect(JSON.parse((await skerry("fleet status -o json")).out)).toMatchObject({
+    headline: { text: "The hub has no backup.", severity: "warning" },
+    entries: [{ cause: "no-backup" }],
+  });
+});
+
 test("a hub of 0.6.0 is named as too old for what it does not know @long", async () => {
   const { skerry } = await fleet(releasedPrograms("0.6.0", undo));
   expect((await skerry("site ls --state crashing")).err).toMatch(/^unsupported: .* too old for --state crashing/);

@@ -10,6 +10,9 @@ import type {
 import { allFindings, type Card, cardOf, cardsOf, detailLines } from "../../../hub/common/findings/cards.ts";
 import { needsPerson } from "../../../hub/common/findings/cause.ts";
 import { countStates, fleetHealth } from "../../../hub/common/findings/site-state.ts";
+import { orderedEntries } from "../../../hub/common/findings/status/arrange.ts";
+import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
+import { headline } from "../../../hub/common/findings/status/headline.ts";
 import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
 import { pauseText } from "../../../hub/common/texts/freeze-text.ts";
 import { type KeptGroup, keptGroups } from "../../../hub/common/texts/kept-objects.ts";
@@ -21,6 +24,8 @@ export function statusData(fleet: FleetView): object {
   // What ends soon has had a list of its own since before there were findings.
   const others = findings.filter((finding) => endingOf(finding, now) === null);
   const images = fleet.images && [...new Set(Object.values(fleet.images).flat())].toSorted();
+  const status = statusOf(fleet);
+  const entries = orderedEntries(status);
   return {
     ...fleetStatus(fleet),
     states: Object.fromEntries(countStates(fleet.sites)),
@@ -32,6 +37,8 @@ export function statusData(fleet: FleetView): object {
     ending: findings.flatMap((finding) => endingOf(finding, now) ?? []),
     ...(images && { images }),
     ...(dependencies && { dependencies }),
+    headline: headline(entries, status),
+    entries,
   };
 }
 

@@ -50,7 +50,7 @@ export function statusLines(status: StatusView, own: readonly FindingView[], ter
   const head = headline(entries, status);
   const blocks = [
     lines([
-      ["", { text: `${status.fleet}: ${head.text}`, tone: SIGNS[head.severity].tone }],
+      ["", { text: `${status.fleet}: ${head.text} ${head.age ?? ""}`.trimEnd(), tone: SIGNS[head.severity].tone }],
       ["", stateCountsText(status)],
     ]),
     lines(cards.flatMap((card) => paragraphsOf(card, now))),

@@ -3,7 +3,7 @@ import { type FindingView, SITE_STATES, type SiteState } from "../contract/findi
 import type { HealthCounts, SiteView } from "../contract/fleet.ts";
 import type { Label } from "../texts/labels.ts";
 import { countHealth, type Health } from "../texts/site-health.ts";
-import { SEVERITIES } from "./cause.ts";
+import { SEVERITIES, type Severity } from "./cause.ts";
 import { siteRowOf } from "./causes.ts";
 
 export const STATE_LABELS: Readonly<Record<SiteState, Label>> = {
@@ -41,6 +41,12 @@ export function shownState({ state }: Pick<SiteView, "state">): SiteState {
 export function worstFirst<T extends FindingView>(findings: readonly T[] = []): T[] {
   const rank = (finding: T): number => SEVERITIES.indexOf(siteRowOf(finding).severity);
   return findings.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Being offline is normal, unless it lasts or the site was unhealthy before. */
+export function shownSeverity(finding: FindingView): Severity {
+  const { unhealthy, isOverdue } = (finding.cause === "offline" && finding.facts) || {};
+  return unhealthy ? "error" : isOverdue ? "warning" : siteRowOf(finding).severity;
 }
 
 /** The state with the most sites comes first. States without sites are left out. */

@@ -15,7 +15,9 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
   const { bundle, unhealthy, removes } = run;
   if (unhealthy === undefined) return null;
   const own = unhealthy.find((each) => each.bundle === bundle);
-  const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}`;
+  const isElsewhere = own !== undefined && !isTakenBack(run) && hasNotReached(run, own);
+  const remark = isElsewhere ? ", which this run has not reached" : "";
+  const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}${remark}`;
   const byDrive = "byDrive" in run.because ? run.because.byDrive : undefined;
   const { done, failed, all } = byDrive ? { done: byDrive.updated, failed: 0, all: byDrive.of } : runCounts(run);
   const progress = removes
@@ -26,7 +28,21 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
     ? (trouble ?? `No site reports that ${bundle} is unhealthy`)
     : [progress, trouble ?? failures ?? []].flat().join(", and ");
   const isDoubtful = hasFailed(run) || isTakenBack(run) || failed > 0 || run.crashes !== undefined;
-  return { text: `${text}.`, tone: own ? "bad" : isDoubtful ? "warn" : done === 0 ? "none" : "good" };
+  if (own && !isElsewhere) return { text: `${text}.`, tone: "bad" };
+  const isUnproven = done === 0 || (byDrive === undefined && 2 * (run.health?.silent ?? 0) > all);
+  return { text: `${text}.`, tone: own || isDoubtful ? "warn" : isUnproven ? "none" : "good" };
+}
+
+/**
+ * An approver must not take old trouble for a fault of the new version. If only some of the unhealthy
+ * sites are named, the run must have no site that could be one of the others.
+ */
+function hasNotReached({ waves, crashes }: RunView, unhealthy: { sites: number; first: string[] }): boolean {
+  const reached = waves.flatMap(({ sites }) => sites).filter(({ outcome }) => outcome !== "pending");
+  if (reached.some(({ site }) => unhealthy.first.includes(site))) return false;
+  const isWell =
+    crashes === undefined && reached.every(({ outcome }) => outcome === "succeeded" || outcome === "offline");
+  return unhealthy.sites === unhealthy.first.length || isWell;
 }
 
 function isTakenBack({ because }: RunView): boolean {

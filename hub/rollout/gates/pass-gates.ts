@@ -77,13 +77,24 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
   const paused = isJudged ? pausedForLostClaims(run, counts) : run;
   if (paused !== run) return { run: paused };
   if (blockers.length > 0) return { status: blockedStatus(seen, counts, facts) };
-  if (reconnecting !== null) return { status: waitingForSites(reconnecting, run) };
+  if (reconnecting !== null)
+    return { status: awaitedApproval(seen, counts, facts) ?? waitingForSites(reconnecting, run) };
   if (stage.kind === "preparing") return leavePreparing(run, counts, facts);
   const next = stage.kind === "rolling" ? stage.wave + 1 : 0;
   const status = verdict?.kind === "wait" ? verdict.because : missingApproval(run, next);
   const isStuck = status === null ? next === run.plan.waves.length : status.kind === "quorum";
   const shown = (isStuck ? missingTakeovers(run, counts) : null) ?? status;
   return shown === null ? { run: enterWave(run, next, facts.now) } : { status: shown };
+}
+
+/** A run that needed only an approval before the hub started still needs it, whichever sites return. */
+function awaitedApproval(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): GateStatus | null {
+  const { run } = seen;
+  const { stage, phase } = run;
+  if (stage.kind === "planned") return missingApproval(run, 0);
+  if (stage.kind !== "rolling" || phase.kind !== "rolling" || phase.step !== "gating") return null;
+  const verdict = driveGate(run, stage.wave, counts, facts) ?? judgeWaves(seen, stage.wave, counts);
+  return verdict?.kind === "pass" ? missingApproval(run, stage.wave + 1) : null;
 }
 
 /** Waves pass without the sites whose takeover lacks an approval, but the run does not complete. */

@@ -1,6 +1,7 @@
 import { downloadsImages, UNAPPROVED } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
+import { formatCount } from "../../common/texts/labels.ts";
 import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
 import { formatProgress } from "../../common/texts/time-text.ts";
 import { NO_SUCCESSOR } from "../../old-releases/released-names.ts";
@@ -20,7 +21,7 @@ export interface StatusDetails {
   hasUnchangedSites?: boolean;
   /** Is true if the run removes its bundle. */
   removes?: boolean;
-  /** Is true if an updated site is unhealthy because of crashes, another bundle or its machine. */
+  /** Is true if an updated site is offline, or has trouble that the run does not count. */
   hasOtherTrouble?: boolean;
   /** Counts the sites that have finished the update, and have become unhealthy since. */
   unhealthy?: number;
@@ -96,7 +97,7 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     byDrive
       ? `Completed, and ready for USB drives. ${atLastVisit(byDrive)}`
       : `Completed${healthy + details.unhealthy === 0 && of > 0 ? ", but now" : ":"} ${updated(healthy + details.unhealthy, of, { ...details, hasOtherTrouble: true })}`,
-    ...sitesBehind(without(behind, excused), fleetPaused || stopped ? null : details.version),
+    sitesBehind(notUpdated(without(behind, excused), details), fleetPaused || stopped ? null : details.version),
     fleetPaused && "The fleet is paused",
     stopped && `The version is stopped ${describePause(stopped, { version: details.version, partial })}`,
     keepingIt(keeping),
@@ -230,7 +231,7 @@ function updated(healthy: number, of: number, { removes, hasOtherTrouble }: Deta
 }
 
 /** A completed run waits for nothing, so these sentences only say where its other sites stand. */
-function sitesBehind(sites: SiteSample, promise: string | null): Sentence[] {
+function sitesBehind(sites: SiteSample, promise: string | null): Sentence {
   const all = (is: (site: Failure) => boolean) => sites.first.length > 0 && sites.first.every(is);
   const isOne = sites.count === 1;
   const isKnown = sites.count === sites.first.length;
@@ -239,19 +240,18 @@ function sitesBehind(sites: SiteSample, promise: string | null): Sentence[] {
       promise === null || sites.first.some(hasBegun)
         ? ""
         : `, and ${isOne ? "gets" : "get"} ${promise} when ${isOne ? "it connects" : "they connect"}`;
-    return [sitesAre(sites, ({ site }) => site, `offline${later}`)];
+    return sitesAre(sites, ({ site }) => site, `offline${later}`);
   }
-  const isBroken = ({ note }: Failure) => note === "unhealthy";
-  const broken = sites.first.filter(isBroken);
-  const others = { count: sites.count - broken.length, first: sites.first.filter((site) => !isBroken(site)) };
-  if (others.count > 0 && others.first.length === 0) return [sitesAre(sites, withOutcome, "unhealthy or behind")];
-  return [
-    aboutSites(
-      broken.map(({ site }) => site),
-      (names) => `${names} ${broken.length === 1 ? "has" : "have"} become unhealthy since the update`,
-    ),
-    sitesAre(others, withOutcome, "behind"),
-  ];
+  if (sites.count > 0 && sites.first.length === 0)
+    return `${formatCount(sites.count, "site")} ${isOrAre(sites.count)} behind`;
+  return sitesAre(sites, withOutcome, "behind");
+}
+
+/** A site that has become unhealthy since its update is not behind, and has a finding of its own. */
+function notUpdated(sites: SiteSample, { unhealthy }: Details): SiteSample {
+  const first = sites.first.filter(({ note }) => note !== "unhealthy");
+  const updatedSites = Math.max(unhealthy, sites.first.length - first.length);
+  return { count: Math.max(first.length, sites.count - updatedSites), first };
 }
 
 function atLastVisit(sites: { updated: number; of: number }): string {

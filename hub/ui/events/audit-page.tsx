@@ -56,6 +56,7 @@ function Row({ entry }: { entry: Entry }) {
   const { who, by, address, claimedAddress, at, action, target, reason } = entry;
   const from = [address, claimedAddress === null ? null : `for ${claimedAddress}`].filter((part) => part !== null);
   const [, site] = /^site (.+)$/.exec(target ?? "") ?? [];
+  const changes = auditChanges(entry).filter((line) => line.replace(": ", " ") !== target);
   return (
     <tr>
       <th scope="row">
@@ -72,9 +73,13 @@ function Row({ entry }: { entry: Entry }) {
         <b>{action}</b> {site === undefined ? target : <a href={siteHref(site)}>{target}</a>}
       </td>
       <td class="reason">
-        {auditChanges(entry).map((line) => (
-          <div key={line}>{line}</div>
-        ))}
+        {changes.length > 0 && (
+          <div class="audit-changes">
+            {changes.map((line) => (
+              <div key={line}>{line}</div>
+            ))}
+          </div>
+        )}
       </td>
       <td class="reason">{reason}</td>
     </tr>

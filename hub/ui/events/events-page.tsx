@@ -36,6 +36,7 @@ export function EventsPage() {
   const found = (data?.events ?? []).filter((event) => matches(event, text));
   const matching = found.filter((event) => kind === null || eventKindOf(event) === kind);
   const shown = matching.slice(0, MAX_ROWS);
+  const next = matching.length > shown.length ? shown.at(-1)?.row : data?.next;
   return (
     <>
       <PageTitle title="Events" />
@@ -105,10 +106,8 @@ export function EventsPage() {
       )}
       <EventList events={shown} />
       <p class="pager">
-        {matching.length > shown.length &&
-          `The newest ${shown.length} of ${matching.length.toLocaleString("en")}: narrow the filter to see others.`}
         {before !== null && <a href={hrefWith({ before: null })}>Newest</a>}
-        {data !== null && data.next !== null && <a href={hrefWith({ before: String(data.next) })}>Older</a>}
+        {next != null && <a href={hrefWith({ before: String(next) })}>Older</a>}
       </p>
     </>
   );

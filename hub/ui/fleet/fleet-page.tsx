@@ -25,7 +25,7 @@ export function FleetPage({ status }: { status: StatusView }) {
   );
   // The list of rollouts shows a planned freeze, with the button that cancels it.
   const notices = current.filter((card) => !needsPerson(card) && card.cause !== "freeze-planned");
-  const { text, severity } = headline(cards.value, status);
+  const { text, age, severity } = headline(cards.value, status);
   const sign = severity !== "normal" ? SEVERITY[severity] : ({ tone: "good", icon: "check" } as const);
   return (
     <>
@@ -34,7 +34,7 @@ export function FleetPage({ status }: { status: StatusView }) {
       </PageTitle>
       {/* Screen readers announce only this line, because the cards change every second. */}
       <div role="status">
-        <Headline sign={{ ...sign, text: withLocalTimes(text, now) }} />
+        <Headline sign={{ ...sign, text: withLocalTimes(text, now) }} age={age} />
       </div>
       <div class="overview">
         <div>

@@ -3,7 +3,8 @@ import type { FindingView } from "../../common/contract/finding.ts";
 import type { Statement, StatusEntry } from "../../common/contract/status.ts";
 import { cardOf } from "../../common/findings/cards.ts";
 import type { Severity } from "../../common/findings/cause.ts";
-import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
+import { detailOf } from "../../common/findings/causes.ts";
+import { shownSeverity } from "../../common/findings/site-state.ts";
 import { ageText } from "../../common/findings/status/entry.ts";
 import { LAST_SEEN_UNHEALTHY } from "../../common/findings/status/silence.ts";
 import { formatCount, type Label, SITE_VERB, VERB } from "../../common/texts/labels.ts";
@@ -91,7 +92,7 @@ function Age({ card }: { card: StatusEntry }) {
 
 /** Shows one finding on the page of its site. If a card explains it, the next steps are there. */
 export function SiteFinding({ finding }: { finding: FindingView }) {
-  const { severity } = siteRowOf(finding);
+  const severity = shownSeverity(finding);
   const now = hubNow();
   const explanation = withExplained(allCards.value).find(({ key }) => key === finding.explainedBy);
   const { next } = cardOf([finding], { explains: [], fleet: { runs: [], rollouts: [] }, now });

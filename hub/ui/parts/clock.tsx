@@ -25,13 +25,21 @@ export function Counting({ text }: { text(now: number): string }) {
   return <>{text(now.value)}</>;
 }
 
-const MINUTE = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" });
+const FIELDS = { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" } as const;
+const MINUTE = new Intl.DateTimeFormat("en-GB", FIELDS);
+const WITH_YEAR = new Intl.DateTimeFormat("en-GB", { ...FIELDS, year: "numeric" });
+const HALF_A_YEAR_MS = 180 * 86_400_000;
+
+function minuteText(at: string): string {
+  const time = Date.parse(at);
+  return (Math.abs(hubNow() - time) < HALF_A_YEAR_MS ? MINUTE : WITH_YEAR).format(time);
+}
 
 /** Shows a text such as `28 Dec, 02:07` in the browser's time zone, and the exact time on hover. */
 export function Time({ at }: { at: string }) {
   return (
     <time dateTime={at} title={at}>
-      {MINUTE.format(Date.parse(at))}
+      {minuteText(at)}
     </time>
   );
 }
@@ -48,7 +56,7 @@ export function TimeAgo({ at }: { at: string }) {
 /** Shows a text such as `3 h` that keeps counting, and the beginning on hover. */
 export function Elapsed({ since }: { since: string }) {
   return (
-    <time dateTime={since} title={`since ${MINUTE.format(Date.parse(since))}`}>
+    <time dateTime={since} title={`since ${minuteText(since)}`}>
       {formatDuration(Math.max(0, now.value - Date.parse(since)) / 1000)}
     </time>
   );

@@ -2,12 +2,19 @@ import type { RolloutView } from "../../common/contract/fleet.ts";
 import { type Label, standingText } from "../../common/texts/labels.ts";
 import { Icon } from "./icon.tsx";
 
-/** People read this line first in an incident. */
-export function Headline({ sign: { tone, icon, text } }: { sign: Label }) {
+/** People read this line first in an incident. Screen readers must not announce each new age. */
+export function Headline({ sign: { tone, icon, text }, age }: { sign: Label; age?: string | undefined }) {
   return (
     <p class={`health tone-${tone}`}>
       <Icon name={icon} />
-      {text}
+      <span>
+        {text}{" "}
+        {age !== undefined && (
+          <span class="health-age" aria-hidden="true">
+            {age}
+          </span>
+        )}
+      </span>
     </p>
   );
 }

@@ -28,8 +28,8 @@ export function crashingSites({ bundle, digest }: RunView, sites: readonly SiteV
 }
 
 export function waveParts({ sites, counts }: WaveView, crashing: ReadonlySet<string>): Part[] {
-  const noted = (wanted: string): number =>
-    sites.filter(({ note, outcome }) => note === wanted && UPDATING.includes(outcome)).length;
+  const noted = (wanted: string, outcomes = UPDATING): number =>
+    sites.filter(({ note, outcome }) => note === wanted && outcomes.includes(outcome)).length;
   const crashes = sites.filter(({ site, outcome }) => outcome === "succeeded" && crashing.has(site)).length;
   // These sites are taken out of the part of their outcome, and are drawn after it.
   const exceptions: Partial<Record<Tone, Part[]>> = {
@@ -38,10 +38,15 @@ export function waveParts({ sites, counts }: WaveView, crashing: ReadonlySet<str
       { ...STATE_LABELS.unhealthy, count: noted("unhealthy") },
       { ...STATE_LABELS.offline, count: noted("disconnected") + (counts.offline ?? 0) },
     ],
+    bad: [{ ...STATE_LABELS.unhealthy, count: noted("unhealthy", ["timedOut"]) }],
   };
-  return PARTS.flatMap(({ tone, text, outcomes }) => {
+  const parts = PARTS.flatMap(({ tone, text, outcomes }) => {
     const all = outcomes.reduce((sum, outcome) => sum + (counts[outcome] ?? 0), 0);
     const others = exceptions[tone] ?? [];
     return [{ tone, text, count: others.reduce((rest, { count }) => rest - count, all) }, ...others];
   }).filter(({ count }) => count > 0);
+  return Array.from(Map.groupBy(parts, ({ text }) => text).values(), (same) => ({
+    ...(same[0] as Part),
+    count: same.reduce((sum, { count }) => sum + count, 0),
+  }));
 }

@@ -46,6 +46,7 @@ export function SiteChanges({ changes = [], completeSince }: Pick<SiteDetails, "
       {changes.length > LAST_CHANGES && (
         <Fold name="changes" class="notices" summary={formatCount(changes.length - LAST_CHANGES, "earlier change")}>
           <ChangeList changes={changes.slice(LAST_CHANGES)} />
+          <p class="quiet">Any older changes are among the site's events.</p>
         </Fold>
       )}
       <Incomplete what="site's events" since={completeSince} />

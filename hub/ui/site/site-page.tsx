@@ -4,7 +4,7 @@ import type { BundleView, EventList as Events, SiteView } from "../../common/con
 import type { SiteDetails } from "../../common/contract/site.ts";
 import { needsPerson } from "../../common/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
-import { STATE_LABELS, shownState, worstFirst } from "../../common/findings/site-state.ts";
+import { STATE_LABELS, shownSeverity, shownState, worstFirst } from "../../common/findings/site-state.ts";
 import { failuresOfBrokenSite, ownFindings } from "../../common/findings/status/entries.ts";
 import { MAX_LISTED_BUNDLES } from "../../common/findings/status/unusual-bundles.ts";
 import { headText, SITE_VERB, versionName } from "../../common/texts/labels.ts";
@@ -93,7 +93,7 @@ function BundleFold({ site, bundle, children }: { site: SiteView; bundle: Bundle
   const { wanted, digest } = bundle;
   const summary = (
     <>
-      {bundle.bundle} <code>{versionName(bundle)}</code>{" "}
+      <span class="bundle-name">{bundle.bundle}</span> <code>{versionName(bundle)}</code>{" "}
       {wanted !== null && wanted.digest !== digest && <span class="quiet">instead of {versionName(wanted)} </span>}
       {state !== undefined && <Badge sign={STATE_LABELS[state]} />}
     </>
@@ -150,7 +150,7 @@ function Findings({ site }: { site: SiteView }) {
   return (
     <section aria-labelledby="reasons">
       <h2 id="reasons">
-        {site.findings?.some((each) => needsPerson(siteRowOf(each)) || each.facts?.["isOverdue"])
+        {site.findings?.some((each) => needsPerson({ severity: shownSeverity(each) }))
           ? "What is wrong here"
           : "Good to know"}
       </h2>

@@ -4,8 +4,8 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { type FindingView, SITE_STATES, type SiteState } from "../../common/contract/finding.ts";
 import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
 import { SEVERITIES } from "../../common/findings/cause.ts";
-import { detailOf, siteRowOf } from "../../common/findings/causes.ts";
-import { STATE_LABELS, shownState, worstFirst } from "../../common/findings/site-state.ts";
+import { detailOf } from "../../common/findings/causes.ts";
+import { STATE_LABELS, shownSeverity, shownState, worstFirst } from "../../common/findings/site-state.ts";
 import { versionName } from "../../common/texts/labels.ts";
 import { labelKeys } from "../fleet/grouping.ts";
 
@@ -47,10 +47,9 @@ function sortKey(site: SiteView, sort: string | null): string | number {
     // Numbers are padded to the same length, so that 1.9.0 sorts before 1.10.0.
     return bundle === undefined ? "~" : versionName(bundle).replace(/\d+/g, (digits) => digits.padStart(10, "0"));
   }
-  const [worst] = worstFirst(site.findings);
+  const ranks = (site.findings ?? []).map((finding) => SEVERITIES.indexOf(shownSeverity(finding)));
   const state = shownState(site);
-  const severity =
-    worst === undefined || state === "retired" ? SEVERITIES.length : SEVERITIES.indexOf(siteRowOf(worst).severity);
+  const severity = state === "retired" ? SEVERITIES.length : Math.min(SEVERITIES.length, ...ranks);
   return severity * LISTED_STATES.length + LISTED_STATES.indexOf(state);
 }
 

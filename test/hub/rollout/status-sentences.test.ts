@@ -149,17 +149,17 @@ it.each<[string, RunStatus, RegExp, StatusDetails?]>([
   [
     "a site that has become unhealthy is not behind",
     { ...COMPLETED, behind: one(SICK) },
-    /\. a has become unhealthy since the update\.$/,
+    /^Completed: [^.]* updated\.$/,
   ],
   [
-    "unhealthy sites and sites that are behind are named apart",
+    "a completed run names only the sites that are behind",
     { ...COMPLETED, behind: { count: 3, first: [SICK, { ...SICK, site: "b" }, { ...UNHEALTHY, site: "c" }] } },
-    /a, b have become unhealthy since the update\. c \(reverted\) is behind\.$/,
+    / updated\. c \(reverted\) is behind\.$/,
   ],
   [
-    "sites that are not named may be either",
+    "sites that are behind are counted, even if none is named",
     { ...COMPLETED, behind: { ...one(SICK), count: 3 } },
-    /a \(unhealthy\) and 2 more are unhealthy or behind\.$/,
+    / updated\. 2 sites are behind\.$/,
   ],
   [
     "a site that keeps a reverted version is named",

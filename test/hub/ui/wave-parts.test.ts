@@ -22,3 +22,15 @@ test("a site that crashes with the version of the run is not green in its wave",
     { text: "crashing", tone: "bad", count: 1 },
   ]);
 });
+
+test("a site that breaks after its update is unhealthy in its wave, however long that lasts", () => {
+  const sites = [
+    { outcome: "verifying", note: "unhealthy" },
+    { outcome: "timedOut", note: "unhealthy" },
+    { outcome: "timedOut" },
+  ];
+  expect(waveParts({ sites, counts: { verifying: 1, timedOut: 2 } } as WaveView, new Set())).toMatchObject([
+    { text: "unhealthy", count: 2 },
+    { text: "failed", count: 1 },
+  ]);
+});

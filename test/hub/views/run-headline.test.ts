@@ -30,9 +30,24 @@ test("a run's headline is about its own bundle, and other trouble is a remark th
     "Apart from this rollout, pos-cameras is unhealthy at s-2; 1 of its sites is offline.",
   );
   expect(runHeadline(withUnhealthy(lab, "pos"))).toEqual({
-    text: "1 of 4 sites is updated, and pos is unhealthy at s-2.",
+    text: "1 of 4 sites is updated, and pos is unhealthy at s-2, which this run has not reached.",
+    tone: "warn",
+  });
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.pass(2);
+  expect(runHeadline(withUnhealthy(lab, "pos"))).toEqual({
+    text: "1 of 4 sites is updated, and pos is unhealthy at s-1, s-2.",
     tone: "bad",
   });
+});
+
+test("a run does not take the silence of its sites for health", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  expect(lab.view("pos-2")?.words).toContain("is updated and healthy");
+  for (const id of lab.sites.keys()) await lab.disconnect(id);
+  expect(lab.view("pos-2")?.words).not.toContain("healthy");
+  expect(runHeadline(lab.view("pos-2") as RunView)?.tone).toBe("none");
 });
 
 test("the headline of a run with a failure is not green, also if the site has rolled back", async () => {

@@ -19,12 +19,15 @@ test.each([
 });
 
 test.each([
-  ["committed", "s-1 has become unhealthy"],
+  ["committed", "Completed: 1 of 1 sites is updated."],
   ["verifying", "s-1 (verifying)"],
-] as const)("a run names a site that is %s and not healthy as %s", (state, words) => {
-  const members = [siteOf("s-1", { state, objects: { total: 3, healthy: 2, drifted: 0 } })];
+] as const)("of a site that is %s and not healthy, a completed run says: %s", (state, words) => {
+  const run = runOf({ "s-1": [0, "verifying"] });
+  const members = [
+    siteOf("s-1", { state, digest: run.target.digest.slice(0, 32), objects: { total: 3, healthy: 2, drifted: 0 } }),
+  ];
   const status = { kind: "completed", healthy: 0, of: 1, behind: sampleOf("verifying", "s-1") } as const;
-  const runs = [seen(runOf({ "s-1": [0, "verifying"] }), status)];
+  const runs = [seen(run, status)];
   expect(fleetView(snapshotOf({ members, runs })).runs[0]?.words).toContain(words);
 });
 

@@ -19,6 +19,8 @@ test("a completed run does not call a site behind that has its version and stays
   lab.site("s-2").sick.add("1.0.0");
   await lab.pass(70);
   expect(lab.view("pos-1")?.waves[0]?.counts).toMatchObject({ timedOut: 1 });
-  expect(lab.view("pos-1")?.words).toContain("s-2 has become unhealthy since the update");
-  expect(lab.view("pos-1")?.words).not.toContain("behind");
+  expect(lab.view("pos-1")).toMatchObject({
+    words: "Completed: 4 of 4 sites are updated.",
+    unhealthy: [{ bundle: "pos", first: ["s-2"] }],
+  });
 });

@@ -62,7 +62,11 @@ test("what is new comes first, and neither a deadline nor a finding of the hub s
     (index) => (index === 0 ? [unhealthy(9, 4), deadline] : [unhealthy(index % 4, 3 * DAY)]),
     [{ cause: "old-backup", since: ago(9 * DAY) }],
   );
-  expect(headOf(status)).toEqual({ text: "application-number-9 is unhealthy at 1 site.", severity: "error" });
+  expect(headOf(status)).toEqual({
+    text: "application-number-9 is unhealthy at 1 site.",
+    age: "This began 4 min ago.",
+    severity: "error",
+  });
   expect(linesOf(status).flatMap((line) => /^[✗!] .*\)/.exec(line) ?? [])).toEqual([
     "✗ application-number-9 is unhealthy at 1 site (for 4 min)",
     "! The hub has had no backup (for 9 d)",
@@ -92,7 +96,11 @@ test("cutting off a region does not make the headline milder", () => {
   const status = statusWith(48, (index) =>
     index % 2 === 0 ? [offline(6)] : index === 1 ? [unhealthy(0, 9 * DAY)] : [],
   );
-  expect(headOf(status)).toEqual({ text: "24 sites with region=north are offline.", severity: "error" });
+  expect(headOf(status)).toEqual({
+    text: "24 sites with region=north are offline.",
+    age: "This began 6 min ago.",
+    severity: "error",
+  });
 });
 
 test("right after a start of the hub, the headline does not say that nothing is new", () => {

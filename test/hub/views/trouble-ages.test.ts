@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
+import { statusData } from "../../../cli/commands/fleet/status-data.ts";
 import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
 import { show } from "../../promises/terminal.ts";
 import { DAY_MS, HOUR_MS } from "../crashes/crash-diary.ts";
-import { ShopLab } from "./shop-lab.ts";
+import { ShopLab, SOAKING } from "./shop-lab.ts";
 
 const MINUTE_MS = 60_000;
 const SHOPS = ["s-2", "s-3", "s-4"];
@@ -46,11 +47,11 @@ async function unhealthyFor40Days(): Promise<ShopLab> {
 
 test("a new outage does not get the age of an old one", async () => {
   const lab = await unhealthyFor40Days();
-  expect(await status(lab)).toMatch(/^shops: Nothing is new, but pos is unhealthy at 1 site\./);
+  expect(await status(lab)).toMatch(/^shops: Nothing is new, but pos is unhealthy at 1 site\. This began 40 d ago\.\n/);
   for (const id of SHOPS) lab.site(id).sick.add("1.0.0");
   await wait(lab, 4);
   const text = await status(lab);
-  expect(text).toMatch(/^shops: pos is unhealthy at 3 sites\./);
+  expect(text).toMatch(/^shops: pos is unhealthy at 3 sites\. This began 4 min ago\.\n/);
   expect(text).toContain("✗ pos is unhealthy at 3 sites (for 4 min; 1 more for 40 d): s-2, s-3, s-4");
 });
 
@@ -107,9 +108,16 @@ test.each([
   await wait(lab, 4);
   expect(await status(lab)).toMatch(/^shops: \d of 4 sites are offline, and no other trouble is known\./);
   await wait(lab, 2);
-  expect(await status(lab)).toMatch(new RegExp(`^shops: ${title}\\.\\n.*\\n\\n! ${title} \\(for 6 min\\)`));
+  expect(await status(lab)).toMatch(
+    new RegExp(`^shops: ${title}\\. This began 6 min ago\\.\\n.*\\n\\n! ${title} \\(for 6 min\\)`),
+  );
   await wait(lab, 55);
   expect((await status(lab)).match(/^[✗!·] [^(]*/gm)).toEqual([`✗ ${title} `]);
+  expect(statusData(lab.fleet())).toMatchObject({
+    attention: [],
+    headline: { text: `${title}.`, severity: "error" },
+    entries: [{ key: "outage", severity: "error", sites: { count: sites.length } }],
+  });
 });
 
 test("status and alert count the same hour of silence, without the time when the hub was down", async () => {
@@ -138,4 +146,22 @@ test("a site that has been offline for long is not also listed as behind", async
   await lab.release("1.1.0", { quorum: "10%" });
   await wait(lab, 61);
   expect((await status(lab)).match(/^[✗!·] .*/gm)).toEqual(["! 1 site is offline (for 61 min): s-4"]);
+
+  await lab.release("1.2.0", SOAKING);
+  expect(lab.row("s-4")?.behind).toMatchObject([{ message: "runs pos 1.0.0 instead of 1.1.0, because it is offline" }]);
+  await lab.reconnect("s-4");
+  expect(lab.row("s-4")?.behind).toMatchObject([{ reason: "candidate" }]);
+});
+
+test("an approval keeps its entry and its age while a restarted hub waits for its sites", async () => {
+  const lab = await watchedLab();
+  await lab.release("1.1.0", { waves: [{ name: "lab", sites: { ring: "lab" }, approve: 1 }, { name: "rest" }] });
+  await lab.disconnect("s-4");
+  await restart(lab, 2 * MINUTE_MS);
+  expect(await status(lab)).toContain("! pos 1.1.0 needs an approval (for 2 min)");
+  await lab.hub.act({ run: "pos-2", verb: "approve", wave: "lab", who: "bob", reason: "fine" });
+  await lab.pass(10);
+  expect(lab.site("s-2").version("pos")).toBe("1.0.0");
+  await lab.pass(60);
+  expect(lab.site("s-2").version("pos")).toBe("1.1.0");
 });

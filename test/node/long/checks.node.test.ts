@@ -109,7 +109,7 @@ test.concurrent("the hub does not count a committed version as healthy while its
     eventually(async () => expect(await fleet.skerry("rollout", "status", "app-till").catch(String)).toContain(words));
   await node.kubectl("-n", "shop", "exec", "deployment/till", "--", "touch", "/broken");
   await shop.untilBundle("app-till", { state: "committed", waitingOn: TILL_FAILS });
-  await untilHubSays("has become unhealthy since the update");
+  await untilHubSays("app-till is unhealthy at s-1");
   expect(await logs("till", "--previous")).toContain("there is no log from before a restart");
   await node.kubectl("-n", "shop", "exec", "deployment/till", "--", "rm", "/broken");
   await eventually(async () => expect(await fleet.skerry("rollout", "status", "app-till")).not.toContain("unhealthy"));

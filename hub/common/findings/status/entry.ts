@@ -87,7 +87,7 @@ export function ageText({ began, older }: StatusEntry, now: number): string {
     .join("; ");
 }
 
-function periodText({ first, last }: Period, now: number): string {
+export function periodText({ first, last }: Period, now: number): string {
   const age = (since: string): string => formatDuration(Math.max(0, now - Date.parse(since)) / 1000);
   const [least, most] = [age(last), age(first)];
   const [number, unit] = least.split(" ");

@@ -3,16 +3,24 @@ import { formatCount } from "../../texts/labels.ts";
 import { isOrAre, sitesOf } from "../../texts/site-health.ts";
 import { needsPerson, type Severity } from "../cause.ts";
 import { STATE_LABELS, shownState } from "../site-state.ts";
-import { isOld } from "./entry.ts";
+import { isOld, periodText } from "./entry.ts";
 import { OUTAGE } from "./silence.ts";
 
 const MAX_TITLES = 2;
+const MIN_AGE_MS = 60_000;
+
+interface Headline {
+  text: string;
+  /** This sentence follows the text, as in `This began 4 min ago.` */
+  age?: string | undefined;
+  severity: Severity;
+}
 
 /**
  * Names what is new, or else what is old, as in `pos 1.1.0 is paused, and cameras is unhealthy at 4
  * sites.` The entries must be in order. The severity is `normal` only if nothing is wrong.
  */
-export function headline(entries: readonly StatusEntry[], status: StatusView): { text: string; severity: Severity } {
+export function headline(entries: readonly StatusEntry[], status: StatusView): Headline {
   const open = entries.filter(needsPerson);
   const [worst] = open;
   const silence = silenceText(status);
@@ -48,7 +56,15 @@ export function headline(entries: readonly StatusEntry[], status: StatusView): {
   const clauses = [isAllOld ? `Nothing is new, but ${lowerFirst(first)}` : first, ...rest.map(lowerFirst)];
   // The colour is that of what the headline names, but losing sites must never make it milder.
   const { severity } = named.some(({ cause }) => cause === "offline") ? worst : (all[0] ?? worst);
-  return { text: `${joinClauses(clauses)}.`, severity };
+  return { text: `${joinClauses(clauses)}.`, age: isUntold ? undefined : ageOf(named, now), severity };
+}
+
+function ageOf(entries: readonly StatusEntry[], now: number): string | undefined {
+  const periods = entries.flatMap(({ began }) => began ?? []);
+  const [latest] = periods.toSorted((a, b) => b.last.localeCompare(a.last));
+  if (latest === undefined || periods.length < entries.length || now - Date.parse(latest.last) < MIN_AGE_MS)
+    return undefined;
+  return `${titlesOf(entries).length === 1 ? "This" : "The latest"} began ${periodText(latest, now)} ago.`;
 }
 
 /** A version that is paused in several rollouts is named once. Its cards name the rollouts. */
