@@ -2,14 +2,19 @@ import * as z from "zod/mini";
 import { FLEET_ROWS, SITE_ROWS } from "../../hub/common/findings/causes.ts";
 import { markdown, readTexts, table } from "./reference.ts";
 
-const findingTexts = z.strictObject({ title: z.string(), intro: z.string(), rules: z.string() });
+const findingTexts = z.strictObject({
+  title: z.string(),
+  intro: z.string(),
+  meanings: z.record(z.string(), z.string()),
+  rules: z.string(),
+});
 
 export function findingTextsOf(): z.infer<typeof findingTexts> {
   return readTexts("findings", findingTexts);
 }
 
 export function findingsPage(): string {
-  const { title, intro, rules } = findingTextsOf();
+  const { title, intro, meanings, rules } = findingTextsOf();
   const alertOf = (cause: string, alert: object | string = ""): string =>
     typeof alert === "object" ? cause : alert === "part" ? "the name of the dependency" : alert;
   const ofSites = [...SITE_ROWS].filter(([cause]) => !cause.startsWith("behind-"));
@@ -18,10 +23,10 @@ export function findingsPage(): string {
     intro,
     "## Findings of a site",
     table(
-      ["Cause", "Meaning", "Severity", "State", "Alert", "Released condition and cause"],
+      ["Cause", "Meaning", "Severity", "State", "Alert", "`condition` and `cause` in JSON"],
       ofSites.map(([cause, { label, severity, state = "", alert, released = [] }]) => [
         `\`${cause}\``,
-        label,
+        meanings[cause] ?? label,
         severity,
         state,
         alertOf(cause, alert),
@@ -33,7 +38,7 @@ export function findingsPage(): string {
       ["Cause", "Meaning", "Severity", "Alert"],
       [...FLEET_ROWS].map(([cause, { label, severity, alert }]) => [
         `\`${cause}\``,
-        label,
+        meanings[cause] ?? label,
         severity,
         alertOf(cause, alert),
       ]),

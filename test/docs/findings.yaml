@@ -53,6 +53,22 @@ intro: |
   them, because scripts rely on that: `crashing` selects every site with a crash in the last day, and
   `healthy` includes the sites that are shown as `crashing`. `--state` also takes the conditions
   `failed` and `moving`.
+# The tables show the short label of each cause, unless it has a text here.
+meanings:
+  barred: gets no versions, because its record is not valid
+  flagged: runs a version that the root no longer accepts
+  ahead: runs a newer version than its rollout
+  held-empty: lacks a bundle until its hold ends
+  delayed: waits for a signed delay
+  kube-certificate: a certificate of Kubernetes expires soon
+  images-need-set-up: a node needs `install --images`
+  settings-given-up: its new network settings do not work
+  proxy-failed: its proxy does not work
+  kept: keeps objects that the bundle no longer has
+  approval: a run waits for an approval
+  outrun: releases come faster than the soak
+  certificate-ends: the hub's certificate expires soon
+  join-files-end: join files expire soon
 rules: |
   ## Sites that are behind
 
@@ -95,7 +111,7 @@ rules: |
   people see, and only they include silence: an outage is the entry with the `key` `outage`.
   `GET /api/v1/status` has the same entries.
 
-  The older fields are computed from the findings. `causes` lists the released cause of each finding,
+  The older fields are computed from the findings. `causes` lists the older name of each finding,
   and the first one (`cause`) sets the `condition`. `attention` has the entries that need a person,
   except those in `ending`. `health` counts the sites that are `unhealthy` or install a version, and
   its `silent` counts `offline` and `unknown` sites together. A hub before 0.8.0 sends no findings, so
