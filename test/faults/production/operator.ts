@@ -23,19 +23,18 @@ waves:
   - { name: rest }
 `;
 
-/** A person with `skerry` and a clone of the fleet repository. */
+/** A person with `skerry` and a clone of the fleet repository, whose root leads to the hub. */
 export class Operator {
   readonly clone: string;
   readonly #env: NodeJS.ProcessEnv;
   #releases = 0;
 
-  constructor(home: string, hubPort: number) {
+  constructor(home: string) {
     this.clone = join(home, "shops");
     this.#env = {
       PATH: process.env["PATH"],
       HOME: home,
       GIT_CONFIG_NOSYSTEM: "1",
-      SKERRY_HUB: `https://127.0.0.1:${hubPort}`,
     };
     mkdirSync(this.clone);
     writeFileSync(join(home, ".gitconfig"), "[user]\nname = Ada\nemail = ada@example.com\n");

@@ -44,6 +44,8 @@ export interface Platform {
   database: PostgresServer;
   pgBouncer: PgBouncer;
   brokers: readonly RabbitNode[];
+  /** Stops the haproxy through which the brokers check logins. The result starts it again. */
+  stopLoginProxy?(): Promise<() => Promise<void>>;
   /** These are the bodies that the webhook for alerts has received. */
   alerts: string[];
   /** This lists what went wrong while a story was looking elsewhere. */
@@ -57,7 +59,7 @@ export async function openPlatform(dir: string, extra: Extra | undefined, undo: 
   const git = await startGitServer({ root: join(dir, "served") });
   undo.add(() => git.stop());
   const port = await freePort();
-  const operator = new Operator(dir, port);
+  const operator = new Operator(dir);
   await operator.run(`git clone ${origin} .; skerry init --hub 127.0.0.1:${port} --git ${git.url}/shops.git`);
 
   mountDisk(join(dir, "postgres"), 400, undo);
@@ -75,7 +77,7 @@ export async function openPlatform(dir: string, extra: Extra | undefined, undo: 
   const haproxy = await startHaproxy(port, [hubs[0].ports, hubs[1].ports]);
   undo.add(() => haproxy.stop());
   const alerts = await receiveAlerts(hubs, undo);
-  const brokers = extra === "rabbitmq" ? await startBrokers(hubs, operator, undo) : [];
+  const mqtt = extra === "rabbitmq" ? await startBrokers(hubs, operator, undo) : { brokers: [] };
   for (const hub of hubs) hub.start();
 
   const clusters = await labClusters(SITES.length, undo);
@@ -84,7 +86,7 @@ export async function openPlatform(dir: string, extra: Extra | undefined, undo: 
   const violations = watch([() => sites.observe(), () => refuseTwoLeaders(hubs)], undo);
   await operator.release();
   await sites.reach(1, 1, 1);
-  return { dir, port, operator, sites, hubs, git, database, pgBouncer, brokers, alerts, violations };
+  return { dir, port, operator, sites, hubs, git, database, pgBouncer, ...mqtt, alerts, violations };
 }
 
 /** Waits until one hub leads and the other stands by. */
@@ -133,10 +135,14 @@ async function receiveAlerts(hubs: Hubs, undo: Undo): Promise<string[]> {
   return alerts;
 }
 
-async function startBrokers(hubs: Hubs, operator: Operator, undo: Undo): Promise<readonly RabbitNode[]> {
+async function startBrokers(
+  hubs: Hubs,
+  operator: Operator,
+  undo: Undo,
+): Promise<Pick<Platform, "brokers" | "stopLoginProxy">> {
   const hubPort = await freePort();
   const plain = ({ ports }: HubMachine) => ({ ...ports, https: ports.http });
-  const haproxy = await startHaproxy(hubPort, [plain(hubs[0]), plain(hubs[1])]);
+  let haproxy = await startHaproxy(hubPort, hubs.map(plain));
   undo.add(() => haproxy.stop());
   const certificate = selfSigned(["127.0.0.1"], Date.now());
   const secrets = { token: "token-of-the-broker", password: "password-of-the-hub" };
@@ -155,7 +161,15 @@ async function startBrokers(hubs: Hubs, operator: Operator, undo: Undo): Promise
     });
   }
   await operator.addAddress(balancer.port, certificate.cert);
-  return nodes;
+  return {
+    brokers: nodes,
+    stopLoginProxy: async () => {
+      await haproxy.stop();
+      return async () => {
+        haproxy = await startHaproxy(hubPort, hubs.map(plain));
+      };
+    },
+  };
 }
 
 /** The first hub is asked again, because the lease may have moved between two answers. */

@@ -43,6 +43,7 @@ export const PRODUCTION_STORIES: readonly ProductionStory[] = [
   { story: "broker-node", extra: "rabbitmq", play: survives(killBrokerNode) },
   { story: "broker-leader-frozen", extra: "rabbitmq", play: survives(freezeLeader) },
   { story: "broker-cluster", extra: "rabbitmq", play: survives(killBrokers) },
+  { story: "broker-refuses", extra: "rabbitmq", play: survives(refuseLogins) },
 ];
 
 async function killLeader(scene: Scene): Promise<void> {
@@ -202,6 +203,18 @@ async function killBrokers(scene: Scene): Promise<void> {
   await scene.operator.sees("skerry fleet status", /cannot connect to the MQTT broker/);
   await Promise.all(scene.brokers.map((node) => node.start()));
   await untilSitesUseBroker(scene);
+}
+
+/** The hub's own account still works, so only the sites notice that the cluster refuses them. */
+async function refuseLogins(scene: Scene): Promise<void> {
+  const { brokers, operator } = scene;
+  await untilSitesUseBroker(scene);
+  const startLoginProxy = await scene.stopLoginProxy?.();
+  await brokers[0]?.kill();
+  await operator.sees("skerry fleet status", /! .*no site gets into the MQTT cluster.*\/mqtt\/auth\//);
+  await passCanary(scene);
+  await startLoginProxy?.();
+  await brokers[0]?.start();
 }
 
 async function untilSitesUseBroker({ dir, port }: Scene): Promise<void> {
