@@ -34,8 +34,8 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
 }
 
 /**
- * An approver must not take old trouble for a fault of the new version. If only some of the unhealthy
- * sites are named, the run must have no site that could be one of the others.
+ * An approver must not take old trouble for a fault of the new version. If only some of the
+ * unhealthy sites are named, the run must have no site that could be one of the others.
  */
 function hasNotReached({ waves, crashes }: RunView, unhealthy: { sites: number; first: string[] }): boolean {
   const reached = waves.flatMap(({ sites }) => sites).filter(({ outcome }) => outcome !== "pending");

@@ -87,7 +87,9 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
   return shown === null ? { run: enterWave(run, next, facts.now) } : { status: shown };
 }
 
-/** A run that needed only an approval before the hub started still needs it, whichever sites return. */
+/**
+ * A run that needed only an approval before the hub started still needs it, whichever sites return.
+ */
 function awaitedApproval(seen: RunFacts, counts: SiteCounts, facts: BundleFacts): GateStatus | null {
   const { run } = seen;
   const { stage, phase } = run;

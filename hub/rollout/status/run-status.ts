@@ -247,7 +247,9 @@ function sitesBehind(sites: SiteSample, promise: string | null): Sentence {
   return sitesAre(sites, withOutcome, "behind");
 }
 
-/** A site that has become unhealthy since its update is not behind, and has a finding of its own. */
+/**
+ * A site that has become unhealthy since its update is not behind, and has a finding of its own.
+ */
 function notUpdated(sites: SiteSample, { unhealthy }: Details): SiteSample {
   const first = sites.first.filter(({ note }) => note !== "unhealthy");
   const updatedSites = Math.max(unhealthy, sites.first.length - first.length);
