@@ -5,6 +5,7 @@ import { HubClient } from "../../cli/hub-client.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";
 import { formatDetails, formatTable } from "../../cli/output/table.ts";
 import type { RunView } from "../../hub/common/contract/fleet.ts";
+import type { StatusView } from "../../hub/common/contract/status.ts";
 import { STATE_LABELS, shownState } from "../../hub/common/findings/site-state.ts";
 import { findingMetrics } from "../../hub/metrics/finding-metrics.ts";
 import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";
@@ -27,11 +28,14 @@ const fleetStatus = fleetStatusCommand(output as CliContext);
 export async function show(hub: Pick<HubPort, "read">): Promise<Shown> {
   const snapshot = hub.read();
   const { sites } = siteList(snapshot, new Map(), { selector: {}, waiting: false, limit: 100 });
+  const status = statusAtHub(snapshot);
   return {
+    entries: status.entries,
+    findings: sites.flatMap(({ findings = [] }) => findings),
     rollouts: Object.fromEntries(
       lastRuns(snapshot).map((run) => [run.rollout, runDetails(run, null, snapshot.now).join("\n")]),
     ),
-    fleet: await printed(() => runFleetStatus(snapshot)),
+    fleet: await printed(() => runFleetStatus(status)),
     sites: await printed(() => printSites({ ...output, now: snapshot.now } as CliContext, sites, undefined)),
     ...otherScreens(snapshot),
   };
@@ -72,9 +76,9 @@ export function lastRuns(snapshot: Snapshot): RunView[] {
 }
 
 /** Other tests of this process use the real client, so it gets its methods back afterwards. */
-async function runFleetStatus(snapshot: Snapshot): Promise<void> {
+async function runFleetStatus(status: StatusView): Promise<void> {
   const { get, joins } = HubClient.prototype;
-  HubClient.prototype.get = async (schema) => schema.parse(statusAtHub(snapshot));
+  HubClient.prototype.get = async (schema) => schema.parse(status);
   HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
   try {
     await fleetStatus.parseAsync([], { from: "user" });

@@ -137,6 +137,28 @@ export interface Shown {
   rollouts: Record<string, string>;
   fleet: string;
   sites: string;
+  /** Says what each title in `fleet` is about, as `entries` in the JSON of the status does. */
+  entries: (Entry & { explains: Entry[] })[];
+  /** Lists the findings of all sites, as the JSON of `skerry site ls` does. */
+  findings: SiteFinding[];
+}
+
+interface Subject {
+  cause: string;
+  bundle?: string | undefined;
+  rollout?: string | undefined;
+}
+
+export interface Entry extends Subject {
+  key: string;
+  title: string;
+  severity: string;
+}
+
+export interface SiteFinding extends Subject {
+  site?: string | undefined;
+  explainedBy?: string | undefined;
+  facts?: Record<string, unknown> | undefined;
 }
 
 /** The events of a run say that a wave has opened, or that the run has completed. */

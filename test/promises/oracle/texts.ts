@@ -1,4 +1,5 @@
 /** Reads what the commands print. */
+import { entriesCounting } from "./counted.ts";
 import type { Shown } from "./facts.ts";
 
 /**
@@ -59,8 +60,12 @@ export function needsYou(shown: Shown, site: string): boolean {
   const list = entriesOf(shown)
     .filter((entry) => !entry.startsWith("·"))
     .join("\n");
-  const countsOthers = / and \d+ more| \d+ more for /.test(list) || /^ {2}[✗!] /m.test(shown.fleet);
-  return list.includes(site) || (countsOthers && hasFailed(siteRow(shown, site)));
+  const isCounted = entriesCounting(shown, site).some(({ severity }) => severity !== "notice");
+  return names(list, site) || (isCounted && hasFailed(siteRow(shown, site)));
+}
+
+function names(text: string, site: string): boolean {
+  return new RegExp(`\\b${site}\\b`).test(text);
 }
 
 /** A site is also unhealthy, and not only failed, if no version works there after a failure. */
@@ -70,17 +75,15 @@ export function hasFailed({ state, why }: SiteRow): boolean {
 
 /** Whether the list of sites has a remark on the site, or the status of a rollout names it. */
 export function isNamed(shown: Shown, site: string): boolean {
-  const lines = Object.values(shown.rollouts).flatMap((status) => status.split("\n"));
-  const pattern = new RegExp(`\\b${site}\\b| and \\d+ more`);
-  return siteRow(shown, site).why !== "-" || needsYou(shown, site) || lines.some((line) => pattern.test(line));
+  const isInRollout = Object.values(shown.rollouts).some((status) => names(status, site));
+  return siteRow(shown, site).why !== "-" || needsYou(shown, site) || isInRollout;
 }
 
 /**
  * Whether `skerry fleet status` names the site, or counts it and leaves its reason to `site ls`.
  */
 export function isInFleetStatus(shown: Shown, site: string): boolean {
-  const isCounted = / and \d+ more| \d+ more for |^Older:/m.test(shown.fleet) && siteRow(shown, site).why !== "-";
-  return isCounted || new RegExp(`\\b${site}\\b`).test(shown.fleet);
+  return names(shown.fleet, site) || (entriesCounting(shown, site).length > 0 && siteRow(shown, site).why !== "-");
 }
 
 export function isAllowed({ rollouts }: Shown, rollout: string, verb: string): boolean {
