@@ -5,6 +5,7 @@ import { validationIssues } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { seenBy } from "./auth/auth.ts";
 import type { SeenFleet } from "./fleet-access.ts";
+import { jsonPieces } from "./json-pieces.ts";
 
 /** Describes a read-only route. The router, the OpenAPI document and its tests share this entry. */
 export interface ReadRoute<Query extends z.ZodMiniObject = z.ZodMiniObject, Answer = unknown> {
@@ -60,4 +61,17 @@ export function positiveNumber(max: number) {
 
 export function json(context: Context, body: object): Response {
   return context.json(body, 200, { "cache-control": "no-store" });
+}
+
+/** Sends an answer that grows with the fleet, only as fast as the caller reads it. */
+export function largeJson(context: Context, body: object): Response {
+  const pieces = jsonPieces(body);
+  const stream = new ReadableStream({
+    pull: (controller) => {
+      const { done, value } = pieces.next();
+      if (done) controller.close();
+      else controller.enqueue(value);
+    },
+  });
+  return context.body(stream, 200, { "content-type": "application/json", "cache-control": "no-store" });
 }

@@ -10,7 +10,7 @@ import { exportFleet, exportUpgrades } from "../views/fleet-export.ts";
 import { currentFleet } from "../views/fleet-view.ts";
 import { otherRunsOfVersion } from "../views/other-rollouts.ts";
 import { currentStatus } from "../views/status-view.ts";
-import { json } from "./api-route.ts";
+import { json, largeJson } from "./api-route.ts";
 import { meView, seenBy, signedInCaller } from "./auth/auth.ts";
 import { addBrokerAuthRoutes } from "./auth/broker-auth-routes.ts";
 import { GIT_HOOK_PATH, identify } from "./auth/identify.ts";
@@ -103,7 +103,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   });
   app.get("/api/v1/fleet", async (context) => {
     await options.refresh?.();
-    return json(context, currentFleet(seenBy(context)));
+    return largeJson(context, currentFleet(seenBy(context)));
   });
   app.get("/api/v1/status", async (context) => {
     await options.refresh?.();
@@ -115,8 +115,14 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   app.get("/api/v1/fleet/export", (context) => {
     const snapshot = seenBy(context).hub.read();
     const asks = (name: string): boolean => context.req.query(name) === "true";
-    const exported = exportFleet(snapshot, context.req.query("with") === "scope", asks("health"), asks("timing"));
-    return json(context, { ...exported, ...(asks("steps") && { upgrades: exportUpgrades(snapshot) }) });
+    const exported = exportFleet(
+      snapshot,
+      context.req.query("with") === "scope",
+      asks("health"),
+      asks("timing"),
+      context.req.query("bundle"),
+    );
+    return largeJson(context, { ...exported, ...(asks("steps") && { upgrades: exportUpgrades(snapshot) }) });
   });
   app.get("/api/v1/rollouts/:name/runs/:id/diffs/:hash", async (context) => {
     const { name, id, hash } = context.req.param();
@@ -211,7 +217,7 @@ function streamFleet(context: Context, access: FleetAccess, of: "fleet" | "statu
     await writer.write("retry: 1000\n");
     for (let event = await listener.next(); event !== null; event = await listener.next()) {
       if (!(await context.get("maySeeStill")())) return close();
-      await writer.write(event);
+      for (const piece of event) await writer.write(piece);
     }
   });
   return compressEvents(context, events);

@@ -8,7 +8,13 @@ import { fleetPauseView } from "./fleet-pause.ts";
 import { completions, healthySince } from "./run-forecast.ts";
 import { allRuns, type Snapshot } from "./snapshot.ts";
 
-export function exportFleet(snapshot: Snapshot, hasScope = false, hasHealth = false, hasTiming = false): FleetExport {
+export function exportFleet(
+  snapshot: Snapshot,
+  hasScope = false,
+  hasHealth = false,
+  hasTiming = false,
+  onlyBundle?: string,
+): FleetExport {
   const { fleet, now, members, runs, archive, bundles } = snapshot;
   const versions = new Map<string, FleetExport["versions"][number]>();
   for (const run of allRuns({ runs, archive })) {
@@ -35,15 +41,17 @@ export function exportFleet(snapshot: Snapshot, hasScope = false, hasHealth = fa
     ...(barred !== undefined && { barred }),
     ...(hasTiming && (site.presence !== "online" || holdReason(site) !== null) && { isAbsent: true as const }),
     ...(hasTiming && whoDecides(site)),
-    runs: (site.report?.body.items ?? []).map(({ bundle, digest, values, marks, previous, jobs, state, objects }) => ({
-      bundle,
-      digest,
-      ...(marks !== undefined && { marks }),
-      ...(previous !== undefined && { previous }),
-      ...(jobs !== undefined && { jobs }),
-      ...(hasHealth && { state, ...(objects !== undefined && { objects }) }),
-      ...(hasTiming && { values, healthySince: formatTimestamp(healthySince(site, bundle) ?? now) }),
-    })),
+    runs: (site.report?.body.items ?? [])
+      .filter(({ bundle }) => bundle === (onlyBundle ?? bundle))
+      .map(({ bundle, digest, values, marks, previous, jobs, state, objects }) => ({
+        bundle,
+        digest,
+        ...(marks !== undefined && { marks }),
+        ...(previous !== undefined && { previous }),
+        ...(jobs !== undefined && { jobs }),
+        ...(hasHealth && { state, ...(objects !== undefined && { objects }) }),
+        ...(hasTiming && { values, healthySince: formatTimestamp(healthySince(site, bundle) ?? now) }),
+      })),
   }));
   return {
     kind: "FleetExport/v1",

@@ -1,5 +1,6 @@
 import { formatError } from "../../../shared/errors.ts";
 import type { Clock, Log } from "../../../shared/ports.ts";
+import { jsonPieces } from "../json-pieces.ts";
 import { type Received, type StreamEvent, StreamListener } from "./stream-listener.ts";
 
 const MIN_INTERVAL_MS = 200;
@@ -33,11 +34,6 @@ export interface FleetStreamOptions<View> {
  */
 export type StreamFormat = "views" | "changes";
 
-interface Latest<View> {
-  id: number;
-  view: View;
-}
-
 /**
  * Sends the fleet as server-sent events: `fleet` or `change` after a change, and `beat` with the
  * hub's time in between. A listener that reconnects gets the current view.
@@ -48,10 +44,11 @@ export class FleetStream<View extends { now: string }> {
   private readonly unsubscribe: () => void;
   /** This is null while there are no listeners. */
   private makeView: (() => View) | null = null;
-  private latest: Latest<View> | null = null;
+  private latest: View | null = null;
+  private id = -1;
   private beat = { now: "" };
   /** Caches each event for the other listeners that had the same previous view. */
-  private readonly built = new Map<View | null, Uint8Array>();
+  private readonly built = new Map<View | null, Uint8Array[]>();
   private spentMs = 0;
   private cancelRefresh: (() => void) | null = null;
   private cancelBeat: () => void = () => {};
@@ -79,6 +76,7 @@ export class FleetStream<View extends { now: string }> {
         this.listeners.delete(listener);
         if (this.listeners.size > 0) return;
         this.makeView = null;
+        this.latest = null;
         this.built.clear();
       },
     );
@@ -122,7 +120,7 @@ export class FleetStream<View extends { now: string }> {
     try {
       return this.measured(() => {
         const view = makeView();
-        if (this.options.changeOf(latest.view, view) !== null) this.setLatest(view);
+        if (this.options.changeOf(latest, view) !== null) this.setLatest(view);
         return view.now;
       });
     } catch (error) {
@@ -132,7 +130,8 @@ export class FleetStream<View extends { now: string }> {
   }
 
   private setLatest(view: View): void {
-    this.latest = { id: this.latest === null ? 0 : this.latest.id + 1, view };
+    this.latest = view;
+    this.id += 1;
     this.built.clear();
     for (const listener of this.listeners) listener.wake();
   }
@@ -140,18 +139,18 @@ export class FleetStream<View extends { now: string }> {
   /** Returns null if the listener already has the latest view and heartbeat. */
   private eventAfter({ view, beat }: Received<View>, format: StreamFormat): StreamEvent<View> | null {
     if (this.latest === null) return null;
-    const next = { view: this.latest.view, beat: this.beat };
+    const next = { view: this.latest, beat: this.beat };
     if (view !== next.view) {
-      return { ...next, bytes: this.measured(() => this.viewEvent(format === "views" ? null : view)) };
+      return { ...next, pieces: this.measured(() => this.viewEvent(format === "views" ? null : view)) };
     }
-    return beat === next.beat ? null : { ...next, bytes: this.event("beat", next.beat) };
+    return beat === next.beat ? null : { ...next, pieces: this.event("beat", next.beat) };
   }
 
   /**
    * `before` is the view that the listener has. If it is null, the event contains the whole view.
    */
-  private viewEvent(before: View | null): Uint8Array {
-    const { view } = this.latest as Latest<View>;
+  private viewEvent(before: View | null): Uint8Array[] {
+    const view = this.latest as View;
     const known = this.built.get(before);
     if (known !== undefined) return known;
     const change = before && (this.options.changeOf(before, view) ?? { now: view.now, sites: [], removed: [] });
@@ -160,8 +159,8 @@ export class FleetStream<View extends { now: string }> {
     return event;
   }
 
-  private event(event: "fleet" | "change" | "beat", data: object): Uint8Array {
-    return Buffer.from(`id: ${this.latest?.id}\nevent: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
+  private event(event: "fleet" | "change" | "beat", data: object): Uint8Array[] {
+    return [...jsonPieces(data, `id: ${this.id}\nevent: ${event}\ndata: `, "\n\n")];
   }
 
   private measured<T>(work: () => T): T {

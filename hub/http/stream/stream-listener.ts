@@ -8,7 +8,7 @@ export interface StreamEvent<View> extends Received<View> {
   /**
    * All listeners that get this event share the bytes, because a first event can have megabytes.
    */
-  bytes: Uint8Array;
+  pieces: readonly Uint8Array[];
 }
 
 /**
@@ -35,13 +35,13 @@ export class StreamListener<View> {
    * Resolves with the next event, or with null once the stream is closed. Only one caller may wait
    * at a time.
    */
-  async next(): Promise<Uint8Array | null> {
+  async next(): Promise<readonly Uint8Array[] | null> {
     while (!this.closed) {
       const event = this.eventAfter(this.received);
       if (event !== null) {
-        const { bytes, ...received } = event;
+        const { pieces, ...received } = event;
         this.received = received;
-        return bytes;
+        return pieces;
       }
       await new Promise<void>((resolve) => (this.onWake = resolve));
       this.onWake = null;

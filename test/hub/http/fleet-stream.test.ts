@@ -67,7 +67,7 @@ async function take(listener: Pick<StreamListener<unknown>, "next">): Promise<Ta
   const nothing = new Promise<null>((resolve) => setImmediate(() => resolve(null)));
   const event = await Promise.race([listener.next(), nothing]);
   if (event === null) return null;
-  const text = String(event);
+  const text = event.join("");
   const field = (name: string) => new RegExp(`^${name}: (.*)$`, "m").exec(text)?.[1] ?? "";
   expect(text.endsWith("\n\n")).toBe(true);
   return { id: Number(field("id")), event: field("event"), data: JSON.parse(field("data")) };

@@ -96,3 +96,11 @@ test("a person who sees only some sites of the run gets no times", async () => {
   const visible = limitSnapshot(lab.hub.read(), [{ roles: ["viewer"], sites: { ring: "shop" } }]);
   expect(lastRun(visible).forecast).toBeUndefined();
 });
+
+test("an export for one bundle has all sites, and leaves out what they run of other bundles", async () => {
+  await deploy("");
+  const sitesFor = (bundle?: string) => exportFleet(lab.hub.read(), true, true, true, bundle).sites;
+  expect(sitesFor()[0]?.runs).toMatchObject([{ bundle: "pos" }]);
+  expect(sitesFor("pos")).toEqual(sitesFor());
+  expect(sitesFor("kiosk")).toEqual(sitesFor().map((site) => ({ ...site, runs: [] })));
+});
