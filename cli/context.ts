@@ -13,6 +13,8 @@ export interface CliEnvironment {
   env?: Readonly<Record<string, string | undefined>>;
   /** Writes the progress of long work to a terminal. It is left out if there is no terminal. */
   writeStatus?(text: string): void;
+  /** Without a terminal, this prints the progress of long work as whole lines. */
+  logStatus?(line: string): void;
   /**
    * Describes the terminal of standard output. It is left out if the output is a file or a pipe.
    */

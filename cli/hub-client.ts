@@ -161,9 +161,11 @@ export class HubClient {
     throw this.#refusal({ status, text, where }, login);
   }
 
-  async fleet(): Promise<FleetExport> {
+  async fleet(bundle?: string): Promise<FleetExport> {
     const { fleetExport } = await import("../hub/common/contract/fleet-export.ts");
-    return this.#request(fleetExport, "/api/v1/fleet/export?with=scope&health=true&timing=true&steps=true");
+    const parts = { with: "scope", health: "true", timing: "true", steps: "true" };
+    // Hubs before 0.9.0 ignore `bundle`, and say what the sites run of all bundles.
+    return this.get(fleetExport, "/api/v1/fleet/export", { ...parts, bundle });
   }
 
   sites(): Promise<FleetView> {
@@ -200,6 +202,11 @@ export class HubClient {
     commit?: string;
   }): Promise<RolloutList> {
     return this.get(rolloutList, "/api/v1/rollouts", { ...query, last: last?.toString() });
+  }
+
+  /** No run has this id, so the answer leaves out the runs with their long lists of sites. */
+  rolloutsWithoutRuns(): Promise<RolloutList> {
+    return this.rollouts({ run: "none", last: 1 });
   }
 
   revertPreview({ id, rollout }: Pick<RunView, "id" | "rollout">): Promise<RevertView> {

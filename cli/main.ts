@@ -21,12 +21,15 @@ const { stdout, env } = process;
 // Otherwise Windows would run a `git.exe` that somebody has pushed into the repository.
 if (process.platform === "win32") env["NoDefaultCurrentDirectoryInExePath"] = "1";
 const hasColour = stdout.isTTY && !env["NO_COLOR"] && env["TERM"] !== "dumb";
+const progress = process.stderr.isTTY
+  ? { writeStatus: (text: string) => void process.stderr.write(text) }
+  : { logStatus: (line: string) => void process.stderr.write(`${line}\n`) };
 
 process.exitCode = await runSkerry(process.argv.slice(2), {
   folder: process.cwd(),
   now: Date.now(),
   env,
-  ...(process.stderr.isTTY && { writeStatus: (text: string) => void process.stderr.write(text) }),
+  ...(!env["SKERRY_NO_PROGRESS"] && progress),
   readLine,
   isInteractive: process.stderr.isTTY && process.stdin.isTTY,
   readHidden: async (question) => (await import("../shared/process/hidden-prompt.ts")).readHidden(question),

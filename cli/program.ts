@@ -24,10 +24,14 @@ const COMPLETE = "__complete";
 export async function runSkerry(typed: readonly string[], environment: CliEnvironment): Promise<number> {
   let [exitCode, repo, format, terminal] = [0, ".", JSON_FORMAT, environment.terminal];
   const path = (file: string) => resolve(environment.folder, requireLocalPath(file));
-  const progress = new Progress(environment.writeStatus);
+  const progress = new Progress(environment.writeStatus, environment.logStatus);
   const print = (text: string) => {
     progress.clear();
     environment.print(text);
+  };
+  const printError = (text: string) => {
+    progress.clear();
+    environment.printError(text);
   };
   const printAll = (lines: readonly string[]) => lines.forEach(print);
   const context: CliContext = {
@@ -36,12 +40,13 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
     journal: progress.counting(environment.journal ?? noJournal),
     progress,
     print: (...lines) => printAll(lines.flat().map(plainText)),
+    printError,
     printAsIs: print,
     printTable: (rows) => printAll(formatTable(rows, terminal)),
     printDetails: (rows) => printAll(formatDetails(rows, terminal)),
     printData: (value) => printAll(format.data(value)),
     printRecord: (value) => printAll(format.record(value)),
-    printNotes: (kind, notes) => notes.forEach((note) => environment.printError(plainText(`${kind}: ${note}`))),
+    printNotes: (kind, notes) => notes.forEach((note) => printError(plainText(`${kind}: ${note}`))),
     setExitCode: (code) => {
       exitCode = code;
     },
@@ -62,6 +67,7 @@ export async function runSkerry(typed: readonly string[], environment: CliEnviro
       repo = program.opts<{ repo: string }>().repo;
       format = await dataFormat(output, ADDED_COLUMNS[`${command.parent?.name()} ${command.name()}`]);
       if (output === "wide") terminal = undefined;
+      if (output !== undefined && output !== "wide") progress.stopLogging();
     });
     for (const { command } of allCommands(program)) {
       command.exitOverride().configureOutput({

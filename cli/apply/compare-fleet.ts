@@ -25,7 +25,7 @@ export async function compareFleet(
   const roots = (await attempt(receiver, ["root"], () => readNewestRoots(folder))) ?? (await readRootChain(folder));
   const client = new HubClient(signing.context, {});
   try {
-    const comparison = { ...receiver, ...change, signing, roots, hub: await readHub(client, receiver) };
+    const comparison = { ...receiver, ...change, signing, roots, hub: await readHub(client, receiver, signing.dryRun) };
     const rollouts = await readRolloutFiles(comparison);
     const folders = await readFolders(comparison, rollouts);
     await attempt(receiver, ["root", "head.json"], () => compareRoots(comparison));
@@ -41,10 +41,12 @@ export async function compareFleet(
   }
 }
 
-async function readHub(client: HubClient, { notice }: Receiver): Promise<Comparison["hub"]> {
+async function readHub(client: HubClient, { notice }: Receiver, dryRun: boolean): Promise<Comparison["hub"]> {
   try {
     if (!(await client.isInUse())) throw new AppError("usage", "run `skerry login`, or set SKERRY_TOKEN");
-    return { client, ...(await client.rollouts({ last: 1 })) };
+    // Few plans need the runs. `apply` must know them as they were before its own steps.
+    const { runs, ...list } = await (dryRun ? client.rolloutsWithoutRuns() : client.rollouts({ last: 1 }));
+    return { client, ...list, readRuns: async () => (dryRun ? (await client.rollouts({ last: 1 })).runs : runs) };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     notice(

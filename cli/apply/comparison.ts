@@ -59,7 +59,7 @@ export interface Comparison extends Receiver {
   /** These files of the work tree differ from `base`. */
   changed: ReadonlySet<string>;
   /** This is null if the hub cannot be asked. */
-  hub: ({ client: HubClient } & RolloutList) | null;
+  hub: ({ client: HubClient; readRuns(): Promise<RolloutList["runs"]> } & Omit<RolloutList, "runs">) | null;
 }
 
 export function touches(changed: ReadonlySet<string>, paths: readonly string[]): boolean {

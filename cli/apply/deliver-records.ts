@@ -36,6 +36,7 @@ export async function deliverRecords(
   const isEdited = ({ before, record }: RecordState): boolean => before !== null && before !== record;
   // A pull request that changes no site needs none of this, which is slow in a large fleet.
   if ((hub === null || changed.size > 0) && ![...states.values()].some(isEdited)) return;
+  const lastRuns = await hub?.readRuns();
   let running: RunningRecords | undefined;
   for (const { name, file, spec } of rollouts.filter((each) => !runs.starting.has(each.name))) {
     const history = await attempt(comparison, [file], () => readHistory(repository, spec.bundle));
@@ -43,7 +44,7 @@ export async function deliverRecords(
     if (manifest === undefined) continue;
     const served = [...states.values()].filter(({ record }) => isServed(record, spec));
     const merged = served.filter((state) => isEdited(state) && differs(manifest, state.before, state));
-    const run = hub?.runs.findLast((each) => each.rollout === name);
+    const run = lastRuns?.findLast((each) => each.rollout === name);
     if (hub === null || run === undefined) {
       wait(
         comparison,

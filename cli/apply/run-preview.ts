@@ -33,24 +33,31 @@ export class RunPreview {
   readonly starting = new Set<string>();
   readonly #comparison: Comparison;
   readonly #records: ReadonlyMap<string, RecordState>;
-  #fleet: Promise<FleetExport> | undefined;
+  #known: { bundle: string | undefined; fleet: FleetExport } | undefined;
+  #hasFailed = false;
 
   constructor(comparison: Comparison, records: ReadonlyMap<string, RecordState>) {
     this.#comparison = comparison;
     this.#records = records;
   }
 
-  /** Returns the fleet with the labels that the sites have after the steps so far. */
-  fleet(): Promise<FleetExport> {
-    this.#fleet ??= this.#readFleet();
-    return this.#fleet;
+  /**
+   * Returns the fleet with the labels that the sites have after the steps so far. Most changes
+   * concern one bundle, so the hub is asked about the others only when a second one is needed.
+   */
+  async fleet(bundle?: string): Promise<FleetExport> {
+    this.#known ??= { bundle, fleet: await this.#readFleet(bundle) };
+    if (this.#known.bundle !== undefined && this.#known.bundle !== bundle && !this.#hasFailed)
+      this.#known = { bundle: undefined, fleet: { ...this.#known.fleet, sites: (await this.#readFleet()).sites } };
+    return this.#known.fleet;
   }
 
-  async #readFleet(): Promise<FleetExport> {
+  async #readFleet(bundle?: string): Promise<FleetExport> {
     const { hub, roots, signing, notice } = this.#comparison;
     const known = await hub?.client
-      .fleet()
+      .fleet(bundle)
       .catch((error: unknown) => void notice("not checked", [], `what the sites run: ${messageOf(error)}`));
+    this.#hasFailed = known === undefined;
     const sites = new Map(known?.sites.map((site) => [site.id, site]));
     for (const [id, { record }] of this.#records) {
       const { labels, bundles, floors, retired } = record;
@@ -71,7 +78,7 @@ export class RunPreview {
     { file, text, spec: written }: OpenRollout,
     { manifest, digest }: PreviewedVersion,
   ): Promise<{ plan: Plan; target: Target }> {
-    const fleet = await this.fleet();
+    const fleet = await this.fleet(manifest.name);
     const { name: bundle, version, floor, scope, createdAt, variables = {} } = manifest;
     const spec = {
       ...written,
@@ -126,7 +133,7 @@ export class RunPreview {
   ): Promise<string> {
     const { name, file, where } = rollout;
     this.starting.add(name);
-    if ((await this.fleet()).sites.length === 0) return `${name}: the fleet has no site yet`;
+    if ((await this.fleet(version.manifest.name)).sites.length === 0) return `${name}: the fleet has no site yet`;
     try {
       const { plan, target } = await this.#plan(rollout, version);
       const count = formatCount(plan.waves.flatMap(({ sites }) => sites).length, "site");
@@ -147,7 +154,7 @@ export class RunPreview {
   }
 
   async #schedule({ name, spec }: OpenRollout, target: Target, plan: Plan): Promise<string> {
-    const fleet = await this.fleet();
+    const fleet = await this.fleet(spec.bundle);
     const { now } = this.#comparison.signing.context;
     const forecast = planForecast(spec, target, plan, fleet, now);
     // The forecast of a rollout that waits for this one begins here.

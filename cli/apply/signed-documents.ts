@@ -85,9 +85,8 @@ export async function compareRoots(comparison: Comparison): Promise<void> {
 export async function publishDocuments({ signing, roots }: Comparison, paths: readonly string[]): Promise<void> {
   const { context, checkout } = signing;
   const wanted = new Set(paths);
-  const { branches, leftOut } = await publishToGit(checkout.repository, roots, null, context.journal, (path) =>
-    wanted.has(path),
-  );
+  const publish = () => publishToGit(checkout.repository, roots, null, context.journal, (path) => wanted.has(path));
+  const { branches, leftOut } = await context.progress.during("publishing", publish, { mayPrompt: true });
   context.print(branches.length === 0 ? "already published" : `published ${branches.join(", ")}`);
   context.printNotes("left out", leftOut);
 }
@@ -103,7 +102,7 @@ export async function compareRecords(comparison: Comparison): Promise<Map<string
   const same = (await readSiteRecords(repository.folder)).filter(({ id }) => !differing.has(id));
   const states = new Map<string, RecordState>(same.map((record) => [record.id, { before: record, record }]));
   if (differing.size === 0) return states;
-  const { sites, faults } = await readSites(repository, roots.newest, differing);
+  const { sites, faults } = await readSites(repository, roots.newest, differing, signing.context.progress);
   const signed = new Map(sites.map((site) => [site.record.id, site]));
   const ready: RecordState[] = [];
   for (const id of differing) {

@@ -87,7 +87,7 @@ async function readEditedDrafts(
   const { folder } = signing.checkout.repository;
   const names = new Set(await listFolder(join(folder, "sites")));
   const edited = new Map<string, SiteDraft | null>();
-  for (const [id, { record }] of states) {
+  for (const [id, { record }] of signing.context.progress.over("checking drafts", [...states])) {
     const file = draftPath(id);
     if (names.has(`${id}.yaml`)) {
       const draft = await attempt(comparison, [file], async () =>
@@ -223,11 +223,12 @@ async function signRecords(comparison: Comparison, values: ValuesFile, edits: re
     repository,
     roots.newest,
     edits.map(({ record }) => record.id),
+    context.progress,
   );
   const verified = new Map(sites.map(({ record }) => [record.id, record]));
   const sealer = sealerOf(context, values);
   const changes: RecordChange[] = [];
-  for (const { before, record } of edits) {
+  for (const { before, record } of context.progress.over("sealing", edits)) {
     await attempt(comparison, [draftPath(record.id)], async () => {
       if (!equalJson(verified.get(record.id), before))
         throw (

@@ -29,8 +29,10 @@ export async function signAndPrint(
   options: SigningOptions,
   { fleet, ...document }: Pick<SignatureRequest, "files" | "namespace" | "keys"> & { fleet: string },
 ): Promise<void> {
+  const { progress, journal } = context;
   for (const keyFile of await signingKeys(context, options, fleet, document.keys)) {
-    context.print(await signFiles({ ...document, keyFile, as: options.as }, context.journal));
+    const sign = () => signFiles({ ...document, keyFile, as: options.as, progress }, journal);
+    context.print(await progress.during("signing", sign, { mayPrompt: true }));
   }
 }
 

@@ -134,6 +134,18 @@ export async function filesAt(folder: string, treeish: string, path: string): Pr
   return files.toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
+/** Returns, by path, the ids that Git knows for files of the work tree without reading them. */
+export async function indexedFiles(folder: string, pattern: string): Promise<Map<string, string>> {
+  const listing = await runGit(folder, ["ls-files", "-z", "-v", "--stage", "--modified", "--", pattern]);
+  const oids = new Map<string, string>();
+  for (const [, tag, oid = "", path = ""] of listing.toString().matchAll(/(.) \d+ (\w+) \d\t([^\0]+)/g)) {
+    // A modified file is listed a second time, with another tag.
+    if (tag === "H") oids.set(path, oid);
+    else oids.delete(path);
+  }
+  return oids;
+}
+
 /** Each entry of a tree is its mode, a space, its name, a zero byte and its binary id. */
 export function treeEntries({ oid, bytes }: StoredObject, prefix = ""): CommittedFile[] {
   const entries: CommittedFile[] = [];

@@ -43,6 +43,15 @@ export async function writeTree(
   return entry.slice("040000 tree ".length);
 }
 
+/**
+ * Stores the contents in one pack. Git would write a file for each of them when they are committed,
+ * and compress each again for every push.
+ */
+export async function packBlobs(folder: string, contents: readonly Buffer[]): Promise<void> {
+  const input = Buffer.concat(contents.flatMap((bytes) => [Buffer.from(`blob\ndata ${bytes.length}\n`), bytes]));
+  await runGit(folder, ["fast-import", "--quiet", "--depth=0"], { input });
+}
+
 function importCommand(file: TreeFile): (string | Uint8Array)[] {
   const path = `"${file.path.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
   if ("oid" in file) return [`M 100644 ${file.oid} ${path}\n`];

@@ -3,6 +3,9 @@ import type { Journal } from "../../shared/ports.ts";
 /** Commands that finish faster show no progress. */
 const SHOW_AFTER_MS = 1_000;
 const REDRAW_MS = 500;
+/** A log gets a line after this much silence. The longer the work takes, the rarer the lines. */
+const LOG_AFTER_MS = 4_000;
+const LOG_SHARE = 0.2;
 const BAR_WIDTH = 20;
 /** A line that wraps cannot be cleared. */
 const LINE_WIDTH = 79;
@@ -17,10 +20,12 @@ const COUNTED: Readonly<Record<string, string>> = {
 /**
  * Shows one line in a terminal for work that takes longer than a second, such as
  * `building pos, 3 s` or `signing, 12 s, signatures written: 340`. The line disappears when the
- * work is done.
+ * work is done. Without a terminal, as in a pipeline, it is logged every few seconds.
  */
 export class Progress {
   readonly #write: ((text: string) => void) | undefined;
+  #log: ((line: string) => void) | undefined;
+  #printedAt = performance.now();
   #label = "";
   /** If a bar is set, it replaces the label and the counts. */
   #bar = "";
@@ -31,17 +36,24 @@ export class Progress {
   #drawnAt = 0;
   #isShown = false;
 
-  /** `write` writes to a terminal. It is undefined if there is no terminal. */
-  constructor(write: ((text: string) => void) | undefined) {
+  /** `write` writes to a terminal, and `log` takes its place if there is none. */
+  constructor(write: ((text: string) => void) | undefined, log?: (line: string) => void) {
     this.#write = write;
+    this.#log = log;
+  }
+
+  /** A script that reads data may have joined standard error and standard output. */
+  stopLogging(): void {
+    this.#log = undefined;
   }
 
   /**
-   * `mayPrompt` says that Git or ssh-keygen may ask for a password during this work. The line is
-   * then drawn only when something was counted, because a timer would draw over the prompt.
+   * `mayPrompt` says that Git or ssh-keygen may ask for a password during this work. A timer would
+   * draw over the prompt, so a terminal shows one word at once, and more when something is counted.
    */
   async during<T>(label: string, work: () => Promise<T>, { mayPrompt = false } = {}): Promise<T> {
-    if (this.#write === undefined) return work();
+    if (this.#write === undefined && this.#log === undefined) return work();
+    const outer = this.#label;
     this.#label = label;
     if (this.#running === 0) {
       this.#startedAt = performance.now();
@@ -49,14 +61,16 @@ export class Progress {
       this.#drawnAt = this.#startedAt;
     }
     this.#running += 1;
-    const timer = mayPrompt ? undefined : setInterval(() => this.#draw(), REDRAW_MS).unref();
+    if (mayPrompt) this.#announce(label);
+    const timer = mayPrompt && this.#write ? undefined : setInterval(() => this.#draw(), REDRAW_MS).unref();
     try {
       return await work();
     } finally {
       clearInterval(timer);
       this.#running -= 1;
+      this.#label = outer || this.#label;
       if (this.#running === 0) [this.#label, this.#bar] = ["", ""];
-      if (this.#bar === "") this.clear();
+      if (this.#bar === "") this.#erase();
     }
   }
 
@@ -65,18 +79,19 @@ export class Progress {
    * block.
    */
   *over<T>(label: string, items: readonly T[]): Generator<T> {
-    let drawAt = performance.now() + SHOW_AFTER_MS;
+    const startedAt = performance.now();
+    let drawAt = startedAt + SHOW_AFTER_MS;
     try {
       for (const [done, item] of items.entries()) {
-        if (this.#write !== undefined && performance.now() >= drawAt) {
-          drawAt = performance.now() + REDRAW_MS;
-          this.#write(`${CLEAR_LINE}${label}, ${done} of ${items.length}`);
-          this.#isShown = true;
+        const now = performance.now();
+        if (now >= drawAt) {
+          drawAt = now + REDRAW_MS;
+          this.#show(`${label}, ${done} of ${items.length}`, now - startedAt);
         }
         yield item;
       }
     } finally {
-      this.clear();
+      this.#erase();
     }
   }
 
@@ -91,7 +106,7 @@ export class Progress {
   counting(journal: Journal): Journal {
     return (effect, place) => {
       const what = COUNTED[effect];
-      if (place === "before" && effect === "publish.push") this.clear();
+      if (place === "before" && effect === "publish.push" && this.#running > 0) this.#announce("pushing");
       if (place === "after" && what !== undefined) {
         this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1);
         if (performance.now() - this.#drawnAt >= REDRAW_MS) this.#draw();
@@ -102,6 +117,11 @@ export class Progress {
 
   /** Call this before printing other output. */
   clear(): void {
+    this.#printedAt = performance.now();
+    this.#erase();
+  }
+
+  #erase(): void {
     if (this.#isShown) this.#write?.(CLEAR_LINE);
     this.#isShown = false;
   }
@@ -112,7 +132,20 @@ export class Progress {
     if (elapsed < SHOW_AFTER_MS || this.#label === "") return;
     this.#drawnAt = now;
     const counts = [...this.#counts].map(([what, count]) => `, ${what}: ${count}`);
-    this.#write?.(CLEAR_LINE + (this.#bar || `${this.#label}, ${Math.floor(elapsed / 1000)} s${counts.join("")}`));
+    this.#show(this.#bar || `${this.#label}, ${Math.floor(elapsed / 1000)} s${counts.join("")}`, elapsed);
+  }
+
+  /** The cursor returns to the start of the line, so that a prompt replaces the word. */
+  #announce(label: string): void {
+    this.#write?.(`${CLEAR_LINE}${label.split(" ", 1)[0]}...\r`);
     this.#isShown = true;
+  }
+
+  #show(line: string, elapsedMs: number): void {
+    this.#write?.(CLEAR_LINE + line);
+    this.#isShown = true;
+    if (performance.now() - this.#printedAt < Math.max(LOG_AFTER_MS, elapsedMs * LOG_SHARE)) return;
+    this.#printedAt = performance.now();
+    this.#log?.(line);
   }
 }

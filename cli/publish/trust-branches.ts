@@ -1,8 +1,11 @@
+import { join } from "node:path";
 import { documentFiles, type TrustDocument } from "../../hub/common/mirror/document-files.ts";
+import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
 import { idOf } from "../../shared/source/git-object.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { rootPath } from "../../shared/verify/root.ts";
-import { branchHead, filesAt, findBlobs, type Repository } from "../git/repository.ts";
+import { branchHead, filesAt, findBlobs, indexedFiles, type Repository } from "../git/repository.ts";
 import { type BranchUpdate, type TreeFile, writeCommit, writeTree } from "../git/write-commit.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { compareWithPublished, type DocumentFilter, type LeftOut, readTrustDocuments } from "./trust-documents.ts";
@@ -55,7 +58,7 @@ export async function unpublishedBranches(
 async function findChanges(
   repository: Repository,
   roots: RootChain,
-  { includes, checksAll = false }: DocumentChoice,
+  { includes = () => true, checksAll = false }: DocumentChoice,
 ): Promise<{ changes: BranchChange[]; leftOut: LeftOut }> {
   const { folder } = repository;
   const published = new Map<string, PublishedBranch>();
@@ -74,8 +77,9 @@ async function findChanges(
     );
   // A new root may remove the key that signed the published records.
   const isRootNew = published.get("trust")?.oids.has(rootPath(roots.newest.document.number)) !== true;
-  const skips = checksAll || isRootNew ? undefined : isPublished;
-  const { branches, leftOut } = await readTrustDocuments(folder, roots, includes, skips);
+  const unpublished = checksAll || isRootNew ? null : await unpublishedRecords(folder, published);
+  const isDue = (path: string): boolean => (path === "root" || (unpublished?.has(path) ?? true)) && includes(path);
+  const { branches, leftOut } = await readTrustDocuments(folder, roots, isDue);
   const changes: BranchChange[] = [];
   for (const [branch, documents] of branches) {
     const { head = null, oids = new Map<string, string>() } = published.get(branch) ?? {};
@@ -87,6 +91,23 @@ async function findChanges(
     if (files.length > 0) changes.push({ branch, parent: head, files });
   }
   return { changes, leftOut };
+}
+
+/** Returns the paths of the records that may differ from the published ones. It reads none. */
+async function unpublishedRecords(
+  folder: string,
+  published: ReadonlyMap<string, PublishedBranch>,
+): Promise<Set<string>> {
+  const ours = await indexedFiles(folder, "sites/*.json*");
+  const records = new Set<string>();
+  for (const name of await listFolder(join(folder, "sites"))) {
+    const site = /^(.+?)\.json(?:\..*\.sig)?$/.exec(name)?.[1];
+    if (site === undefined) continue;
+    const path = `sites/${name}`;
+    const theirs = published.get(recordBranch(sha256Hex(site)))?.oids.get(path);
+    if (theirs === undefined || theirs !== ours.get(path)) records.add(`sites/${site}.json`);
+  }
+  return records;
 }
 
 async function changedFiles(

@@ -1,15 +1,15 @@
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import type { TrustDocument } from "../../hub/common/mirror/document-files.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
-import { verifySiteRecord } from "../../shared/verify/site-record.ts";
 import { unverifiedNumber } from "../git/document-history.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readSignedDocument } from "../sign/signed-files.ts";
-import { verifyOnce } from "../sign/verify-once.ts";
+import { verifyRecordOnce } from "../sign/verify-once.ts";
 
 /** Each line says what was not published, and why. */
 export type LeftOut = string[];
@@ -19,13 +19,12 @@ export type DocumentFilter = (path: string) => boolean;
 
 /**
  * Reads all valid roots, site records and the head, grouped by the branch that they are published
- * to. Records for which `skips` returns true are neither verified nor returned.
+ * to.
  */
 export async function readTrustDocuments(
   folder: string,
   roots: RootChain,
   includes: DocumentFilter = () => true,
-  skips: (branch: string, record: TrustDocument) => boolean = () => false,
 ): Promise<{ branches: Map<string, TrustDocument[]>; leftOut: LeftOut }> {
   const leftOut: LeftOut = roots.pending === undefined ? [] : [formatError(roots.pending)];
   const isValid = (verify: () => void): boolean => {
@@ -49,7 +48,9 @@ export async function readTrustDocuments(
     const signed = site === undefined ? null : await readSignedDocument(join(folder, "sites", file), names);
     if (site === undefined || signed === null) continue;
     const [branch, record] = [recordBranch(sha256Hex(site)), { path: `sites/${file}`, signed }];
-    if (skips(branch, record) || !isValid(() => verifySiteRecord(signed, site, roots.newest, verifyOnce))) continue;
+    if (!isValid(() => verifyRecordOnce(signed, site, roots.newest))) continue;
+    // Verifying all records takes seconds, in which the timer of the progress line must run.
+    await setImmediate();
     if (!branches.has(branch)) branches.set(branch, []);
     branches.get(branch)?.push(record);
   }

@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
@@ -16,11 +18,11 @@ import { readCommittedText } from "../git/repository.ts";
 import { type Image, ImagePlatforms } from "../images/image-platforms.ts";
 import type { MirrorOptions } from "../images/version-images.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
-import { readSiteRecords } from "../sign/write-site-records.ts";
+import { readSiteRecord, readSiteRecords } from "../sign/write-site-records.ts";
 import { askHub } from "./ask-hub.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 import type { SigningContext } from "./signing-context.ts";
-import { siteAgents } from "./site-agents.ts";
+import { type SiteAgent, siteAgents } from "./site-agents.ts";
 import { contentWith } from "./site-content.ts";
 
 const ARCHITECTURE_LABEL = "kubernetes.io/arch";
@@ -30,7 +32,8 @@ const LISTED_SITES = 10;
 interface Use {
   image: Image;
   architecture: string;
-  sites: string[];
+  /** Only a warning needs all names, and finding them means reading all records. */
+  sites(): Promise<string[]>;
   /** Is true if one of these sites runs the image already, which proves that it fits. */
   isRunning: boolean;
 }
@@ -108,21 +111,22 @@ async function architectureWarnings({ image, architecture, sites }: Use, platfor
   const error = await platforms.mismatch(image, `linux/${architecture}`);
   if (error?.code !== "image") return [];
   return [
-    `${image.ref}: ${error.message}. These sites have ${architecture} nodes, so the update will fail there: ${listFirst(sites, LISTED_SITES)}`,
+    `${image.ref}: ${error.message}. These sites have ${architecture} nodes, so the update will fail there: ${listFirst(await sites(), LISTED_SITES)}`,
   ];
 }
 
 async function usesOf({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<Use[]> {
   const { name, built, before, wentBack } = plan;
   const rollouts = plan.rollouts.filter((rollout) => !wentBack.includes(rollout));
-  const records = (await readSiteRecords(checkout.repository.folder)).filter(
-    (record) =>
-      record.retired !== true &&
-      matchesAnyPattern(record.bundles, name) &&
-      isInScope(built.manifest, record) &&
-      rollouts.some(({ sites }) => matchesLabels(sites, record.labels)),
-  );
-  if (records.length === 0) return [];
+  const { folder } = checkout.repository;
+  const isSelected = (record: SiteRecord): boolean =>
+    record.retired !== true &&
+    matchesAnyPattern(record.bundles, name) &&
+    isInScope(built.manifest, record) &&
+    rollouts.some(({ sites }) => matchesLabels(sites, record.labels));
+  let selected: Promise<SiteRecord[]> | undefined;
+  const readSelected = () => (selected ??= readSiteRecords(folder).then((all) => all.filter(isSelected)));
+  if (!existsSync(join(folder, "sites"))) return [];
   // Only the hub knows the nodes, and what runs on them.
   const known = (await askHub(context, (hub) => siteAgents(hub, name))) || [];
   const nodesOf = new Map(known.map(({ id, architectures }) => [id, architectures]));
@@ -132,21 +136,43 @@ async function usesOf({ context, checkout }: SigningContext, plan: ReleasePlan):
   // Sites with the same overlays get the same images.
   const overlaysOf = ({ labels }: SiteRecord): string =>
     (built.manifest.overlays ?? []).map(({ sites }) => matchesLabels(sites, labels)).join();
-  return [...Map.groupBy(records, overlaysOf).values()].flatMap((alike) => {
+  const records =
+    known.length > 0 && built.manifest.overlays ? await readSelected() : await oneOfEachKind(folder, known, isSelected);
+  return [...Map.groupBy(records, overlaysOf)].flatMap(([overlays, alike]) => {
     return [...new Set(alike.flatMap(({ id }) => nodesOf.get(id) ?? []))].flatMap((architecture) => {
-      const group = alike.filter(({ id }) => nodesOf.get(id)?.includes(architecture));
+      const hasNodes = ({ id }: SiteRecord): boolean => nodesOf.get(id)?.includes(architecture) === true;
+      const group = alike.filter(hasNodes);
       const used = digestsAt(built, group[0], architecture);
       const running = digestsAt(
         before,
         group.find(({ id }) => current.has(id)),
         architecture,
       );
-      const sites = group.map(({ id }) => id);
+      const sites = async (): Promise<string[]> =>
+        (await readSelected()).flatMap((record) =>
+          hasNodes(record) && overlaysOf(record) === overlays ? record.id : [],
+        );
       return built.manifest.images
         .filter(({ digest }) => used.includes(digest))
         .map((image) => ({ image, architecture, sites, isRunning: running.includes(image.digest) }));
     });
   });
+}
+
+/** Without overlays, a selected site stands for all that have the same nodes and version. */
+async function oneOfEachKind(
+  folder: string,
+  sites: readonly SiteAgent[],
+  isSelected: (record: SiteRecord) => boolean,
+): Promise<SiteRecord[]> {
+  const found = new Map<string, SiteRecord>();
+  for (const { id, architectures, committed } of sites) {
+    const kind = `${architectures} ${committed}`;
+    if (found.has(kind)) continue;
+    const record = await readSiteRecord(join(folder, "sites", `${id}.json`)).catch(() => null);
+    if (record !== null && isSelected(record)) found.set(kind, record);
+  }
+  return [...found.values()];
 }
 
 /** Returns the images that a version runs at a site, on its nodes of one architecture. */

@@ -134,7 +134,8 @@ export class Checkout {
     if (files.length === 0) return;
     this.#context.journal("publish.commit", "before");
     await this.#switchToReview();
-    const commit = await commitFiles(this.repository, files, [subject, "", ...trailers, TRAILER].join("\n"), author);
+    const write = () => commitFiles(this.repository, files, [subject, "", ...trailers, TRAILER].join("\n"), author);
+    const commit = await this.#context.progress.during("committing", write, { mayPrompt: true });
     this.#context.journal("publish.commit", "after");
     if (commit === null) return;
     this.#unpushed += 1;
@@ -159,17 +160,21 @@ export class Checkout {
     if (review !== undefined && remote !== null) await this.#requireReplaceable(remote, `origin/${review}`);
     const lease = review === undefined ? [] : [`--force-with-lease=refs/heads/${review}:${remote ?? ""}`];
     const head = (await objectId(folder, "HEAD")) ?? "HEAD";
-    await pushToOrigin(repository, [...lease, "origin", `HEAD:refs/heads/${branch}`], this.#context.journal, {
-      busy: `run \`git pull --rebase --autostash origin ${shellLine(branch)}\`, and this command again`,
-      config: `if ${branch} is protected, run this command again with --branch NAME`,
-    }).catch(async (error: unknown) => {
-      const isRefused = error instanceof AppError && (error.code === "busy" || error.code === "config");
-      if (isRefused && unpushed > 0) {
-        await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${unpushed}`]);
-        this.#context.print("took the commits back; their changes stay in this checkout");
-      }
-      throw error;
-    });
+    const push = () =>
+      pushToOrigin(repository, [...lease, "origin", `HEAD:refs/heads/${branch}`], this.#context.journal, {
+        busy: `run \`git pull --rebase --autostash origin ${shellLine(branch)}\`, and this command again`,
+        config: `if ${branch} is protected, run this command again with --branch NAME`,
+      });
+    await this.#context.progress
+      .during(`pushing ${branch}`, push, { mayPrompt: true })
+      .catch(async (error: unknown) => {
+        const isRefused = error instanceof AppError && (error.code === "busy" || error.code === "config");
+        if (isRefused && unpushed > 0) {
+          await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${unpushed}`]);
+          this.#context.print("took the commits back; their changes stay in this checkout");
+        }
+        throw error;
+      });
     // A single-branch clone does not update the remote refs of other branches by itself.
     if ((await branchHead(repository, branch)) !== head)
       await runGit(folder, ["update-ref", `refs/remotes/origin/${branch}`, head]);

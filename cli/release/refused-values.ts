@@ -15,7 +15,7 @@ import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { readBundleSource } from "../build/bundle-source.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { readHistory } from "../git/bundle-history.ts";
-import { openRepository } from "../git/repository.ts";
+import { openRepository, type Repository } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
 import { readSiteRecords, type SiteDraft, siteDraft } from "../sign/write-site-records.ts";
 import type { ReleasePlan } from "./plan-release.ts";
@@ -81,6 +81,9 @@ export async function valueCheck(folder: string): Promise<(changes: readonly Sit
  */
 export async function requireValuesFit({ draft, built, before, outdated, isPublished }: ReleasePlan): Promise<void> {
   if (isPublished || built.manifest.remove === true) return;
+  const rulesOf = ({ scope, variables = {} }: Version): object => ({ scope, variables });
+  // The same rules refuse the same values, so most releases need not read any record.
+  if (before !== null && equalJson(rulesOf(before.manifest), rulesOf(built.manifest))) return;
   const refused = (by: Version | undefined, site: Site): Refusal[] =>
     by && reaches(by, site) ? refusalsOf(by, site) : [];
   const newlyRefused = (site: Site): Refusal[] =>
@@ -184,9 +187,11 @@ function asErrors(refusals: readonly Refusal[]): AppError[] {
 async function readVersions(folder: string): Promise<Version[]> {
   const ignored = new ErrorList();
   const versions: Version[] = [];
+  let repository: Promise<Repository> | undefined;
   const ofRollout = async (file: string): Promise<void> => {
     const { bundle, version, sites } = openRolloutFile(Buffer.from(await readText(join(folder, file))), file).spec;
-    const history = await readHistory(await openRepository(folder), bundle);
+    repository ??= openRepository(folder);
+    const history = await readHistory(await repository, bundle);
     const manifest = history.versions.find((each) => each.manifest.version === version)?.manifest;
     if (manifest !== undefined && manifest.remove !== true) versions.push({ ...manifest, sites });
   };

@@ -5,6 +5,7 @@ import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
+import { remembered } from "../git/git-session.ts";
 import { findBlobs } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
@@ -40,7 +41,8 @@ export async function rolloutsOf({ repository, main }: Checkout, bundle: string)
   for (const entry of (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"))) {
     const file = `rollouts/${entry}`;
     const text = await readText(join(folder, file));
-    if (valueIn(text, "bundle") !== bundle) continue;
+    // Some commands ask for each bundle in turn.
+    if ((await remembered(["bundle of", text], async () => valueIn(text, "bundle"))) !== bundle) continue;
     const { spec } = openRolloutFile(Buffer.from(text), file);
     const [pushed = null] = main === null ? [] : await findBlobs(folder, [`${main}:${file}`]);
     const deployed = pushed === null ? null : valueIn(String(pushed), "version");

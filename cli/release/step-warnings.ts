@@ -27,7 +27,7 @@ export async function stepWarnings(context: CliContext, repository: Repository, 
     .toSorted(compareVersions);
   if (from === undefined && migrating.length === 0) return [];
 
-  const fleet = await askHub(context, (hub) => hub.fleet());
+  const fleet = await askHub(context, (hub) => hub.fleet(name));
   if (fleet === false) {
     const dropped = from === undefined ? droppedJobs(before, built) : [];
     return dropped.map((job) => skipWarning(version, job, "a site that has missed that version", before.manifest));

@@ -45,7 +45,7 @@ export async function takenBackWarnings({ context, checkout }: SigningContext, p
 
 function isStopped(context: CliContext, rollout: string): Promise<boolean> {
   return askHub(context, async (hub) =>
-    (await hub.rollouts({ rollout, last: 1 })).rollouts.some((each) => each.name === rollout && each.isStopped),
+    (await hub.rolloutsWithoutRuns()).rollouts.some((each) => each.name === rollout && each.isStopped),
   );
 }
 

@@ -1,5 +1,5 @@
 /** This is the encrypted part of an entry in `sealed/values.json`. */
-import { createHmac } from "node:crypto";
+import { createHmac, createSecretKey } from "node:crypto";
 import * as z from "zod/mini";
 import { ageDecrypt, ageEncrypt } from "../../shared/crypto/age-file.ts";
 import type { AgeIdentity } from "../../shared/crypto/age-key.ts";
@@ -65,7 +65,7 @@ const RANDOM_LENGTH = 32;
  * file.
  */
 export function randomValue(seed: string, site: string): string {
-  const text = createHmac("sha512", Buffer.from(seed, "hex")).update(`value ${site}`).digest("base64");
+  const text = createHmac("sha512", createSecretKey(seed, "hex")).update(`value ${site}`).digest("base64");
   return text.replaceAll(/[^A-Za-z0-9]/g, "").slice(0, RANDOM_LENGTH);
 }
 

@@ -1,4 +1,5 @@
 /** `site sign` signs drafts as they are, so this file compares them with what was last signed. */
+
 import { join } from "node:path";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
@@ -6,6 +7,7 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { withDetails } from "../error-details.ts";
+import type { Progress } from "../output/progress.ts";
 import { lostRecords } from "./lost-documents.ts";
 import { validRecord } from "./sign-sites.ts";
 import { readSignedDocument } from "./signed-files.ts";
@@ -20,14 +22,17 @@ export async function checkDrafted(
   root: TrustedRoot,
   drafted: readonly DraftedRecord[],
   minNumber: number,
+  progress: Progress,
 ): Promise<string[]> {
   const names = await listFolder(join(folder, "sites"));
   const signed = new Map<string, SiteRecord | null>();
-  for (const { file, next } of drafted) {
+  for (const { file, next } of progress.over("checking site records", drafted)) {
     signed.set(next.id, validRecord(await readSignedDocument(file, names), next.id, root));
   }
   const numbers = new Map([...signed].map(([id, record]) => [id, record?.number ?? 0]));
-  const lost = await lostRecords(folder, root, numbers, "these");
+  const lost = await progress.during("searching the history of site records", () =>
+    lostRecords(folder, root, numbers, "these"),
+  );
   for (const { next } of drafted) {
     const newest = lost.get(next.id);
     if (newest === undefined || equalJson(next, newest.record)) continue;

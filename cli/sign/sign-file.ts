@@ -6,6 +6,7 @@ import { type PublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-k
 import type { RootDocument, SigningRole } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { Progress } from "../output/progress.ts";
 import { relativePath } from "../relative-path.ts";
 import { inOneLine, runProcess } from "../run-process.ts";
 import { signSsh } from "./sign-ssh.ts";
@@ -24,6 +25,8 @@ export interface SignatureRequest {
   as?: string | undefined;
   /** Holds the public keys that may sign these documents, by name. */
   keys: Readonly<Record<string, string>>;
+  /** A command that may sign thousands of documents passes this. */
+  progress?: Progress;
 }
 
 /** Returns the public keys of a role or delegation, by name. */
@@ -36,12 +39,12 @@ export function roleKeys({ keys }: RootDocument, role: Pick<SigningRole, "keys">
  * asked only once for a key's passphrase.
  */
 export async function signFiles(request: SignatureRequest, journal: Journal): Promise<string[]> {
-  const { files, namespace, keyFile, keys } = request;
+  const { files, namespace, keyFile, keys, progress = new Progress(undefined) } = request;
   const documents = await Promise.all(files.map(readBytes));
-  const signatures = await createSignatures(documents, namespace, keyFile);
+  const signatures = await createSignatures(documents, namespace, keyFile, progress);
   let signer: PublicKey | undefined;
   let name = request.as;
-  const signed = files.map((file, index) => {
+  const signed = Array.from(progress.over("checking signatures", files), (file, index) => {
     const armored = signatures[index] ?? "";
     // One key has made all signatures, so it is parsed and looked up only once.
     signer = verifyOnce(documents[index] ?? Buffer.alloc(0), armored, namespace, signer && [signer]);
@@ -57,12 +60,17 @@ export async function signFiles(request: SignatureRequest, journal: Journal): Pr
 }
 
 /** Private keys with a passphrase, and keys in ssh-agent or a token, are left to ssh-keygen. */
-async function createSignatures(documents: readonly Buffer[], namespace: string, keyFile: string): Promise<string[]> {
+async function createSignatures(
+  documents: readonly Buffer[],
+  namespace: string,
+  keyFile: string,
+  progress: Progress,
+): Promise<string[]> {
   const text = await readText(keyFile);
   if (!text.startsWith("-----BEGIN ")) return signWithSshKeygen(documents, namespace, keyFile);
   try {
     const key = parsePrivateKey(text);
-    return documents.map((bytes) => signSsh(bytes, namespace, key));
+    return Array.from(progress.over("signing", documents), (bytes) => signSsh(bytes, namespace, key));
   } catch (error) {
     if (error instanceof AppError && error.code === "key") return signWithSshKeygen(documents, namespace, keyFile);
     throw error;

@@ -8,14 +8,14 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
-import { verifySiteRecord } from "../../shared/verify/site-record.ts";
 import type { CliContext } from "../context.ts";
 import { remembered } from "../git/git-session.ts";
 import { schemaComment } from "./editor-schemas.ts";
 import { roleKeys, signFiles } from "./sign-file.ts";
 import { readSignedDocument, readTextOrEmpty, writeInGroups, writeJournaled } from "./signed-files.ts";
-import { verifyOnce } from "./verify-once.ts";
+import { verifyRecordOnce } from "./verify-once.ts";
 import {
+  type DraftedRecord,
   differingKeys,
   draftRecord,
   readSiteRecord,
@@ -43,22 +43,22 @@ export async function signSites(
 ): Promise<string[]> {
   const keys = roleKeys(root.document, root.document.roles.site);
   const createdAt = formatTimestamp(context.now);
-  const records = await Promise.all(
-    drafts.map(async (draft) => {
-      const present = await readSiteRecord(join(folder, "sites", `${draft.id}.json`));
-      // A group key is encrypted only if it is new. Encrypting it again would change the record,
-      // and so remove the record's signatures.
-      const isNew = ([group]: [string, unknown]) => present?.box !== draft.box || present?.groups[group] === undefined;
-      const options = {
-        root: root.document,
-        createdAt,
-        minNumber: 1,
-        secretsOf,
-        groupKeys: new Map([...groupKeys].filter(isNew)),
-      };
-      return draftRecord(folder, `sites/${draft.id}.yaml`, draft, options);
-    }),
-  );
+  const { progress } = context;
+  const records: DraftedRecord[] = [];
+  for (const draft of progress.over("preparing site records", drafts)) {
+    const present = await readSiteRecord(join(folder, "sites", `${draft.id}.json`));
+    // A group key is encrypted only if it is new. Encrypting it again would change the record,
+    // and so remove the record's signatures.
+    const isNew = ([group]: [string, unknown]) => present?.box !== draft.box || present?.groups[group] === undefined;
+    const options = {
+      root: root.document,
+      createdAt,
+      minNumber: 1,
+      secretsOf,
+      groupKeys: new Map([...groupKeys].filter(isNew)),
+    };
+    records.push(await draftRecord(folder, `sites/${draft.id}.yaml`, draft, options));
+  }
   const names = await listFolder(join(folder, "sites"));
   await writeInGroups([...drafts.entries()], async ([index, draft]) => {
     const file = join(folder, "sites", `${draft.id}.yaml`);
@@ -74,7 +74,7 @@ export async function signSites(
   const unsigned = await incompleteRecords(folder, ids, root);
   const files = unsigned.map((id) => join(folder, "sites", `${id}.json`));
   for (const keyFile of files.length > 0 ? keyFiles : []) {
-    await signFiles({ files, namespace: SITE_NAMESPACE, keyFile, as, keys }, context.journal);
+    await signFiles({ files, namespace: SITE_NAMESPACE, keyFile, as, keys, progress }, context.journal);
   }
   return await incompleteRecords(folder, ids, root);
 }
@@ -90,7 +90,7 @@ async function incompleteRecords(folder: string, ids: readonly string[], root: T
   const incomplete: string[] = [];
   for (const id of ids) {
     const signed = await readSignedDocument(join(folder, "sites", `${id}.json`), names);
-    if (validRecord(signed, id, root) === null) incomplete.push(id);
+    if (signed?.signatures.size === 0 || validRecord(signed, id, root) === null) incomplete.push(id);
   }
   return incomplete;
 }
@@ -98,7 +98,7 @@ async function incompleteRecords(folder: string, ids: readonly string[], root: T
 /** Returns null unless the record has enough valid signatures. */
 export function validRecord(document: SignedDocument | null, site: string, root: TrustedRoot): SiteRecord | null {
   try {
-    return document === null ? null : verifySiteRecord(document, site, root, verifyOnce);
+    return document === null ? null : verifyRecordOnce(document, site, root);
   } catch (error) {
     if (error instanceof AppError) return null;
     throw error;

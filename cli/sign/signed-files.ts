@@ -1,16 +1,17 @@
-import { readFileSync } from "node:fs";
-import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { closeSync, fsync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { promisify } from "node:util";
 import { AppError } from "../../shared/errors.ts";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import { listFolder, nullIfMissing } from "../../shared/files/list-folder.ts";
 import { unfinishedPath } from "../../shared/files/unfinished-path.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 
-// Files are read synchronously. With thousands of site records, the round trips to the thread pool
-// would take longer than the reads.
+// Files are read and written synchronously. With thousands of site records, the round trips to the
+// thread pool would take longer than the work. Only the wait for the disk runs there.
 
 const FILES_AT_ONCE = 64;
+const flush = promisify(fsync);
 
 /**
  * Reads a document with its signatures, which are the files `<file>.<key>.sig`. Returns null if
@@ -67,9 +68,15 @@ export async function readTextOrEmpty(file: string): Promise<string> {
 
 /** Writes a file atomically. */
 export async function writeWhole(file: string, content: string | Uint8Array, mode = 0o666): Promise<void> {
-  await mkdir(dirname(file), { recursive: true });
-  await writeFile(unfinishedPath(file), content, { flush: true, mode });
-  await rename(unfinishedPath(file), file);
+  mkdirSync(dirname(file), { recursive: true });
+  const descriptor = openSync(unfinishedPath(file), "w", mode);
+  try {
+    writeFileSync(descriptor, content);
+    await flush(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+  renameSync(unfinishedPath(file), file);
 }
 
 /** Writes many files in concurrent groups, so that the disk can flush each group together. */
@@ -97,6 +104,6 @@ export async function writeUnsigned(
 ): Promise<void> {
   const present = await readSignedDocument(file, fileNames);
   if (present !== null && Buffer.compare(present.body, Buffer.from(content)) === 0) return;
-  for (const key of present?.signatures.keys() ?? []) await rm(`${file}.${key}.sig`, { force: true });
+  for (const key of present?.signatures.keys() ?? []) rmSync(`${file}.${key}.sig`, { force: true });
   await writeJournaled(file, content, journal);
 }

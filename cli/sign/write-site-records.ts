@@ -13,7 +13,9 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
+import { Progress } from "../output/progress.ts";
 import { readBytesOrNull, readText, writeUnsigned } from "./signed-files.ts";
+import { parseRecordOnce } from "./verify-once.ts";
 
 const { id, labels, values, bundles, reportKeys, box, floors, retired } = siteRecord.shape;
 /** `site.yaml` is a site record without fleet, root, number and date. */
@@ -80,8 +82,9 @@ export async function draftRecords(
   repository: string,
   drafts: readonly string[],
   options: RecordOptions,
+  progress: Progress = new Progress(undefined),
 ): Promise<DraftedRecord[]> {
-  const parsed = await runAll(drafts, async (from) => {
+  const parsed = await runAll(progress.over("reading drafts", drafts), async (from) => {
     return { from, draft: readYaml(await readText(from), from, siteDraft) };
   });
   const unusedKey = [...options.groupKeys.keys()].find(
@@ -93,18 +96,17 @@ export async function draftRecords(
       fix: "add the group to `groups`, or remove the option",
     });
   }
-  parsed.forEach(({ from, draft }, index) => {
-    const first = parsed.findIndex((other) => other.draft.id === draft.id);
-    if (first === index) return;
-    throw new AppError("usage", `two drafts have the site id ${draft.id}`, {
-      where: `${parsed[first]?.from}, ${from}`,
-    });
-  });
-  return runAll(parsed, ({ from, draft }) => draftRecord(repository, from, draft, options));
+  for (const [site, [first, second]] of Map.groupBy(parsed, ({ draft }) => draft.id)) {
+    if (second !== undefined)
+      throw new AppError("usage", `two drafts have the site id ${site}`, { where: `${first?.from}, ${second.from}` });
+  }
+  return runAll(progress.over("preparing site records", parsed), ({ from, draft }) =>
+    draftRecord(repository, from, draft, options),
+  );
 }
 
 /** Runs the items one after the other, and throws their errors only after the last item. */
-async function runAll<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<R[]> {
+async function runAll<T, R>(items: Iterable<T>, run: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   const errors: unknown[] = [];
   for (const item of items) {
@@ -207,7 +209,10 @@ export async function readSiteRecords(repository: string): Promise<SiteRecord[]>
 /** Returns null if the site has no record. The record's signatures are not checked. */
 export async function readSiteRecord(file: string): Promise<SiteRecord | null> {
   const body = await readBytesOrNull(file);
-  if (body === null) return null;
+  return body === null ? null : parseRecordOnce(body, file, parsePresentRecord);
+}
+
+function parsePresentRecord(body: Uint8Array, file: string): SiteRecord {
   const record = siteRecord.safeParse(parseCanonicalJson(body, file, SITE_MAX_BYTES));
   if (record.success) return record.data;
   // Restoring the file would not help if a newer release has written it.

@@ -2,10 +2,12 @@
  * Encrypts and decrypts age v1 files (https://age-encryption.org/v1) for X25519 recipients. See
  * docs/decisions/0010-age-by-ourselves.md.
  */
-import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
+
+import { createCipheriv, createDecipheriv, createSecretKey, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
 import { AppError } from "../errors.ts";
-import { type AgeIdentity, recipientKey, sharedSecret, x25519PublicKey } from "./age-key.ts";
+import { type AgeIdentity, recipientKey, sharedSecret, x25519PrivateKey, x25519PublicKey } from "./age-key.ts";
 import { armor, dearmor } from "./armor.ts";
+import { hmacSha256 } from "./sha256.ts";
 
 const VERSION = "age-encryption.org/v1";
 const LABEL = "AGE ENCRYPTED FILE";
@@ -24,7 +26,7 @@ export function ageEncrypt(
   const fileKey = random(FILE_KEY_BYTES);
   const stanzas = [recipients].flat().map((recipient) => {
     const to = recipientKey(recipient);
-    const ephemeral = random(32);
+    const ephemeral = x25519PrivateKey(random(32));
     const ephemeralPublic = Buffer.from(x25519PublicKey(ephemeral));
     const wrapped = encryptChunk(wrappingKey(sharedSecret(ephemeral, to), ephemeralPublic, to), NO_NONCE, fileKey);
     return `-> X25519 ${unpaddedBase64(ephemeralPublic)}\n${unpaddedBase64(wrapped)}\n`;
@@ -134,7 +136,8 @@ function unwrapFileKey(stanzas: readonly Stanza[], identities: readonly AgeIdent
         "not an age file: an X25519 stanza needs a key of 32 bytes and a body of 32 bytes",
       );
     }
-    for (const { secret } of identities) {
+    for (const identity of identities) {
+      const secret = x25519PrivateKey(identity.secret);
       const fileKey = decryptChunk(
         wrappingKey(sharedSecret(secret, share), share, x25519PublicKey(secret)),
         NO_NONCE,
@@ -155,13 +158,12 @@ function payloadKey(fileKey: Uint8Array, nonce: Uint8Array): Buffer {
 }
 
 function headerMac(fileKey: Uint8Array, head: string): Buffer {
-  return createHmac("sha256", deriveKey(fileKey, Buffer.alloc(0), "header"))
-    .update(head, "latin1")
-    .digest();
+  return hmacSha256(deriveKey(fileKey, Buffer.alloc(0), "header"))(Buffer.from(head, "latin1"));
 }
 
+/** Node takes a key object several times faster than the same key as bytes. */
 function deriveKey(secret: Uint8Array, salt: Uint8Array, info: string): Buffer {
-  return Buffer.from(hkdfSync("sha256", secret, salt, info, 32));
+  return Buffer.from(hkdfSync("sha256", createSecretKey(secret), salt, info, 32));
 }
 
 /** The nonce is an 11-byte counter, followed by a byte that marks the last chunk. */
@@ -173,7 +175,7 @@ function chunkNonce(counter: number, last: boolean): Buffer {
 }
 
 function encryptChunk(key: Uint8Array, nonce: Uint8Array, plaintext: Uint8Array): Buffer {
-  const cipher = createCipheriv("chacha20-poly1305", key, nonce, { authTagLength: TAG_BYTES });
+  const cipher = createCipheriv("chacha20-poly1305", createSecretKey(key), nonce, { authTagLength: TAG_BYTES });
   return Buffer.concat([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
 }
 

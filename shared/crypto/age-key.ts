@@ -16,7 +16,7 @@ export interface AgeIdentity {
 }
 
 export function ageIdentityFrom(secret: Uint8Array): AgeIdentity {
-  return { secret, recipient: bech32.encodeFromBytes(PUBLIC_PREFIX, x25519PublicKey(secret)) };
+  return { secret, recipient: bech32.encodeFromBytes(PUBLIC_PREFIX, x25519PublicKey(x25519PrivateKey(secret))) };
 }
 
 export function generateAgeIdentity(): AgeIdentity {
@@ -53,26 +53,27 @@ export function recipientKey(recipient: string): Uint8Array {
   return decodeKey(PUBLIC_PREFIX, recipient, "the age recipient");
 }
 
-export function x25519PublicKey(secret: Uint8Array): Uint8Array {
-  return Buffer.from(createPublicKey(privateKey(secret)).export({ format: "jwk" }).x ?? "", "base64url");
+export function x25519PublicKey(secret: KeyObject): Uint8Array {
+  return Buffer.from(createPublicKey(secret).export({ format: "jwk" }).x ?? "", "base64url");
 }
 
 /**
  * Computes the Diffie-Hellman secret (RFC 7748). Throws `malformed` if the public key would make
  * the secret all zeros.
  */
-export function sharedSecret(secret: Uint8Array, point: Uint8Array): Uint8Array {
+export function sharedSecret(secret: KeyObject, point: Uint8Array): Uint8Array {
   // OpenSSL's decoder for DER is slow, and a new secret needs this once for each site.
   const key = { kty: "OKP", crv: "X25519", x: Buffer.from(point).toString("base64url") };
   const publicKey = createPublicKey({ key, format: "jwk" });
   try {
-    return diffieHellman({ privateKey: privateKey(secret), publicKey });
+    return diffieHellman({ privateKey: secret, publicKey });
   } catch (cause) {
     throw new AppError("malformed", "the key is a point of low order, which is not secure", { cause });
   }
 }
 
-function privateKey(secret: Uint8Array): KeyObject {
+/** This takes longer than using the key, so callers do it once. */
+export function x25519PrivateKey(secret: Uint8Array): KeyObject {
   return createPrivateKey({ key: Buffer.concat([PKCS8_X25519, secret]), format: "der", type: "pkcs8" });
 }
 

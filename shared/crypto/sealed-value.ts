@@ -1,8 +1,9 @@
 /** Encrypts the value of a secret variable for the box key of one site, and decrypts it. */
-import { createHmac } from "node:crypto";
+
 import { AppError } from "../errors.ts";
 import { ageDecrypt, ageEncrypt } from "./age-file.ts";
 import type { AgeIdentity } from "./age-key.ts";
+import { hmacSha256 } from "./sha256.ts";
 
 /**
  * Identifies where a value is used. It is encrypted together with the value, so that the ciphertext
@@ -32,9 +33,10 @@ export function padded(json: string): Buffer {
  */
 export function sealValue(value: string, place: ValuePlace, box: string, seed: Uint8Array): string {
   const plaintext = padded(prefixOf(place) + JSON.stringify(value));
+  const hmac = hmacSha256(seed);
   let count = 0;
   const derive = (size: number): Buffer =>
-    createHmac("sha256", seed).update(`seal ${count++} ${box}\n`).update(plaintext).digest().subarray(0, size);
+    hmac(Buffer.concat([Buffer.from(`seal ${count++} ${box}\n`), plaintext])).subarray(0, size);
   return ageEncrypt(plaintext, box, derive);
 }
 

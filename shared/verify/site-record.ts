@@ -12,17 +12,18 @@ export type VerifiedSiteRecord = SiteRecord & { readonly [verified]: true };
 
 /**
  * Verifies a record without comparing it with an earlier record of the site. See `requireThreshold`
- * for `verify`.
+ * for `verify`. A caller that reads a record several times may pass a `parse` that remembers it.
  */
 export function verifySiteRecord(
   document: SignedDocument,
   site: string,
   root: TrustedRoot,
   verify?: typeof verifySsh,
+  parse: typeof parseSiteRecord = parseSiteRecord,
 ): VerifiedSiteRecord {
   const where = `sites/${site}.json`;
   requireThreshold(document, SITE_NAMESPACE, roleSigners(root, "site"), where, verify);
-  const record = validate(siteRecord, parseCanonicalJson(document.body, where, SITE_MAX_BYTES), where);
+  const record = parse(document.body, where);
   if (record.fleet !== root.document.fleet) {
     const message = `the site record is of fleet ${record.fleet}, not ${root.document.fleet}`;
     throw new AppError("fleet", message, { where });
@@ -33,6 +34,11 @@ export function verifySiteRecord(
     throw new AppError("root-chain", message, { where });
   }
   return record as VerifiedSiteRecord;
+}
+
+/** Checks the form of a record, but not its signatures. */
+export function parseSiteRecord(body: Uint8Array, where: string): SiteRecord {
+  return validate(siteRecord, parseCanonicalJson(body, where, SITE_MAX_BYTES), where);
 }
 
 /** Skips all checks. The caller must be able to prove that these bytes were verified before. */

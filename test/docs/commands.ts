@@ -15,6 +15,8 @@ off, and \`site ls\` adds columns to it. \`json\` and \`yaml\` have all fields. 
 for each field, and \`site ls\` has one for each label and bundle. A command that keeps running,
 such as \`rollout watch\`, repeats the header if it adds columns.
 
+Long work shows its progress on standard error, also in a log. \`SKERRY_NO_PROGRESS=1\` hides it.
+
 The words of kubectl work too: \`skerry get sites\`, \`describe site s-0017\`, \`site list\`, \`status\`,
 \`logs\` and \`rollout undo\` run the matching command below.`;
 

@@ -30,5 +30,7 @@ export function isolateGit(): void {
     GIT_CONFIG_GLOBAL: join(folder, "config"),
     GIT_CONFIG_NOSYSTEM: "1",
     GIT_ATTR_NOSYSTEM: "1",
+    // The output of `skerry` must not depend on how long Git takes on this machine.
+    SKERRY_NO_PROGRESS: "1",
   });
 }

@@ -65,7 +65,12 @@ export function addSecretInspectCommands(command: Command, context: CliContext):
 async function readFleet(context: CliContext, only?: string): Promise<Fleet> {
   const { repository, ...roots } = await openFleet(context);
   const { folder } = repository;
-  const { sites, faults } = await readSites(repository, roots.newest, only === undefined ? undefined : [only]);
+  const { sites, faults } = await readSites(
+    repository,
+    roots.newest,
+    only === undefined ? undefined : [only],
+    context.progress,
+  );
   const lost = [...faults.values()].filter(({ code }) => code === "record");
   context.printNotes("warning", lost.slice(0, NAMED_SITES).map(formatError));
   const unsigned = faults.size > lost.length ? (await readSiteRecords(folder)).filter(({ id }) => faults.has(id)) : [];

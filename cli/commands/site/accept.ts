@@ -71,7 +71,12 @@ export function addRetireCommand(command: Command, context: CliContext): void {
   withRecordOptions(retire).action(async (ids: string[], options: RecordOptions & { reason: string }) => {
     const signing = await openSigningContext(context, { push: false, ...options });
     const { newest } = await readRootChain(signing.checkout.repository.folder);
-    const { sites, faults } = await readSites(signing.checkout.repository, newest, new Set(ids));
+    const { sites, faults } = await readSites(
+      signing.checkout.repository,
+      newest,
+      new Set(ids),
+      signing.context.progress,
+    );
     if (faults.size > 0) throw combineErrors([...faults.values()]);
     const records = new Map(sites.map(({ record }) => [record.id, record]));
     const unknown = ids.find((id) => !records.has(id));
@@ -137,7 +142,12 @@ async function acceptSites(
     throw new AppError("usage", `no list has the site ${unknown}`, { fix: "correct the name, or the list in joins/" });
   }
   const only = new Set(ids);
-  const { sites, faults } = await readSites(signing.checkout.repository, roots.newest, listed);
+  const { sites, faults } = await readSites(
+    signing.checkout.repository,
+    roots.newest,
+    listed,
+    signing.context.progress,
+  );
   const signed = new Map(sites.map(({ record }) => [record.id, record]));
   // A record that still waits for a signer also keeps other machines out.
   const records = new Map(signed);

@@ -45,8 +45,13 @@ export function siteRecordCommands(context: CliContext): Command {
       const secretsOf = keptSecrets(context, context.repo(), roots);
       const groupKeys = await readGroupKeys(options, context.path);
       const files = drafts.flatMap((draft) => expanded(draft, context.folder)).map(context.path);
-      const records = await draftRecords(context.repo(), files, { root, createdAt, minNumber, groupKeys, secretsOf });
-      const warnings = await checkDrafted(context.repo(), roots.newest, records, minNumber);
+      const records = await draftRecords(
+        context.repo(),
+        files,
+        { root, createdAt, minNumber, groupKeys, secretsOf },
+        context.progress,
+      );
+      const warnings = await checkDrafted(context.repo(), roots.newest, records, minNumber, context.progress);
       await requireAcceptedValues(
         context.repo(),
         records.map(({ present, next }) => ({ record: present, draft: next })),
@@ -55,7 +60,8 @@ export function siteRecordCommands(context: CliContext): Command {
       // The key is checked first, so that no record loses its signatures if the user has none.
       await signingKeys(context, options, root.fleet, keys);
       const fileNames = await listFolder(join(context.repo(), "sites"));
-      for (const record of records) await writeRecord(record, fileNames, context.journal);
+      for (const record of context.progress.over("writing site records", records))
+        await writeRecord(record, fileNames, context.journal);
       await signAndPrint(context, options, {
         fleet: root.fleet,
         files: records.map(({ file }) => file),

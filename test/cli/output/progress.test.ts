@@ -34,11 +34,11 @@ test("where Git may ask for a password, no timer draws over the question", async
     "publishing",
     async () => {
       await pause(2_000);
-      expect(written).toEqual([]);
+      expect(written).toEqual(["\r\u001b[Kpublishing...\r"]);
       journal("sign.write", "after");
-      expect(written).toHaveLength(1);
+      expect(written).toHaveLength(2);
       journal("publish.push", "before");
-      expect(written.at(-1)).toBe("\r\u001b[K");
+      expect(written.at(-1)).toBe("\r\u001b[Kpushing...\r");
     },
     { mayPrompt: true },
   );
@@ -79,4 +79,23 @@ test("a loop that never waits shows how far it has come", () => {
   const progress = new Progress((text) => written.push(text.slice(4)));
   for (const ms of progress.over("sealing", [600, 1200, 1300, 1800, 1900])) now.mockReturnValue(ms);
   expect(written).toEqual(["sealing, 2 of 5", "sealing, 4 of 5", ""]);
+});
+
+test("a log gets a line after four seconds of silence, also during a push, and few in an hour", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const lines: string[] = [];
+  const progress = new Progress(undefined, (line) => lines.push(line));
+  const push = (ms: number) =>
+    progress.during("pushing main", async () => vi.advanceTimersByTime(ms), { mayPrompt: true });
+  await push(3_000);
+  progress.clear();
+  await push(9_000);
+  for (const ms of progress.over("sealing", [2_000, 2_000, 2_000])) vi.advanceTimersByTime(ms);
+  expect(lines.splice(0)).toEqual(["pushing main, 4 s", "pushing main, 8 s", "sealing, 2 of 3"]);
+  await push(3_600_000);
+  expect(lines.splice(0).length).toBeLessThan(40);
+  progress.stopLogging();
+  await push(9_000);
+  expect(lines).toEqual([]);
 });

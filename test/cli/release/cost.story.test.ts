@@ -1,6 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { expect, test } from "vitest";
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { TILL_YAML } from "../fleet-fixture.ts";
 import { ADA, addSites, releaseFleet } from "./release-fleet.ts";
 
@@ -34,4 +35,17 @@ test("a forged record that is published already is never signed, and `publish` n
   expect((await fleet.skerry("site", "label", "a", "ring=lab", ...ADA)).code).toBe(1);
   await fleet.ok("site", "label", "b", "ring=lab", ...ADA);
   expect((await fleet.skerry("publish")).err.join("\n")).toContain("sites/a.json");
+});
+
+test("a change of many records is published, and so is a signed record that is not committed", async () => {
+  const fleet = await releaseFleet();
+  const ids = Array.from({ length: 40 }, (_, index) => `s-${index}`);
+  await addSites(fleet, Object.fromEntries(["a", ...ids].map((id) => [id, "role: store"])));
+  await fleet.ok("release", "pos", ...ADA);
+  await fleet.write("sites/a.yaml", fleet.git("show", "HEAD:sites/a.yaml").replace("store", "depot"));
+  await fleet.ok("site", "sign", "sites/a.yaml", ...ADA);
+  await fleet.ok("site", "label", ...ids, "ring=early", ...ADA);
+  const published = (id: string): string => fleet.git("show", `origin/sites-${sha256Hex(id)[0]}:sites/${id}.json`);
+  expect(ids.filter((id) => !published(id).includes('"ring":"early"'))).toEqual([]);
+  expect(published("a")).toContain('"role":"depot"');
 });
