@@ -76,7 +76,7 @@ test("the status of a hub of 0.8.0 has the same parts", async () => {
   const { skerry } = await fleet(releasedPrograms("0.8.0", undo));
   const { out, err } = await skerry("fleet status");
   expect([out, err]).toEqual([expect.stringMatching(WELL), ""]);
-  expect(out).toMatch(/^shops: The hub has no backup\.\n.*\npos +1\.0\.0 +done\n/s);
+  expect(out).toMatch(/^demo: The hub has no backup\.\n.*\npos +1\.0\.0 +done\n/s);
   expect(JSON.parse((await skerry("fleet status -o json")).out)).toMatchObject({
     headline: { text: "The hub has no backup.", severity: "warning" },
     entries: [{ cause: "no-backup" }],

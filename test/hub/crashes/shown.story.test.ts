@@ -58,7 +58,7 @@ test("sites that crash with a version whose crashes have risen are not shown as 
   const head = async (lab: CrashLab) => (await show(lab.hub)).fleet.split("\n").slice(0, 2);
   expect(await head(await CrashLab.counting())).toEqual(["shops: Nothing needs you.", "6 sites: 6 healthy"]);
   expect(await head((await pausedForCrashes()).lab)).toEqual([
-    "shops: pos 1.1.0 crashes more than before, and pos crashes at 3 sites.",
+    "shops: pos 1.1.0 crashes more than before, and pos crashes at 3 sites. This began 2 h ago.",
     "6 sites: 3 crashing, 3 healthy",
   ]);
 });
