@@ -232,6 +232,9 @@
     - rule: A reverted rotation is undone, although it came together with a version
       when: c has a new secret, start north --records-only, c is sent a drive, c adopts its drive, revert north
       expect: { c gets by drive: v2#2 back }
+    - rule: After two reverted versions in a row, a drive has the newest record, as connected sites do
+      when: a has a new secret, a has a new secret, c has a new secret, north completes v4, 5m pass, north completes v3, 5m pass, revert north
+      expect: { a gets: v2#3, c gets by drive: v2#3 }
     - rule: A held site keeps the reverted record
       when: c has a new secret, start north --records-only, c is sent a drive, c adopts its drive, c is held, revert north
       expect: { c gets by drive: v2#3 }
