@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
+import { bundleList } from "../../hub/common/contract/bundle.ts";
 import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../hub/common/contract/joins.ts";
 import { partialAgentConfig } from "../../shared/config/agent-config.ts";
 import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
@@ -68,11 +69,12 @@ export function joinCommand(context: CliContext): Command {
     );
     const planned = await planBatch(context, repository.folder, roots, name, { ...options, ...found });
     // Join files are never rewritten, so the hub must answer before its address goes into them.
-    const published = new Set((await hub.fleet()).versions.map(({ bundle }) => bundle));
+    const { bundles } = await hub.get(bundleList, "/api/v1/bundles");
+    const published = bundles.flatMap(({ bundle, newest }) => (newest === null ? [] : bundle));
     const batch = await createJoinFiles(repository.folder, planned);
     const registered = await hub.createJoinBatch(registration(batch, options.who));
     context.printNotes("column", batch.notes);
-    context.printNotes("warning", listWarnings(batch.sites, [...published], options.each !== true));
+    context.printNotes("warning", listWarnings(batch.sites, published, options.each !== true));
     if (wantsData(options.output)) return context.printData({ ...registered, path: batch.path });
     const files = options.each ? "one join file for each site" : "one join file for all sites";
     context.print(

@@ -45,7 +45,8 @@ test("in a clone of the fleet repository, with a token", async () => {
 });
 
 test("outside of a repository, and with a token that the hub does not know", async () => {
-  const findings = await wrong("doctor", "--token-file", "app.js");
+  writeFileSync(join(fleet.folder, "unknown-token"), "a-token-that-no-hub-knows");
+  const findings = await wrong("doctor", "--token-file", "unknown-token");
   expect(findings.map(({ check }) => check)).toEqual(["repository", "credentials"]);
   for (const { fix } of findings) expect(fix).not.toBeNull();
 });

@@ -68,6 +68,16 @@ describe("with the real cosign", () => {
   const RELEASE = ["release", "pos", ...ADA];
   const refused = (...patterns: string[]) => ({ code: 1, lines: patterns.map((each) => expect.stringMatching(each)) });
 
+  test("more images than are verified at once are all checked", async () => {
+    const names = ["app-1", "app-2", "app-3", "app-4", "app-5", "app-6"];
+    const fleet = await fleetWith(...names);
+    for (const name of names) await lab.push(name, "1");
+    const { code, lines } = await fleet.run([KEY], RELEASE);
+    expect({ code, lines: lines.toSorted() }).toEqual(
+      refused(...names.map((name) => `/${name}:1@.*no signatures found`)),
+    );
+  });
+
   test("a release needs a signature of the key on each pinned digest", async () => {
     const fleet = await fleetWith("till", "scale");
     const [till, scale] = [await lab.push("till", "1"), await lab.push("scale", "1")];

@@ -91,6 +91,11 @@ test("files have ranges, an ETag and conditional requests", async () => {
   expect(whole.headers["x-content-type-options"]).toBe("nosniff");
 });
 
+test("more downloads than the hub reads for at once all arrive", async () => {
+  const answers = await Promise.all(Array.from({ length: 30 }, () => get(FILE, asPerson)));
+  expect(new Set(answers.map(({ text }) => text))).toEqual(new Set(["0123456789"]));
+});
+
 test("a file that is replaced during a request arrives whole, as the old or the new one", async () => {
   const texts = ["short", "much longer than the other"];
   let turn = 0;
