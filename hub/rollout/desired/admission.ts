@@ -23,7 +23,7 @@ import { completionsOf, type History, stopsReaching } from "../facts/history.ts"
 import { passedRecord } from "../facts/passed-record.ts";
 import { isReturn, keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
-import { lastOpenedWave, plannedSites, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
+import { isFinal, lastOpenedWave, plannedSites, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
 import type { Wait } from "../model/wait.ts";
 import { compareRunning, exclusion, isOriginOf, lacksBundle } from "./membership.ts";
@@ -253,10 +253,20 @@ export function completedRecord(run: Run, site: SiteState, facts: BundleFacts): 
   const changedAt = ownValue(member.site.valuesChangedAt, bundle) ?? 0;
   if (item === undefined || lacksBundle(site, facts)) return member.record;
   if (changedAt <= (history.rollouts.get(run.rollout)?.completedAt ?? 0)) return member.record;
+  if (site.asOffer === "drive" && staysOpenForDrives(run)) return member.record;
   const isNew = (run.sites.indexOf(member.id) ?? Number.POSITIVE_INFINITY) >= plannedSites(run);
   const isForbidden = item.record < (ownValue(member.recordFloors, bundle) ?? 0);
   if ((isNew || isForbidden) && !isSameVersion(item, run.target)) return member.record;
   return Math.max(item.record, (site.asOffer === "drive" && passedRecord(member, run.rollout, facts)) || 0);
+}
+
+/**
+ * A run whose sites are all served by drive completes by itself, before any of them is visited.
+ * No gate could judge new values there, so they need no further run.
+ */
+function staysOpenForDrives(run: Run): boolean {
+  if (isFinal(run) || run.promotedWaves.includes(lastOpenedWave(run))) return false;
+  return [...run.sites].every(([, { outcome }]) => outcome === "ineligible" || outcome === "skipped");
 }
 
 /**

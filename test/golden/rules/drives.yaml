@@ -104,6 +104,15 @@
     - rule: A run that has only sites with drives completes
       when: north names v2 only-c prepared
       expect: { north is: completed, c gets by drive: v2 }
+    - rule: Its drives get a new password without another run
+      when: north names v2 only-c, c adopts its drive, 5m pass, c has a new secret
+      expect: { north is: completed, c gets by drive: v2#2, c has the drive note: nothing }
+    - rule: The revert of a later version keeps that password
+      when: north names v2 only-c, 5m pass, c has a new secret, c is sent a drive, north names v3 only-c, c is sent a drive, revert north
+      expect: { c gets by drive: v2#2 back }
+    - rule: A new password needs a run once a person has promoted the last wave of such a run
+      when: d opens in the south, d is visited, north names v2 after-south, south names v2, d adopts its drive, promote south --wave rest, 5m pass, d has a new secret
+      expect: { south is: completed, d gets by drive: v2 }
     - rule: Its sites can climb
       when: north names v2 only-c, v3 is from v2, north names v3 only-c
       expect: { c gets by drive: v2 v3 }
