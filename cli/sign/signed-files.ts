@@ -1,4 +1,5 @@
-import { closeSync, fsync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fsync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { rename, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { AppError } from "../../shared/errors.ts";
@@ -8,7 +9,7 @@ import { unfinishedPath } from "../../shared/files/unfinished-path.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 
 // Files are read and written synchronously. With thousands of site records, the round trips to the
-// thread pool would take longer than the work. Only the wait for the disk runs there.
+// thread pool would take longer than the work. Only what waits for the disk runs there.
 
 const FILES_AT_ONCE = 64;
 const flush = promisify(fsync);
@@ -76,7 +77,7 @@ export async function writeWhole(file: string, content: string | Uint8Array, mod
   } finally {
     closeSync(descriptor);
   }
-  renameSync(unfinishedPath(file), file);
+  await rename(unfinishedPath(file), file);
 }
 
 /** Writes many files in concurrent groups, so that the disk can flush each group together. */
@@ -104,6 +105,6 @@ export async function writeUnsigned(
 ): Promise<void> {
   const present = await readSignedDocument(file, fileNames);
   if (present !== null && Buffer.compare(present.body, Buffer.from(content)) === 0) return;
-  for (const key of present?.signatures.keys() ?? []) rmSync(`${file}.${key}.sig`, { force: true });
+  for (const key of present?.signatures.keys() ?? []) await unlink(`${file}.${key}.sig`).catch(nullIfMissing);
   await writeJournaled(file, content, journal);
 }

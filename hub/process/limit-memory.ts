@@ -2,17 +2,17 @@ import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 
 /** From this size on, the young generation is a small part of the memory even if it grows. */
-const LARGE_HEAP_BYTES = 256e6;
+const LARGE_HEAP_BYTES = 512e6;
 /** Below this capacity, the young generation may double. So it ends at 8 MB. */
 const SMALL_YOUNG_BYTES = 6e6;
 
 /**
- * Lets the heap grow by half of what is in use before V8 collects garbage. By default, the heap
- * doubles, and its young generation grows much larger. `npm run bench -- fleet` checks the hub's
- * memory against a limit.
+ * Lets the heap grow by a fifth of what is in use before V8 collects garbage. By default, the heap
+ * doubles, and its young generation grows much larger. `npm run bench -- retailer` checks the
+ * hub's memory against a limit.
  */
 export function limitMemory(): void {
-  setFlagsFromString("--heap-growing-percent=50");
+  setFlagsFromString("--heap-growing-percent=20");
   // A small young generation frees the buffers of downloads before they cause a full collection.
   setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
   letYoungGenerationGrow(false);
@@ -38,6 +38,7 @@ function youngCapacity(): number {
 
 /** Each collection takes longer in a larger heap, so a hub with a large fleet needs fewer. */
 function collectLessOften(): void {
+  setFlagsFromString("--heap-growing-percent=50");
   letYoungGenerationGrow(true);
   // Otherwise every 64 MB of buffers cause a full collection, however large the heap is. Node 22
   // does not know this flag.

@@ -144,8 +144,13 @@ function suspendedSites({ sites, target }: Run, members: ReadonlyMap<string, Fle
 
 function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
   const sites: WaveView["sites"][] = run.plan.waves.map(() => []);
+  // Many sites change in the same second, and each text of a time would be larger than its entry.
+  const times = new Map<number, string>();
   for (const [site, { wave, outcome, since, code }] of run.sites) {
-    sites[wave]?.push({ site, outcome, since: formatTimestamp(since), code, ...noteOf({ site, outcome }) });
+    const second = Math.floor(since / 1000);
+    const time = times.get(second) ?? formatTimestamp(since);
+    times.set(second, time);
+    sites[wave]?.push({ site, outcome, since: time, code, ...noteOf({ site, outcome }) });
   }
   return countedWaves(run).map(({ name, soakSeconds, success, counts }, index) => {
     const state = stateOf(run, openWave, index, counts);

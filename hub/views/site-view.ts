@@ -5,7 +5,7 @@ import type { SiteConnection } from "../broker/bus.ts";
 import type { BundleView, SiteView } from "../common/contract/fleet.ts";
 import type { Finding } from "../common/findings/causes.ts";
 import { reconnectSeconds } from "../fleet/reconnects.ts";
-import type { FleetMember } from "../fleet/site.ts";
+import type { Assigned, FleetMember } from "../fleet/site.ts";
 import { causeViews, machineWarnings } from "../old-releases/released-fields.ts";
 import { holdReason, itemOf } from "../rollout/facts/evidence.ts";
 import { assignedBundles, behindViews } from "./behind.ts";
@@ -27,10 +27,12 @@ export interface SiteContext extends FleetContext {
    * Holds each site's connection, or null if the site is connected without proof of its identity.
    */
   connections: ReadonlyMap<string, SiteConnection | null>;
+  /** Most sites are assigned the same revisions, so their views share these parts. */
+  wanted: Map<string, BundleView["wanted"]>;
 }
 
 export function siteContext(snapshot: Snapshot, connections: SiteContext["connections"]): SiteContext {
-  return { ...fleetContext(snapshot), connections };
+  return { ...fleetContext(snapshot), connections, wanted: new Map() };
 }
 
 export function siteView(member: FleetMember, context: SiteContext): SiteView {
@@ -104,9 +106,10 @@ function bundlesOf(member: FleetMember, context: SiteContext, findings: readonly
 function bundleView(
   bundle: string,
   member: FleetMember,
-  { versions, removals, root, runs, now }: SiteContext,
+  context: SiteContext,
   findings: readonly Finding[],
 ): BundleView {
+  const { versions, removals, root, runs, now } = context;
   const body = member.site.report?.body;
   const item = itemOf(member.site, bundle);
   const assigned = ownValue(member.assigned, bundle);
@@ -138,15 +141,7 @@ function bundleView(
         ...(images.needsDiskSpace && { needsDiskSpace: true }),
       },
     }),
-    wanted:
-      assigned === undefined
-        ? null
-        : {
-            ...withVersion(shortenDigest(assigned.digest)),
-            values: assigned.values,
-            record: assigned.record,
-            run: assigned.run,
-          },
+    wanted: assigned === undefined ? null : wantedView(assigned, context),
     failed:
       item?.failed === undefined
         ? null
@@ -164,6 +159,13 @@ function bundleView(
     epoch: delegation?.epoch ?? null,
     ahead: aheadOf(bundle, findings),
   };
+}
+
+function wantedView({ digest, values, record, run }: Assigned, context: SiteContext): BundleView["wanted"] {
+  const key = `${run} ${record} ${values} ${digest}`;
+  const view = context.wanted.get(key) ?? { ...versionOf(shortenDigest(digest), context), values, record, run };
+  context.wanted.set(key, view);
+  return view;
 }
 
 function blockedView({ site, assigned }: FleetMember, bundle: string): BundleView["blocked"] {

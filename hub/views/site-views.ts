@@ -1,3 +1,4 @@
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteView } from "../common/contract/fleet.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { type SiteContext, siteView } from "./site-view.ts";
@@ -35,6 +36,8 @@ export class SiteViews {
       return known.view;
     }
     const view = siteView(member, context);
+    // All views expire together. Without this, the hub would hold their largest part twice.
+    if (known !== undefined && equalJson(known.view.bundles, view.bundles)) view.bundles = known.view.bundles;
     this.entries.set(member, { view, at: now, inputs });
     return view;
   }

@@ -21,6 +21,12 @@ export interface FleetContext extends KnownVersions {
   /** Holds the runs that have been reverted, including superseded runs. */
   rollbacks: readonly Run[];
   lagging: readonly LaggingRollout[];
+  /**
+   * These two have the rollouts in which a site is behind, and the runs in which it is offline or
+   * ahead. Few sites have any, and looking each site up in each run would take much longer.
+   */
+  laggingAt: ReadonlyMap<string, readonly LaggingRollout[]>;
+  unusualAt: ReadonlyMap<string, readonly RunSnapshot[]>;
   connected: Snapshot["connected"];
   trouble: Snapshot["trouble"];
   /** While the hub suspects its own clock, it cannot judge the clocks of sites. */
@@ -52,18 +58,42 @@ export const NOTHING: readonly Finding[] = [];
 export function fleetContext(snapshot: Snapshot): FleetContext {
   const { now, root, runs, connected } = snapshot;
   const known = versionsAndRemovals(snapshot);
+  const live = runs.filter(({ run }) => !isFinal(run));
+  const lagging = laggingRollouts(snapshot, known);
   return {
     now,
     root,
-    runs: runs.filter(({ run }) => !isFinal(run)),
+    runs: live,
     rollbacks: runs.map(({ run }) => run).filter(({ revert }) => revert !== undefined),
-    lagging: laggingRollouts(snapshot, known),
+    lagging,
+    laggingAt: bySite(lagging, ({ behind }) => behind.keys()),
+    unusualAt: bySite(live, offlineOrAhead),
     connected,
     trouble: snapshot.trouble,
     suspectsClock: snapshot.wrongClock !== undefined,
     ...known,
     explanations: explanationsOf(snapshot),
   };
+}
+
+function bySite<T>(items: readonly T[], sitesOf: (item: T) => Iterable<string>): Map<string, T[]> {
+  const found = new Map<string, T[]>();
+  for (const item of items) {
+    for (const site of sitesOf(item)) {
+      if (!found.has(site)) found.set(site, []);
+      found.get(site)?.push(item);
+    }
+  }
+  return found;
+}
+
+function offlineOrAhead({ run }: RunSnapshot): string[] {
+  const sites: string[] = [];
+  for (let index = 0; index < run.sites.size; index += 1) {
+    const { outcome } = run.sites.at(index);
+    if (outcome === "offline" || outcome === "ahead") sites.push(run.sites.idAt(index));
+  }
+  return sites;
 }
 
 function explanationsOf(snapshot: Snapshot): Map<string, string> {

@@ -101,6 +101,7 @@ function withheldUpdates({ member }: SiteFacts): readonly Finding[] {
 }
 
 function flaggedVersions({ items, context: { root } }: SiteFacts): readonly Finding[] {
+  if (items.every(({ flags }) => flags === undefined)) return NOTHING;
   return items.flatMap(({ bundle, flags = [] }) =>
     flags
       .filter((flag) => flag !== "no-return")
@@ -115,9 +116,9 @@ function flaggedVersions({ items, context: { root } }: SiteFacts): readonly Find
  * The versions are compared again, because a run also counts a site as `ahead` if another rollout
  * has given it an older version.
  */
-function newerVersions({ member: { id, site }, context: { runs } }: SiteFacts): readonly Finding[] {
+function newerVersions({ member: { id, site }, context: { runs, unusualAt } }: SiteFacts): readonly Finding[] {
   const byBundle = new Map<string, Finding>();
-  for (const { run } of runs) {
+  for (const { run } of unusualAt.get(id) ?? []) {
     if (run.sites.get(id)?.outcome !== "ahead") continue;
     const { bundle, version, removes, pair } = run.target;
     const item = itemOf(site, bundle);
@@ -160,6 +161,7 @@ function keptObjects({ member }: SiteFacts): readonly Finding[] {
 }
 
 function scaledWorkloads({ items }: SiteFacts): readonly Finding[] {
+  if (items.every(({ scaled }) => scaled === undefined)) return NOTHING;
   return items.flatMap(({ bundle, scaled = [] }) =>
     scaled.map((facts): Finding => ({ cause: facts.replicas === 0 ? "scaled-to-zero" : "scaled", bundle, facts })),
   );
@@ -181,7 +183,7 @@ const CAUSE_ITSELF: Readonly<Partial<Record<Finding["cause"], readonly Finding["
 const INCLUDES_LAG: ReadonlySet<Finding["cause"]> = new Set(["missing", "first-version", "barred"]);
 
 function lags({ member, context, found }: SiteFacts): readonly Finding[] {
-  return context.lagging.flatMap((rollout) => {
+  return (context.laggingAt.get(member.id) ?? []).flatMap((rollout) => {
     const lag = lagOf(member, rollout);
     if (lag === null) return [];
     const isTheCause = ({ cause, bundle = rollout.bundle }: Finding): boolean =>

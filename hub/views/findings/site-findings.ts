@@ -30,7 +30,8 @@ export function siteFindings(member: FleetMember, context: FleetContext): SiteFi
   const { report } = member.site;
   const validMs = reportValidMs(member, context.runs);
   const isStale = report !== null && context.now - report.at > validMs;
-  const connection = connectionOf(member, context, validMs);
+  const { now, connected, unusualAt } = context;
+  const connection = connectionOf(member, { now, connected, runs: unusualAt.get(member.id) ?? [] }, validMs);
   const items = report?.body.items ?? [];
   const findings: Finding[] = [];
   const site = { member, items, connection, isStale, context, found: findings };

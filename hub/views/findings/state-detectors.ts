@@ -146,8 +146,8 @@ function failedByDrive({ member: { site }, items, context }: SiteFacts): FailedV
 /** A failure counts as long as the failed revision is assigned to the site and is not running. */
 function failedAssignments({ member: { id, site, assigned }, context: { runs } }: SiteFacts): FailedVersion[] {
   const failed: FailedVersion[] = [];
-  for (const [bundle, wanted] of Object.entries(assigned)) {
-    const item = itemOf(site, bundle);
+  for (const bundle of Object.keys(assigned)) {
+    const [item, wanted] = [itemOf(site, bundle), assigned[bundle] as Assigned];
     if (item !== undefined && isReportOf(item, wanted)) continue;
     const obstacle = obstacleOf(site, bundle, wanted);
     // A site that is ahead has not failed, because it runs a version that a person gave it.
@@ -225,7 +225,7 @@ function unhealthyObjects({ member: { site }, items }: SiteFacts): readonly Find
 }
 
 function missingBundles({ member, context }: SiteFacts): readonly Finding[] {
-  return context.lagging.flatMap((rollout) => missingBundle(member, rollout) ?? []);
+  return context.laggingAt.get(member.id)?.flatMap((rollout) => missingBundle(member, rollout) ?? []) ?? NOTHING;
 }
 
 /** An offline site keeps this finding from its last report. */
@@ -235,6 +235,7 @@ function troubledNode({ member }: SiteFacts): readonly Finding[] {
 }
 
 function delayedUpdate({ member }: SiteFacts): readonly Finding[] {
+  if (member.site.report?.body.blocked === undefined) return NOTHING;
   const [bundle] = Object.entries(member.assigned).find(([name, wanted]) => isDelayed(member.site, name, wanted)) ?? [];
   return bundle === undefined ? NOTHING : [{ cause: "delayed", bundle, words: whyNotStarted(member, bundle) }];
 }
