@@ -1,10 +1,21 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import type { RolloutList } from "../../hub/common/contract/fleet.ts";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
+import { formatAgeIdentity } from "../../shared/crypto/age-key.ts";
+import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
+import { keyOf } from "../faults/hub-site.ts";
+import { BUNDLES, releaseOf } from "../lab/demo/retailer.ts";
+import { boxOf, RetailerRepository, retailerRoot } from "../lab/demo/retailer-repository.ts";
+import { storeAt } from "../lab/demo/shops.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { type Line, openLine } from "../lab/git/line.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";
+import { signedRoot } from "../support/fleet.ts";
 import { type JumpingClock, jumpingClock } from "../support/jumping-clock.ts";
+import { waitUntil } from "../support/wait.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 
 const MINUTE_MS = 60_000;
@@ -16,7 +27,7 @@ const SILENCE_MS = 1_000;
 
 export const IDLE_HELP = `npm run bench -- idle [--runs N] [--json]    N: 3 by default
 
-An agent and a hub in this process. The site runs one bundle, and has the settings of a joined site:
+An agent and a hub in this process. The site runs the retailer's 15 bundles, and is set up as if joined:
 MQTT over WebSocket with TLS, the hub's mirror as its source, and the default \`poll\` and \`keepalive\`.
 A proxy counts all bytes of all its connections, in both directions, without TCP/IP headers.
 A day is the sum of two parts:
@@ -25,6 +36,8 @@ A day is the sum of two parts:
              by a day over their interval.
   the rest   The clock of agent and hub goes through N days, a minute at a time. It stops until each
              exchange has ended. A ping in this time counts twice.
+
+Then the site gets a new version of one bundle, with three changed workloads. Images are not counted.
 `;
 
 /** The measurements that `IDLE_HELP` names. */
@@ -35,7 +48,7 @@ export async function idle(args: string[]): Promise<BenchResult> {
   const undo = new Undo();
   try {
     const clock = jumpingClock();
-    const line = await idleSite(undo, clock);
+    const { line, update } = await idleSite(undo, clock);
     const ping = await measurePings(line);
     const pings = (ping.bytes * DAY_MS) / ping.everyMs;
     const days: Exchange[][] = [];
@@ -60,6 +73,7 @@ export async function idle(args: string[]): Promise<BenchResult> {
           "B",
           days.map((day) => sum(day.filter(({ hasConnection }) => !hasConnection))),
         ),
+        figureOf("an update of one bundle, with its reports", "B", [await line.spent(update)]),
       ],
     };
   } finally {
@@ -67,23 +81,38 @@ export async function idle(args: string[]): Promise<BenchResult> {
   }
 }
 
-/** Resolves an hour after the site has installed its bundle. */
-async function idleSite(undo: Undo, clock: JumpingClock): Promise<Line> {
-  const fleet = await tlsFleet(undo, { clock, lease: "1h" });
+/** Resolves an hour after the site has installed its bundles. */
+async function idleSite(undo: Undo, clock: JumpingClock): Promise<{ line: Line; update(): Promise<void> }> {
+  const site = storeAt(0).id;
+  const fleet = await tlsFleet(undo, { clock, lease: "1h", site });
+  writeFileSync(join(fleet.dir, "site/report.key"), formatEd25519(keyOf(site), site));
+  writeFileSync(join(fleet.dir, "site/box.key"), formatAgeIdentity(boxOf(site)));
   const line = await openLine({ port: fleet.hubPort });
   undo.add(() => line.stop());
   const certificate = selfSigned(["localhost"], clock.now());
-  const root = fleet.publishRoot(1, { url: `mqtts://localhost:${line.port}`, ca: certificate.cert });
-  fleet.rollOut(1);
-  await fleet.startHub(certificate, root);
+  const { document } = retailerRoot({ url: `mqtts://localhost:${line.port}`, ca: certificate.cert });
+  const root = signedRoot(document);
+  const repository = new RetailerRepository(join(fleet.dir, "served/fleet.git"), document);
+  await repository.addSites([0]);
+  const hub = await fleet.startHub(certificate, root);
+  const rollOut = async (bundles: readonly string[], round: number): Promise<void> => {
+    const releases = bundles.map((bundle) => ({ ...releaseOf(bundle, round), rollouts: { [bundle]: { sites: {} } } }));
+    await repository.release("Update the base images", releases, clock.now());
+    const isDone = async (): Promise<boolean> => {
+      const { runs } = (await (await fetch(`${hub.url}/api/v1/rollouts`)).json()) as RolloutList;
+      return releases.every(({ version }) => runs.some((run) => run.version === version && run.phase === "completed"));
+    };
+    await waitUntil(isDone, "the site runs the versions", { everyMs: 1_000, withinMs: 10 * MINUTE_MS });
+    await silence(line);
+  };
   // A joined site gets its first root from the hub's answer, and this one from Git.
   const first = await fleet.startAgent(root, { sources: `[{ git: "${fleet.gitUrl}" }]` });
-  while ((await fleet.greeting()) !== "v1") await setTimeout(100);
+  await rollOut(BUNDLES, 1);
   await first.stop();
   await fleet.startAgent(root, { sources: "[{ mirror: hub }]", poll: "5m" });
   await silence(line);
   await passTime(line, clock, 60 * MINUTE_MS);
-  return line;
+  return { line, update: () => rollOut(BUNDLES.slice(0, 1), 2) };
 }
 
 /** The medians. */

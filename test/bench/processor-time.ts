@@ -6,10 +6,18 @@ const CLOCK_TICK_MS = 10;
 
 /** Returns the processor time of a command and its child processes. Throws if the command fails. */
 export async function processorMs(command: readonly string[], options: ProcessEnvOptions): Promise<number> {
-  const timed = ["-c", 'TIMEFORMAT=" %3U %3S"; time "$@" >/dev/null', "bash", ...command];
-  const { stderr } = await promisify(execFile)("bash", timed, options);
+  return (await runTimed(command, options)).ms;
+}
+
+/** Works like `processorMs`, and also returns what the command has printed. */
+export async function runTimed(
+  command: readonly string[],
+  options: ProcessEnvOptions,
+): Promise<{ ms: number; output: string }> {
+  const timed = ["-c", 'TIMEFORMAT=" %3U %3S"; time "$@"', "bash", ...command];
+  const { stdout, stderr } = await promisify(execFile)("bash", timed, { ...options, maxBuffer: 2 ** 28 });
   const [user = Number.NaN, system = Number.NaN] = stderr.split(" ").slice(-2).map(Number);
-  return 1000 * (user + system);
+  return { ms: 1000 * (user + system), output: stdout + stderr };
 }
 
 /** Returns the processor time of all threads of a running process, in ms. */

@@ -24,6 +24,7 @@ import { noop } from "./noop.ts";
 import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
 import { planWaves } from "./plan-waves.ts";
+import { RETAILER_HELP, retailerBench } from "./retailer/bench.ts";
 import { retention } from "./retention.ts";
 import { rolloutStep } from "./rollout-step.ts";
 import { scrape } from "./scrape.ts";
@@ -66,6 +67,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   page: pageBench,
   scrape,
   fleet,
+  retailer: retailerBench,
   history,
   retention,
   "image-update": imageUpdate,
@@ -77,6 +79,7 @@ const HELP: Readonly<Record<string, string>> = {
   compare: COMPARE_HELP,
   fleet: FLEET_HELP,
   idle: IDLE_HELP,
+  retailer: RETAILER_HELP,
   shop: SHOP_HELP,
   transports: TRANSPORTS_HELP,
 };

@@ -2,11 +2,13 @@
  * The retailer is the fleet for which screens and speed are judged. It has 15 bundles, 35 rollout
  * files and ten months of history. About 5 % of its sites are offline and 2 % are unhealthy.
  */
+import { setTimeout } from "node:timers/promises";
 import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts";
 import type { SiteList } from "../../../hub/common/contract/site.ts";
 import { DAY_MS, HOUR_MS } from "../../hub/crashes/crash-diary.ts";
 import { waitUntil } from "../../support/wait.ts";
-import { type Release, type SimulatedFleet, simulatedFleet } from "./simulated-fleet.ts";
+import type { Release } from "./retailer-repository.ts";
+import { type SimulatedFleet, simulatedFleet } from "./simulated-fleet.ts";
 import type { SimulatedSite } from "./simulated-site.ts";
 import type { Undo } from "./undo.ts";
 import { backUp } from "./visitor.ts";
@@ -19,7 +21,7 @@ const REGIONAL = [
   "electronic-shelf-labels",
   "warehouse-inventory-sync",
 ];
-const BUNDLES = [
+export const BUNDLES = [
   ...REGIONAL,
   "security-camera-recorder",
   "certificate-management",
@@ -34,6 +36,19 @@ const BUNDLES = [
 ];
 /** The first releases reach only the first stores, so that a long history takes little time. */
 const PILOT_STORES = 4;
+/** For the same reason, the stores after these join on the last day, unless they have trouble. */
+const OLD_STORES = 100;
+/** Each kind of trouble hits one store in so many, from this index on. */
+const TROUBLE = {
+  goneFirst: [100, 21],
+  goneLater: [100, 22],
+  goneLast: [35, 16],
+  fridge: [100, 19],
+  rollback: [300, 28],
+  disk: [150, 8],
+  camera: [150, 6],
+  everything: [1_000, 12],
+} as const;
 const ONE_WAVE = {
   waves: [{ name: "all", success: "80%" }],
   failure: { over: "20%", minSample: 10 },
@@ -55,53 +70,71 @@ export async function retailer(
   undo: Undo,
 ): Promise<SimulatedFleet> {
   const fleet = await simulatedFleet(count, undo);
-  const online = new Set(fleet.sites);
-  const every = (step: number, first: number): SimulatedSite[] =>
-    fleet.sites.filter((site, index) => index % step === first && online.has(site));
+  const online = new Set<SimulatedSite>();
+  const hits = (index: number, [step, first]: readonly [number, number]): boolean => index % step === first;
+  const having = (trouble: keyof typeof TROUBLE): SimulatedSite[] =>
+    fleet.sites.filter((site, index) => hits(index, TROUBLE[trouble]) && online.has(site));
+  const { old = [], young = [] } = Object.groupBy(fleet.sites, (_, index) =>
+    index < OLD_STORES || Object.values(TROUBLE).some((trouble) => hits(index, trouble)) ? "old" : "young",
+  );
+  const open = async (sites: readonly SimulatedSite[]): Promise<void> => {
+    for (const site of sites) online.add(site);
+    await fleet.open(sites);
+  };
+  const setUp = async (sites: readonly SimulatedSite[]): Promise<void> => {
+    for (const site of sites) site.isInstant = true;
+    await open(sites);
+    await waitUntil(
+      () => sites.every((site) => site.set?.items.length === BUNDLES.length),
+      "all stores are set up",
+      SLOWLY,
+    );
+    await settle();
+  };
+  const settle = (): Promise<void> => untilSettled(fleet, old.filter((site) => !online.has(site)).length);
   const lose = async (sites: readonly SimulatedSite[]): Promise<void> => {
     for (const site of sites) online.delete(site);
     await Promise.all(sites.map((site) => site.disconnect()));
-    await untilSettled(fleet, online.size);
+    await settle();
   };
   const goTo = async (agoMs: number): Promise<void> => {
     await fleet.restart(agoMs, [...online]);
-    await untilSettled(fleet, online.size);
+    await settle();
   };
 
   await fleet.restart(295 * DAY_MS, []);
-  fleet.open(PILOT_STORES);
+  await open(old.slice(0, PILOT_STORES));
   for (let round = 21 - rounds; round <= 18; round += 1) await releaseAll(fleet, round);
-  fleet.open(count);
-  await waitUntil(
-    () => fleet.sites.every((site) => site.set?.items.length === BUNDLES.length),
-    "all stores are set up",
-    SLOWLY,
-  );
-  await untilSettled(fleet, count);
-  await lose(every(100, 21));
-  say(`ten months ago, ${count} stores got ${BUNDLES.length} applications`);
+  await setUp(old.slice(PILOT_STORES));
+  await lose(having("goneFirst"));
+  say(`ten months ago, ${old.length} stores got ${BUNDLES.length} applications`);
 
   await goTo(90 * DAY_MS);
   await releaseAll(fleet, 19);
-  await breakAt(every(100, 19), "fridge-temperature-monitor", "exited with code 2");
-  await lose(every(100, 22));
+  await breakAt(having("fridge"), "fridge-temperature-monitor", "exited with code 2");
+  await lose(having("goneLater"));
   say("three months ago, all were updated, and some fridge monitors broke");
 
   await goTo(40 * DAY_MS);
-  for (const site of every(300, 28)) site.sick.add(versionOf("warehouse-inventory-sync", 20));
-  for (const site of every(150, 8)) site.diskFree = 5;
+  for (const site of having("rollback")) site.sick.add(versionOf("warehouse-inventory-sync", 20));
+  for (const site of having("disk")) site.diskFree = 5;
   await releaseAll(fleet, 20);
-  await breakAt(every(150, 6), "security-camera-recorder", "was OOMKilled");
-  for (const bundle of BUNDLES) await breakAt(every(1_000, 12), bundle, "exited with code 1");
-  await untilSettled(fleet, online.size);
+  await breakAt(having("camera"), "security-camera-recorder", "was OOMKilled");
+  for (const bundle of BUNDLES) await breakAt(having("everything"), bundle, "exited with code 1");
+  await settle();
   say("40 days ago, all were updated again, and some cameras and a whole store broke");
 
   await goTo(2 * DAY_MS + HOUR_MS);
-  await lose(every(35, 16));
+  await lose(having("goneLast"));
   await goTo(3 * HOUR_MS);
   await startUpdates(fleet);
   say("two days ago, more stores went offline, and three hours ago, two updates began");
   await goTo(0);
+  if (young.length > 0) {
+    await setUp(young);
+    for (const site of young) site.isInstant = false;
+    say(`today, ${young.length} more stores joined`);
+  }
   backUp(fleet.dir, fleet.hub);
   return fleet;
 }
@@ -146,7 +179,7 @@ export async function rollOut(
   releases: readonly Release[],
   hasArrived: (run: RunView) => boolean = () => false,
 ): Promise<RunView[]> {
-  fleet.release(subject, releases);
+  await fleet.release(subject, releases);
   const wanted = new Map(
     releases.flatMap(({ rollouts, version }) => Object.keys(rollouts).map((name) => [name, version] as const)),
   );
@@ -180,17 +213,21 @@ async function startUpdates(fleet: SimulatedFleet): Promise<void> {
   );
 }
 
-/** Waits until exactly this many sites are connected, and none of them is updating. */
-async function untilSettled(fleet: SimulatedFleet, online: number): Promise<void> {
+/** Waits until exactly this many sites are offline, and no other is updating. */
+async function untilSettled(fleet: SimulatedFleet, offline: number): Promise<void> {
   const count = async (states: string): Promise<number> =>
     (await ask<SiteList>(fleet, `sites?limit=1&state=${states}`)).total;
   const isSettled = async (): Promise<boolean> =>
-    (await count("offline")) === fleet.sites.length - online && (await count("unknown,updating,waiting")) === 0;
-  await waitUntil(isSettled, `${online} sites are online`, SLOWLY);
+    (await count("offline")) === offline && (await count("unknown,updating,waiting")) === 0;
+  await waitUntil(isSettled, `${offline} sites are offline`, SLOWLY);
 }
 
 async function ask<T>({ hub }: SimulatedFleet, path: string): Promise<T> {
+  const start = performance.now();
   // While this process waits for Git, it would not notice that the hub has closed an idle connection.
   const response = await fetch(`${hub.url}/api/v1/${path}`, { headers: { connection: "close" } });
-  return (await response.json()) as T;
+  const answer = (await response.json()) as T;
+  // Frequent questions about a large fleet would leave the hub little time for its sites.
+  await setTimeout(Math.min(5_000, 2 * (performance.now() - start)));
+  return answer;
 }

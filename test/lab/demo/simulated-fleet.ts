@@ -1,96 +1,111 @@
-import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import Sqlite from "better-sqlite3";
-import { ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
-import { sealValue } from "../../../shared/crypto/sealed-value.ts";
-import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { withDescription } from "../../../shared/documents/site-details.ts";
-import { withSecrets } from "../../../shared/documents/site-secrets.ts";
-import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
-import { recordBranch } from "../../../shared/source/source.ts";
-import { keyOf } from "../../faults/hub-site.ts";
+import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import { DAY_MS } from "../../hub/crashes/crash-diary.ts";
 import { FLEET } from "../../hub/engine/fake-site.ts";
-import {
-  filesOfBundle,
-  keys,
-  line,
-  signedBundle,
-  signedFiles,
-  signedRoot,
-  signedSite,
-  trustedRoot,
-} from "../../support/fleet.ts";
+import { keys } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
-import { commitFiles, createRepository, type Files } from "../git/repository.ts";
+import { createRepository } from "../git/repository.ts";
 import { startGitServer } from "../git/server.ts";
 import { type Program, startProgram } from "./program.ts";
+import { type Release, RetailerRepository, retailerRoot } from "./retailer-repository.ts";
 import { storeAt } from "./shops.ts";
-import { SimulatedSite } from "./simulated-site.ts";
+import { type SavedSite, SimulatedSite } from "./simulated-site.ts";
 import type { Hub } from "./stage.ts";
 import { PATIENCE_MS } from "./story.ts";
 import type { Undo } from "./undo.ts";
 
 const DIST = join(import.meta.dirname, "../../../dist");
 const PAST_CLOCK = `--import=${join(import.meta.dirname, "../released/past-clock.ts")}`;
-const ROOT = { bundles: [{ pattern: "*", keys: ["pos"], threshold: 1, epoch: 1, namespaces: ["shop"], kinds: ["*"] }] };
+/** The root names no real port, so that a saved fleet can start on other ports. */
+const HUB_NAME = "hub.invalid";
+const CONNECTING_AT_ONCE = 200;
 
-/** The real hub and a Git server, with hundreds of simulated sites in this process. */
-export interface SimulatedFleet {
+/** The real hub and a Git server, with hundreds or thousands of simulated sites in this process. */
+export interface RunningFleet {
   dir: string;
-  hub: Pick<Hub, "url" | "programs" | "configFile">;
+  gitUrl: string;
+  root: TrustedRoot;
+  clock: Clock;
+  hub: Pick<Hub, "url" | "programs" | "configFile"> & { pid(): number };
   sites: readonly SimulatedSite[];
   /** Starts the hub again with a clock that is this far in the past, and connects these sites. */
   restart(agoMs: number, online: readonly SimulatedSite[]): Promise<void>;
-  /** Publishes the records of the first `count` sites, and connects those that are new. */
-  open(count: number): void;
-  /** Publishes these versions, and commits their rollout files. */
-  release(subject: string, releases: readonly Release[]): void;
+  connect(sites: readonly SimulatedSite[]): Promise<void>;
+  /** Stops the fleet, and copies it into a folder for `savedFleet`. */
+  save(folder: string): Promise<void>;
 }
 
-export interface Release {
-  bundle: string;
-  version: string;
-  /** Holds the settings of each rollout file, by the name of the rollout. */
-  rollouts: Readonly<Record<string, object>>;
+export interface SimulatedFleet extends RunningFleet {
+  /** Publishes the records of these sites, and connects them. */
+  open(sites: readonly SimulatedSite[]): Promise<void>;
+  /** Publishes these versions, and commits their rollout files. */
+  release(subject: string, releases: readonly Release[]): Promise<void>;
 }
 
 export async function simulatedFleet(count: number, undo: Undo): Promise<SimulatedFleet> {
+  const dir = temporaryFolder(undo);
+  mkdirSync(join(dir, "served"));
+  const { key, cert } = selfSigned([HUB_NAME, "127.0.0.1"], Date.now() - 365 * DAY_MS);
+  writeFileSync(join(dir, "hub.key"), key, { mode: 0o600 });
+  writeFileSync(join(dir, "hub.crt"), cert);
+  writeFileSync(join(dir, "assign"), formatEd25519(keys.assign, "assign"), { mode: 0o600 });
+  const fleet = await fleetIn(dir, count, DIST, undo);
+  const repository = new RetailerRepository(createRepository(join(dir, "served"), "fleet.git"), fleet.root.document);
+  return {
+    ...fleet,
+    open: async (sites) => {
+      await repository.addSites(sites.map((site) => fleet.sites.indexOf(site)));
+      // The hub refuses the sites until it has read their records, so only one tries at first.
+      await fleet.connect(sites.slice(0, 1));
+      await fleet.connect(sites.slice(1));
+    },
+    release: (subject, releases) => repository.release(subject, releases, fleet.clock.now()),
+  };
+}
+
+/** Returns a copy of a saved fleet, and its sites that were online. `restart` starts it. */
+export async function savedFleet(
+  folder: string,
+  programs: string,
+  undo: Undo,
+): Promise<{ fleet: RunningFleet; online: SimulatedSite[] }> {
+  const dir = temporaryFolder(undo);
+  cpSync(folder, dir, { recursive: true });
+  const saved = JSON.parse(readFileSync(join(dir, "sites.json"), "utf8")) as (SavedSite | null)[];
+  const fleet = await fleetIn(dir, saved.length, programs, undo);
+  for (const [index, state] of saved.entries()) if (state !== null) fleet.sites[index]?.restore(state);
+  return { fleet, online: fleet.sites.filter((_, index) => saved[index] !== null) };
+}
+
+function temporaryFolder(undo: Undo): string {
   const dir = mkdtempSync(join(tmpdir(), "skerry-demo-"));
   undo.add(() => rmSync(dir, { recursive: true, force: true }));
-  const served = join(dir, "served");
-  mkdirSync(served);
-  const bare = createRepository(served, "fleet.git");
-  const git = await startGitServer({ root: served });
+  return dir;
+}
+
+async function fleetIn(dir: string, count: number, programs: string, undo: Undo): Promise<RunningFleet> {
+  const git = await startGitServer({ root: join(dir, "served") });
   undo.add(() => git.stop());
-  const [mqttPort, httpPort] = [await freePort(), await freePort()];
-  const signed = signedRoot(ROOT);
-  commitFiles(bare, "trust", signedFiles("root/1.json", signed), "Add the root");
+  const gitUrl = `${git.url}/fleet.git`;
+  const ports = { mqtt: await freePort(), http: await freePort(), https: await freePort() };
+  const ca = readFileSync(join(dir, "hub.crt"), "utf8");
+  const root = retailerRoot({ url: `mqtts://${HUB_NAME}:443`, ca });
   const configFile = join(dir, "hub.yaml");
-  writeFileSync(join(dir, "assign"), formatEd25519(keys.assign, "assign"), { mode: 0o600 });
-  writeFileSync(
-    configFile,
-    `fleet: ${FLEET}
-dataDir: hub
-root: { digest: ${sha256Hex(signed.body)} }
-repository: { git: "${git.url}/fleet.git" }
-poll: 1s
-assignKey: assign
-mqtt: { host: 127.0.0.1, port: ${mqttPort} }
-http: { host: 127.0.0.1, port: ${httpPort} }
-`,
-  );
+  writeFileSync(configFile, hubConfig(root, gitUrl, ports));
   let agoMs = 0;
   const clock: Clock = { ...systemClock, now: () => Date.now() - agoMs };
-  const root = trustedRoot(ROOT);
+  // A large fleet sends five reports a second.
+  const common = { root, clock, reportEveryMs: Math.max(30_000, 200 * count) };
   const sites = Array.from(
     { length: count },
-    (_, index) => new SimulatedSite({ id: storeAt(index).id, root, clock, applyMs: 1_000 + ((index * 997) % 6_000) }),
+    (_, index) => new SimulatedSite({ ...common, id: storeAt(index).id, applyMs: 1_000 + ((index * 997) % 6_000) }),
   );
   let program: Program | undefined;
   const stop = async (): Promise<void> => {
@@ -98,55 +113,59 @@ http: { host: 127.0.0.1, port: ${httpPort} }
     await Promise.all(sites.map((site) => site.disconnect()));
   };
   undo.add(stop);
-  const url = `http://127.0.0.1:${httpPort}`;
-  const mqttUrl = `mqtt://127.0.0.1:${mqttPort}`;
-  let opened = 0;
-  const sequence = new Map<string, number>();
-  const files: Record<string, string> = {};
+  const connect = async (wanted: readonly SimulatedSite[]): Promise<void> => {
+    // Sites connect as joined sites do. Only the past is played without TLS, to save time.
+    const url = agoMs > 0 ? `mqtt://127.0.0.1:${ports.mqtt}` : `mqtts://127.0.0.1:${ports.https}`;
+    for (let first = 0; first < wanted.length; first += CONNECTING_AT_ONCE)
+      await Promise.all(wanted.slice(first, first + CONNECTING_AT_ONCE).map((site) => site.connect(url)));
+  };
   return {
     dir,
-    hub: { url, programs: DIST, configFile },
+    gitUrl,
+    root,
+    clock,
+    hub: { url: `http://127.0.0.1:${ports.http}`, programs, configFile, pid: () => program?.pid ?? 0 },
     sites,
+    connect,
     restart: async (ms, online) => {
       await stop();
       agoMs = ms;
       if (program !== undefined) skipTime(join(dir, "hub/hub.db"), clock.now(), online);
-      const args = [join(DIST, "skerry-hub.js"), "run", "--config", configFile];
       const env = { SKERRY_TEST_CLOCK: `${clock.now()} ${Date.now()}` };
-      program = startProgram("the hub", PAST_CLOCK, args, join(dir, "hub.log"), env);
+      const node = [process.execPath, ...(ms > 0 ? [PAST_CLOCK] : [])];
+      const args = ["run", "--config", configFile];
+      program = startProgram("the hub", join(programs, "skerry-hub.js"), args, join(dir, "hub.log"), env, node);
       await program.line(({ msg }) => msg === "ready", PATIENCE_MS);
       for (const site of sites) site.isInstant = ms > 0;
-      for (const site of online) site.connect(mqttUrl);
+      await connect(online);
     },
-    open: (number) => {
-      publishRecords(bare, number);
-      for (const site of sites.slice(opened, number)) site.connect(mqttUrl);
-      opened = number;
-    },
-    release: (subject, releases) => {
-      for (const { bundle, version } of releases) files[`bundles/${bundle}/version`] = version;
-      commitFiles(bare, "main", files, subject);
-      const commit = execFileSync("git", ["-C", bare, "rev-parse", "main"], { encoding: "utf8" }).trim();
-      for (const { bundle: name, version, rollouts } of releases) {
-        const seq = (sequence.get(name) ?? 0) + 1;
-        sequence.set(name, seq);
-        const source = { repo: "https://git.example.com/shops.git", commit, path: `bundles/${name}`, inputs: {} };
-        const createdAt = formatTimestamp(clock.now());
-        const bundle = signedBundle({ name, version, seq, floor: [1, 1], createdAt, source }, [
-          deploymentOf(name, version),
-        ]);
-        commitFiles(bare, `bundles/${name}`, filesOfBundle(bundle), version);
-        for (const [rollout, settings] of Object.entries(rollouts))
-          files[`rollouts/${rollout}.yaml`] = JSON.stringify({
-            kind: "Rollout/v1",
-            bundle: name,
-            version,
-            ...settings,
-          });
-      }
-      commitFiles(bare, "main", files, "Roll out the new versions");
+    save: async (folder) => {
+      const online = new Set(sites.filter((site) => site.isOnline));
+      await stop();
+      cpSync(dir, folder, { recursive: true, filter: (file) => !/\.log$|backup\.db$/.test(file) });
+      const saved = sites.map((site) => (online.has(site) ? site.save() : null));
+      writeFileSync(join(folder, "sites.json"), JSON.stringify(saved));
     },
   };
+}
+
+/** The long lease is for a busy machine. */
+function hubConfig(root: TrustedRoot, gitUrl: string, ports: Record<"mqtt" | "http" | "https", number>): string {
+  return `fleet: ${FLEET}
+dataDir: hub
+root: { digest: "${root.digest}" }
+repository: { git: "${gitUrl}" }
+poll: 1s
+lease: 2m
+assignKey: assign
+mqtt: { host: 127.0.0.1, port: ${ports.mqtt} }
+http: { host: 127.0.0.1, port: ${ports.http} }
+tls:
+  names: [${HUB_NAME}, 127.0.0.1]
+  https: { host: 127.0.0.1, port: ${ports.https} }
+  certFile: hub.crt
+  keyFile: hub.key
+`;
 }
 
 /**
@@ -162,40 +181,4 @@ function skipTime(file: string, now: number, online: readonly SimulatedSite[]): 
     )
     .run(JSON.stringify(online.map(({ id }) => id)));
   database.close();
-}
-
-function publishRecords(bare: string, count: number): void {
-  const stores = Array.from({ length: count }, (_, index) => storeAt(index));
-  for (const [branch, members] of Map.groupBy(stores, ({ id }) => recordBranch(sha256Hex(Buffer.from(id)))))
-    commitFiles(bare, branch, Object.assign({}, ...members.map(recordFiles)), "Add site records");
-}
-
-/** The record has four values and two sealed secrets. The same store always gets the same bytes. */
-function recordFiles({ id, labels, name }: ReturnType<typeof storeAt>): Files {
-  const bundle = "point-of-sale";
-  const seed = Buffer.from(sha256Hex(id), "hex");
-  const box = ageIdentityFrom(seed).recipient;
-  const sealed = ["DATABASE_PASSWORD", "TERMINAL_KEY"].map((variable) => [
-    variable,
-    {
-      entry: variable,
-      sealed: sealValue(sha256Hex(variable), { site: id, bundle, name: variable }, box, seed),
-    },
-  ]);
-  const plain = { [bundle]: { STORE: id, CURRENCY: "EUR", LANGUAGE: "de", TILLS: "6" } };
-  const secrets = { number: 1, bundles: { [bundle]: { values: Object.fromEntries(sealed) } } };
-  const values = withSecrets(withDescription(plain, { displayName: name }), secrets);
-  const record = signedSite({ id, labels, values, box, bundles: ["*"], reportKeys: [line(keyOf(id))] });
-  return signedFiles(`sites/${id}.json`, record);
-}
-
-function deploymentOf(name: string, version: string): KubeObject {
-  const labels = { app: name };
-  const containers = [{ name, image: `registry.example.com/${name}`, env: [{ name: "VERSION", value: version }] }];
-  return {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    metadata: { name, namespace: "shop" },
-    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } },
-  };
 }

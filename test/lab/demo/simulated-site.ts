@@ -4,7 +4,7 @@ import { connectPassword } from "../../../shared/crypto/connect-password.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { NewEvent } from "../../../shared/messages/event.ts";
 import type { SiteFacts } from "../../../shared/messages/facts.ts";
-import { parseTopic, type TopicKind } from "../../../shared/messages/protocol.ts";
+import { parseTopic, type TopicKind, topicOf } from "../../../shared/messages/protocol.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import type { SiteObjects } from "../../../shared/messages/site-objects.ts";
 import type { Clock } from "../../../shared/ports.ts";
@@ -13,7 +13,6 @@ import { VERSION } from "../../../shared/version.ts";
 import { keyOf } from "../../faults/hub-site.ts";
 import { FakeSite, FLEET } from "../../hub/engine/fake-site.ts";
 
-const REPORT_EVERY_MS = 30_000;
 const VERIFY_MS = 3_000;
 const FAILURE = "CrashLoopBackOff: container app exited with code 3";
 
@@ -23,6 +22,18 @@ interface Options {
   clock: Clock;
   /** How long the site needs to apply a version. */
   applyMs: number;
+  reportEveryMs: number;
+}
+
+/** Holds what a site needs to go on in another process. */
+export interface SavedSite {
+  assignments: string[];
+  sick: string[];
+  unhealthy: [string, string][];
+  diskFree: number;
+  reported: readonly ReportItem[];
+  reports: number;
+  events: number;
 }
 
 /**
@@ -41,6 +52,8 @@ export class SimulatedSite extends FakeSite {
   #timer: NodeJS.Timeout | undefined;
   #reported: readonly ReportItem[] = [];
   #events = 0;
+  /** These frames, in base64, lead to the site's state. Only a rollback needs more than the last. */
+  #assignments: string[] = [];
 
   constructor(options: Options) {
     const connection: { link: Link | null } = { link: null };
@@ -59,12 +72,38 @@ export class SimulatedSite extends FakeSite {
     });
   }
 
-  connect(url: string): void {
+  get isOnline(): boolean {
+    return this.#connection.link !== null;
+  }
+
+  save(): SavedSite {
+    return {
+      assignments: this.#assignments,
+      sick: [...this.sick],
+      unhealthy: [...this.unhealthy],
+      diskFree: this.diskFree,
+      reported: this.#reported,
+      reports: this.number,
+      events: this.#events,
+    };
+  }
+
+  restore({ assignments, sick, unhealthy, diskFree, reported, reports, events }: SavedSite): void {
+    for (const version of sick) this.sick.add(version);
+    for (const [bundle, reason] of unhealthy) this.unhealthy.set(bundle, reason);
+    for (const frame of assignments) this.hear(topicOf(FLEET, this.id, "down/assign"), Buffer.from(frame, "base64"));
+    [this.diskFree, this.#reported, this.number, this.#events] = [diskFree, reported, reports, events];
+  }
+
+  /** Resolves when the hub has the site's greeting. */
+  connect(url: string): Promise<void> {
+    const greeted = Promise.withResolvers<void>();
     const { boot, id } = this;
-    const hub = this.#options.root.document.hubs[0]?.url ?? "";
+    const { url: hub = "", ca = "" } = this.#options.root.document.hubs[0] ?? {};
     this.#connection.link = mqttLink(
       {
         url,
+        ca,
         fleet: FLEET,
         site: id,
         clock: this.#options.clock,
@@ -75,11 +114,12 @@ export class SimulatedSite extends FakeSite {
         backoff: { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 },
       },
       {
-        onConnect: () => void this.#greet(),
+        onConnect: () => void this.#greet().then(greeted.resolve),
         onDisconnect: () => {},
         onMessage: (_kind, frame, topic) => this.#receive(topic, frame),
       },
     );
+    return greeted.promise;
   }
 
   async disconnect(): Promise<void> {
@@ -120,7 +160,9 @@ export class SimulatedSite extends FakeSite {
     const isAssignment = topic.endsWith("/down/assign");
     if (isAssignment && !this.isInstant) [this.applies, this.verifies] = [true, true];
     this.hear(topic, frame);
-    if (isAssignment) this.#step();
+    if (!isAssignment) return;
+    this.#assignments = [...(this.sick.size > 0 ? this.#assignments : []), Buffer.from(frame).toString("base64")];
+    this.#step();
   }
 
   /** Reports, and then takes the next step of an update: to verifying, or to its end. */
@@ -128,7 +170,7 @@ export class SimulatedSite extends FakeSite {
     clearTimeout(this.#timer);
     if (this.#connection.link === null) return;
     void this.report();
-    const delay = this.applies ? this.#options.applyMs : this.verifies ? VERIFY_MS : REPORT_EVERY_MS;
+    const delay = this.applies ? this.#options.applyMs : this.verifies ? VERIFY_MS : this.#options.reportEveryMs;
     this.#timer = setTimeout(() => {
       if (this.applies) this.applies = false;
       else this.verifies = false;

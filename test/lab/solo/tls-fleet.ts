@@ -76,10 +76,10 @@ export interface TlsFleet {
   greeting(): Promise<string | null>;
 }
 
-/** `clock`: of hub and site. `lease`: of the hub. */
+/** `clock`: of hub and site. `lease`: of the hub. Another `site` needs its own record and keys. */
 export async function tlsFleet(
   undo: Undo,
-  { clock = systemClock, lease = "15s" }: { clock?: Clock; lease?: string } = {},
+  { clock = systemClock, lease = "15s", site = "s-1" }: { clock?: Clock; lease?: string; site?: string } = {},
 ): Promise<TlsFleet> {
   const dir = mkdtempSync(join(tmpdir(), "skerry-tls-fleet-"));
   undo.add(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
@@ -140,7 +140,7 @@ tls: { names: [localhost], https: { host: 127.0.0.1, port: ${port} }, certFile: 
     writeFileSync(
       file,
       `fleet: shops
-site: s-1
+site: ${site}
 dataDir: site
 root: { digest: ${sha256Hex(root.body)} }
 sources: ${sources}

@@ -1,0 +1,114 @@
+import { rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { cacheFolder } from "../../k8s/build.ts";
+import { retailer } from "../../lab/demo/retailer.ts";
+import { Undo } from "../../lab/demo/undo.ts";
+import { isolateGit } from "../../support/isolate-git.ts";
+import { releasedPrograms } from "../../support/released-programs.ts";
+import { TREE } from "../checkout.ts";
+import { type BenchResult, type Figure, figureOf, machine, percentile } from "../figures.ts";
+import { PEER, ROWS, type Row, type Sample, workingDay } from "./working-day.ts";
+
+/** After a day, the waves that soak in a saved fleet would go on. */
+const KEEP_MS = 12 * 3_600_000;
+
+export const RETAILER_HELP: string = `npm run bench -- retailer [--sites N] [--runs N] [--only ROW,...] [--alone] [--json]
+
+Measures daily work in the retailer's fleet: N joined sites (3000) with 15 bundles, 35 rollout files
+and 300 past releases. Each of the runs (3) starts a copy of the fleet, first with these programs and
+then with those of ${PEER}. --alone leaves out ${PEER}. The sites are simulated, and download nothing.
+Playing the fleet's past takes minutes, so the result stays in ~/.cache/skerry for 12 hours.
+
+All times are processor times. Those of commands include Git, but not the Git server.
+
+  status    the JSON that \`fleet status\` and the first page read, and the hub's time for it
+  plan      \`skerry plan\` for one changed line, in a fresh clone
+  label     \`skerry site label\` for one site
+  release   \`skerry release\` of one changed line
+  memory    the hub's memory at rest, and its peak after the rows above and the start of the rollout,
+            during which three people open pages, and ask for the status and the list of sites
+  secret    \`skerry secret set --random\` for all sites
+  small     the release in a fleet of a tenth of the size, and how often it starts Git
+`;
+
+const say = (text: string): void => void process.stderr.write(`${text}\n`);
+
+/** The measurements that `RETAILER_HELP` names. */
+export async function retailerBench(args: string[]): Promise<BenchResult> {
+  const { values } = parseArgs({
+    args,
+    options: {
+      sites: { type: "string", default: "3000" },
+      runs: { type: "string", default: "3" },
+      only: { type: "string", default: ROWS.join() },
+      alone: { type: "boolean", default: false },
+    },
+  });
+  const [sites, runs, named] = [Number(values.sites), Number(values.runs), values.only.split(",")];
+  const rows = ROWS.filter((row) => named.includes(row));
+  if (rows.length < named.length || !(sites >= 300 && runs >= 1)) throw new Error(`usage: ${RETAILER_HELP}`);
+  isolateGit();
+  const before = machine();
+  const undo = new Undo();
+  const [own, peer]: [Sample[], Sample[]] = [[], []];
+  try {
+    const sides = [{ programs: join(TREE, "dist"), isPeer: false }];
+    if (!values.alone) sides.push({ programs: releasedPrograms(PEER, undo), isPeer: true });
+    const bySize = Map.groupBy(rows, (row: Row) => (row === "small" ? Math.round(sites / 10) : sites));
+    for (const [count, wanted] of bySize) {
+      const folder = await savedRetailer(count);
+      for (let run = 1; run <= runs; run += 1) {
+        for (const side of sides) {
+          const sample = await workingDay(folder, side, wanted);
+          (side.isPeer ? peer : own).push(sample);
+          say(`${count} sites, run ${run}, ${side.isPeer ? PEER : "this tree"}: ${JSON.stringify(sample)}`);
+        }
+      }
+    }
+  } finally {
+    await undo.all();
+  }
+  return { name: `retailer (${sites} sites)`, machine: before, runs, figures: figuresOf(own, peer) };
+}
+
+async function savedRetailer(sites: number): Promise<string> {
+  const folder = join(cacheFolder(process.env), `retailer-${sites}`);
+  const savedAt = statSync(join(folder, "sites.json"), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  if (Date.now() - savedAt < KEEP_MS) return folder;
+  rmSync(folder, { recursive: true, force: true });
+  const undo = new Undo();
+  try {
+    await (await retailer({ sites, say }, undo)).save(folder);
+    return folder;
+  } finally {
+    await undo.all();
+  }
+}
+
+function figuresOf(own: readonly Sample[], peer: readonly Sample[]): Figure[] {
+  const all = (samples: readonly Sample[], key: keyof Sample): number[] => samples.flatMap((each) => each[key] ?? []);
+  // The median of a row that was not measured is NaN, and so is a goal that depends on it.
+  const old = (key: keyof Sample): number => percentile(all(peer, key), 0.5);
+  const figure = (name: string, unit: Figure["unit"], key: keyof Sample, atMost = Number.NaN): Figure =>
+    figureOf(name, unit, all(own, key), {
+      ...(!Number.isNaN(old(key)) && { peer: { name: PEER, value: old(key) } }),
+      ...(!Number.isNaN(atMost) && { goal: { of: "median", atMost } }),
+    });
+  return [
+    figure("JSON of the status, without the map", "B", "statusBytes", 200_000),
+    figure("the hub's time for it", "ms", "status", 0.15 * old("status")),
+    figure("release", "ms", "release", 0.25 * old("release")),
+    figure("release in the small fleet", "ms", "small"),
+    figure("release, against 1.5 times that", "ms", "release", 1.5 * percentile(all(own, "small"), 0.5)),
+    figure("starts of Git in the small fleet", "processes", "gitStarts", 50),
+    figure("site label", "ms", "label", 0.25 * old("label")),
+    figure("a new secret for all sites", "ms", "secret", 0.35 * old("secret")),
+    figure(`plan, against the release of ${PEER}`, "ms", "plan", old("release")),
+    figure("the hub's highest memory", "MB", "memory", 0.7 * old("memory")),
+    figure("the hub's memory at rest", "MB", "memoryAtRest"),
+    figure("  in the small fleet", "MB", "smallMemoryAtRest"),
+    figure("the hub's time from its start until all sites are back", "ms", "start"),
+    figure("the hub's data folder", "MB", "disk"),
+  ].filter(({ median }) => !Number.isNaN(median));
+}
