@@ -14,7 +14,7 @@ import { Undo } from "../lab/demo/undo.ts";
 import { OPENED_AT, openStoredFleet, type StoredFleet } from "../lab/released/stored-fleet.ts";
 import { GIT_CHILD } from "../support/git-child.ts";
 import { quiet } from "../support/quiet-log.ts";
-import { waitUntil } from "../support/wait.ts";
+import { waitFor, waitUntil } from "../support/wait.ts";
 
 /**
  * The data of a fleet on release 0.1.0 (`test/golden/released/README.md`), opened by the present
@@ -96,9 +96,10 @@ test("a hub continues with runs, sites, events and tokens of release 0.1.0", asy
   });
   stoodStill = systemClock.now() - startedAt;
   // The next of the four sites starts after a minute.
-  await waitUntil(async () => {
+  await waitFor(async () => {
     const [run] = (await asked<FleetView>("/api/v1/fleet")).runs;
-    return run?.phase === "rolling" && (run.waves[1]?.counts.succeeded ?? 0) >= 2;
+    expect(run?.phase, run?.words).toBe("rolling");
+    expect(run?.waves[1]?.counts.succeeded, run?.words).toBeGreaterThanOrEqual(2);
   });
 });
 
