@@ -31,6 +31,8 @@ data:
     if [ -d /volume/data ]; then echo "the volume has its data"; exit; fi
     # This fails if the repository is unreachable or missing, or if the password is wrong. The
     # script never creates a repository, because a mistyped address would then look like a new site.
+    # Without the timeout, restic would try an unreachable repository for 15 minutes in each Pod.
+    timeout 60 restic --no-cache --no-lock cat config >/dev/null || { echo "the repository cannot be opened"; exit 1; }
     snapshots=$(restic --cache-dir /volume/cache --retry-lock 30m snapshots --json)
     case $snapshots in
       '[]' | null)
