@@ -103,14 +103,18 @@ export async function requireValuesFit({ draft, built, before, outdated, isPubli
  */
 export async function lackingValueWarnings({ draft, built, before, outdated }: ReleasePlan): Promise<string[]> {
   const { name: bundle, variables = {} } = built.manifest;
+  const needed = Object.entries(variables).filter(
+    ([name, declaration]) => needsSiteValue(declaration) && !needsSiteValue(ownValue(before?.manifest.variables, name)),
+  );
+  if (needed.length === 0) return [];
+  const records = await readSiteRecords(draft.folder);
   const warnings: string[] = [];
-  for (const [name, declaration] of Object.entries(variables)) {
-    if (!needsSiteValue(declaration) || needsSiteValue(ownValue(before?.manifest.variables, name))) continue;
+  for (const [name, declaration] of needed) {
     const lacksIt = (site: Site): boolean =>
       outdated.some(({ sites }) => reaches({ ...built.manifest, sites }, site)) &&
       !variablesSetAt(site, built.manifest).includes(name);
     const ids: string[] = [];
-    for (const record of (await readSiteRecords(draft.folder)).filter(lacksIt))
+    for (const record of records.filter(lacksIt))
       if (lacksIt(await draftOrRecord(draft.folder, record))) ids.push(record.id);
     const setting = declaration.label === undefined ? `values.${bundle}.${name}` : `the label ${declaration.label}`;
     if (ids.length > 0)
