@@ -64,8 +64,8 @@ export function waveGate(
     return { kind: "wait", because: { kind: "soaking", shortestSeconds, soakSeconds, ...progress } };
   }
   if (counted >= quorum) return { kind: "pass" };
-  // Sites that wait for their window will come by themselves, but an excused site needs a person.
-  if (sites.excused.length > 0 && counted + absent.deferred.count < quorum) return pause(tooFewWitnesses(name, sites));
+  // Unavailable sites can come back by themselves, but an excused site needs a person.
+  if (reachable - sites.excused.length < quorum) return pause(tooFewWitnesses(name, sites));
   return { kind: "wait", because: { kind: "quorum", wave: name, counted, of: reachable, needed: quorum, ...absent } };
 }
 

@@ -221,6 +221,16 @@ describe("a wave that lacks its quorum without such a site", () => {
     expect(after(scenario, each(["s-1"], FAILS_AGAIN))).toMatch(/pos-1 paused .* s-1 was unhealthy before the update/);
   });
 
+  it("waits for offline sites that are enough for the quorum, and goes on when they are back", () => {
+    const scenario = fleetOf(5, 1);
+    after(scenario, "disconnect s-4; disconnect s-5");
+    after(scenario, "rollout v2;   quorum: 80%;   site: { reportEvery: 1h, offlineAfter: 1m }");
+    after(scenario, `${each(["s-2", "s-3"], HEALTHY)}; ${each(["s-1"], FAILS_AGAIN)}`);
+    expect(after(scenario, "", "+2m")).toMatch(/pos-1 rolling .* too few sites are available/);
+    expect(after(scenario, each(["s-4"], HEALTHY))).toMatch(/pos-1 rolling .* too few sites are available/);
+    expect(after(scenario, each(["s-5"], HEALTHY))).toContain("Completed: 4 of 5 sites are updated.");
+  });
+
   it("stays a gate after the site has let it pass", () => {
     const scenario = sickCanary();
     after(scenario, each(["s-1"], HEALTHY));
