@@ -11,6 +11,7 @@ import { findTool } from "../../cli/build/content/run-tool.ts";
 import { findRegistryLogin } from "../../cli/build/images/registry-login.ts";
 import { relativePath } from "../../cli/relative-path.ts";
 import { selfSigned } from "../../hub/common/tls/certificate.ts";
+import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { skipUnless } from "../support/skip-unless.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
 import { waitFor } from "../support/wait.ts";
@@ -29,7 +30,7 @@ async function laptop(fleet: ReleaseFleet, ...tools: string[]) {
   for (const tool of ["git", "ssh-keygen", ...tools]) symlinkSync((await findTool([tool])) ?? "", join(bin, tool));
   return (args: readonly string[], more: Record<string, string> = {}, node: readonly string[] = []) =>
     new Promise<string>((resolve) => {
-      const env = { PATH: bin, HOME: fleet.base, GIT_CONFIG_NOSYSTEM: "1", SKERRY_HUB: NO_HUB, ...more };
+      const env = { PATH: bin, HOME: fleet.base, ...ISOLATED_ENV, SKERRY_HUB: NO_HUB, ...more };
       const options = { cwd: fleet.folder, env };
       execFile(process.execPath, [...node, SKERRY, ...args], options, (_, out, err) => resolve(out + err));
     });

@@ -14,6 +14,7 @@ import { createRepository } from "../lab/git/repository.ts";
 import { startGitServer } from "../lab/git/server.ts";
 import { kubeconfigOf } from "../lab/join/box.ts";
 import { freePort } from "../support/free-port.ts";
+import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 /**
@@ -36,7 +37,7 @@ let hub: Program;
 let agent: Program;
 
 async function run(line: string): Promise<string> {
-  const env = { PATH: `${join(home, "bin")}:${process.env["PATH"]}`, HOME: home, GIT_CONFIG_NOSYSTEM: "1" };
+  const env = { PATH: `${join(home, "bin")}:${process.env["PATH"]}`, HOME: home, ...ISOLATED_ENV };
   const { stdout } = await promisify(execFile)("sh", ["-ec", `exec 2>&1; ${line}`], { cwd: clone, env }).catch(
     (error: { stdout: string }) => Promise.reject(new Error(`${line}\n${error.stdout}`)),
   );

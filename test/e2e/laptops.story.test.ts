@@ -12,6 +12,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { findTool } from "../../cli/build/content/run-tool.ts";
 import { prebuiltFolder } from "../k8s/prebuilt.ts";
 import { createRepository } from "../lab/git/repository.ts";
+import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { skipUnless } from "../support/skip-unless.ts";
 
 const SKERRY = join(import.meta.dirname, "../../dist/skerry.js");
@@ -39,7 +40,7 @@ function laptop(origin: string, name: string, address: string, PATH: string, set
   };
   write("../gitconfig", `[user]\nname = ${name}\nemail = ${name}@example.com\n${settings}`);
   const inherited = Object.entries(process.env).filter(([key]) => !/^(?:HOME|PATH|XDG_.*|SKERRY_.*)$/i.test(key));
-  const own = { PATH, USERPROFILE: home, GIT_CONFIG_GLOBAL: join(home, "gitconfig") };
+  const own = { ...ISOLATED_ENV, PATH, USERPROFILE: home, GIT_CONFIG_GLOBAL: join(home, "gitconfig") };
   const options = { cwd: clone, env: { ...Object.fromEntries(inherited), ...own }, encoding: "utf8" } as const;
   mkdirSync(clone, { recursive: true });
   const git = (...args: string[]): string => execFileSync("git", args, { ...options, stdio: "pipe" });

@@ -5,12 +5,13 @@ import { afterAll, expect, test } from "vitest";
 import { ROOT_YAML, TILL_YAML } from "../cli/fleet-fixture.ts";
 import { ADA, addSites, BOB, type ReleaseFleet, releaseFleet, SIGNAGE_YAML } from "../cli/release/release-fleet.ts";
 import { Undo } from "../lab/demo/undo.ts";
+import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 
 const undo = new Undo();
 afterAll(() => undo.all());
 /** The root names a hub that does not exist, and without a token nobody asks it. */
-const env = { PATH: process.env["PATH"], GIT_CONFIG_NOSYSTEM: "1" };
+const env = { PATH: process.env["PATH"], ...ISOLATED_ENV };
 
 function skerryOf(
   release: string,

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startFakeRegistry } from "../cli/build/fake-registry.ts";
 import { DIGEST } from "../shared/render/sample.ts";
 import { freePort } from "../support/free-port.ts";
+import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { blockOf } from "../support/page-blocks.ts";
 import { temporaryFile } from "../support/temporary-file.ts";
 import { findBinaries } from "./binaries.ts";
@@ -78,7 +79,13 @@ test("docs/start/local-cluster.md runs the chart of `helm create`, heals it and 
     writeFileSync(join(bin, name), `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`, { mode: 0o755 });
   }
   const script = SCRIPT.replaceAll("kind-kind", site.name).replace("--hub 127.0.0.1", `$&:${await freePort()}`);
-  const env = { HOME: home, KUBECONFIG: kubeconfig, PATH: `${bin}:${process.env["PATH"]}`, REGISTRY: registry.host };
+  const env = {
+    ...ISOLATED_ENV,
+    HOME: home,
+    KUBECONFIG: kubeconfig,
+    PATH: `${bin}:${process.env["PATH"]}`,
+    REGISTRY: registry.host,
+  };
   // The trap ends the hub and the agent after a failure.
   const start = "exec >~/output 2>&1; trap 'kill $(jobs -p) 2>/dev/null || true' EXIT";
   // A script that hangs is ended before the test is, so that the failure shows its output.

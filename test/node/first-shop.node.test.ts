@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { CHECKOUT } from "./agent-image.ts";
 import { bashArguments, EXPECTED, INSTALL, SECTIONS } from "./first-shop.ts";
 import { CONTROL } from "./machine.ts";
@@ -18,7 +19,7 @@ const JOIN_FILE = join(folder, "shops/joins/shop-1/shop-1.yaml");
 
 /** Returns all output of a script that has worked. */
 async function typeCommands(commands: string, git = ""): Promise<string> {
-  const env = { HOME: folder, PATH: `${folder}/bin:${process.env["PATH"]}` };
+  const env = { ...ISOLATED_ENV, HOME: folder, PATH: `${folder}/bin:${process.env["PATH"]}` };
   const args = bashArguments(`exec &> ~/log/guide.log\n${commands}`, { git, hub: "198.18.1.1" });
   const isDone = await promisify(execFile)("bash", args, { cwd: folder, env }).then(Boolean, () => false);
   const output = readFileSync(join(folder, "log/guide.log"), "utf8");

@@ -16,6 +16,14 @@ directory = *
 /** These variables say where Git is installed, and which servers it trusts. */
 const KEPT = /^GIT_(?:EXEC_PATH|SSL_CA)/;
 
+/** A test that gives `skerry` an environment of its own adds these variables. */
+export const ISOLATED_ENV = {
+  GIT_CONFIG_NOSYSTEM: "1",
+  GIT_ATTR_NOSYSTEM: "1",
+  // The output of `skerry` must not depend on the speed of this machine.
+  SKERRY_NO_PROGRESS: "1",
+} as const;
+
 /**
  * Hides this machine's Git configuration from all processes that start later. Signed commits,
  * hooks, ignored files or other line endings would otherwise change what the tests and the demo do.
@@ -28,9 +36,6 @@ export function isolateGit(): void {
     if (name.startsWith("GIT_") && !KEPT.test(name)) delete process.env[name];
   Object.assign(process.env, {
     GIT_CONFIG_GLOBAL: join(folder, "config"),
-    GIT_CONFIG_NOSYSTEM: "1",
-    GIT_ATTR_NOSYSTEM: "1",
-    // The output of `skerry` must not depend on how long Git takes on this machine.
-    SKERRY_NO_PROGRESS: "1",
+    ...ISOLATED_ENV,
   });
 }

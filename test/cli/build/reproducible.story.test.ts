@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { repositoryName } from "../../../cli/git/repository.ts";
+import { ISOLATED_ENV } from "../../support/isolate-git.ts";
 import { BUNDLE_YAML, buildAndSign, type FleetFixture, fleetFixture, TILL_YAML } from "../fleet-fixture.ts";
 
 const DIGEST = `sha256:${"b2".repeat(32)}`;
@@ -50,7 +51,7 @@ async function buildOn(name: string, { umask, gitconfig, ...environment }: Machi
   const home = join(fleet.base, name);
   await mkdir(home);
   await writeFile(join(home, ".gitconfig"), gitconfig);
-  const env = { PATH: process.env["PATH"], HOME: home, GIT_CONFIG_NOSYSTEM: "1", ...environment };
+  const env = { PATH: process.env["PATH"], HOME: home, ...ISOLATED_ENV, ...environment };
   const clone = join(home, "clone");
   execFileSync("git", ["clone", "--quiet", fleet.origin, clone], { env });
   execFileSync("git", ["checkout", "--quiet", commit], { cwd: clone, env });

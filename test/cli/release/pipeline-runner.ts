@@ -8,6 +8,7 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { parse } from "yaml";
+import { ISOLATED_ENV } from "../../support/isolate-git.ts";
 import type { ReleaseFleet } from "./release-fleet.ts";
 
 const SKERRY = join(import.meta.dirname, "../../../dist/skerry.js");
@@ -58,7 +59,7 @@ function startJob(fleet: ReleaseFleet, job: Job, isShallow: boolean) {
     PATH: `${dirname(process.execPath)}:${process.env["PATH"]}`,
     HOME: clone.base,
     TMPDIR: clone.base,
-    GIT_CONFIG_NOSYSTEM: "1",
+    ...ISOLATED_ENV,
     ...job.env,
   };
   const shell = (lines: readonly string[], env: Variables): Promise<boolean> =>

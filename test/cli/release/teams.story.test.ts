@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { createRepository } from "../../lab/git/repository.ts";
+import { ISOLATED_ENV } from "../../support/isolate-git.ts";
 
 const TOP = join(import.meta.dirname, "../../..");
 const ADDRESS = "https://git.example.com/acme/shops.git";
@@ -45,7 +46,7 @@ function attempt(person: string, script: string, edited = ""): { status: number 
   const env = {
     PATH: process.env["PATH"],
     HOME: home,
-    GIT_CONFIG_NOSYSTEM: "1",
+    ...ISOLATED_ENV,
     REMOTE_USER: person,
     EDITOR: "save",
     EDITED: edited,

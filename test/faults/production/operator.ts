@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { ISOLATED_ENV } from "../../support/isolate-git.ts";
 import { waitFor } from "../../support/wait.ts";
 import { DIST } from "./hub-machine.ts";
 import { manifestsOf, PATIENCE } from "./sites.ts";
@@ -34,7 +35,7 @@ export class Operator {
     this.#env = {
       PATH: process.env["PATH"],
       HOME: home,
-      GIT_CONFIG_NOSYSTEM: "1",
+      ...ISOLATED_ENV,
     };
     mkdirSync(this.clone);
     writeFileSync(join(home, ".gitconfig"), "[user]\nname = Ada\nemail = ada@example.com\n");

@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { freePort } from "../../support/free-port.ts";
+import { ISOLATED_ENV } from "../../support/isolate-git.ts";
 import { PATIENCE_MS, waitFor } from "../../support/wait.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
 import { labClusters } from "../demo/clusters.ts";
@@ -53,7 +54,7 @@ StrictHostKeyChecking accept-new
 KexAlgorithms ecdh-sha2-nistp256
 `,
   );
-  const options = { cwd: clone, env: { PATH: process.env["PATH"], HOME: home, GIT_CONFIG_NOSYSTEM: "1" } };
+  const options = { cwd: clone, env: { PATH: process.env["PATH"], HOME: home, ...ISOLATED_ENV } };
   const git = (...args: string[]) => execFileSync("git", args, { ...options, stdio: "pipe", encoding: "utf8" }).trim();
   const origin = `ssh://${user}@forge${createRepository(home, "shops.git")}`;
   mkdirSync(clone);
