@@ -1,5 +1,6 @@
 /** These tests share one fleet with 15 bundles and 300 past releases, and run in this order. */
 import { join } from "node:path";
+import Sqlite from "better-sqlite3";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
@@ -115,6 +116,26 @@ test("a bundle's page shows the commit of a version, and its way through the sta
     /Accept loyalty cards.* by Lab.*staging.*done.*north.*2 of 14.*south.*2 of 15/s,
   );
   await expectToFit(page, "bundle");
+});
+
+test("the pages of the audit log show each entry once", async () => {
+  const token = createToken(fleet.hub, "eve", "admin");
+  const page = await open("/");
+  await page.getByRole("link", { name: "Sign in" }).click();
+  await page.getByLabel("Token").fill(token);
+  await page.getByRole("button", { name: "Sign in" }).click();
+  await page.getByRole("link", { name: "Audit" }).click();
+  const database = new Sqlite(join(fleet.dir, "hub/hub.db"), { readonly: true });
+  const targets = database.prepare("SELECT body ->> 'target' FROM audit ORDER BY number DESC").pluck().all();
+  database.close();
+  expect(targets.length).toBeGreaterThan(100);
+  const older = page.getByRole("link", { name: "Older" });
+  while (targets.length > 0) {
+    const rows = targets.splice(0, 50).map((target) => expect.stringContaining(String(target ?? "")));
+    await waitFor(async () => expect(await page.locator("tbody tr").allInnerTexts()).toEqual(rows));
+    if (targets.length > 0) await older.click();
+  }
+  expect(await older.count()).toBe(0);
 });
 
 test("new trouble and all that is under way are on the first screen, without the whole fleet", async () => {

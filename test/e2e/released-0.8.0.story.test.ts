@@ -112,6 +112,31 @@ test("an agent of 0.8.0 leaves a reverted version, although the report of it was
   await eventually(async () => expect(await story.inCluster("ship", "signage", "pods")).toEqual(["1.0.0 spring"]));
 });
 
+test("`skerry` of 0.8.0 reads this hub, and its pipeline's commands update a site", LONG, async () => {
+  const old = releasedPrograms("0.8.0", undo);
+  const fleet = await openStoredFleet("0.8.0", undo);
+  const story = new FleetStory(fleet);
+  await story.addClusters(["s-1"]);
+  fleet.startAgent("s-1", old);
+  await fleet.startHub();
+  await expectStoredState(story);
+  for (const command of ["fleet status", "site ls", "site show ship", "rollout ls", "rollout status pos"]) {
+    const { out, err } = await fleet.run(`skerry ${command}`, old);
+    expect([command, out, err]).toEqual([command, expect.stringContaining("1.2.0"), ""]);
+  }
+  fleet.edit("fleet/bundles/signage/manifests/app.yaml", (text) => text.replace('"1.1.0"', '"1.1.1"'));
+  // The registry of the stored fleet no longer exists.
+  fleet.edit("fleet/bundles/signage/bundle.yaml", (text) => text.replace(/^imageMirror: .*\n/m, ""));
+  await story.run("git commit --all --message Signage");
+  await story.run("git push");
+  await story.run("skerry release --all --dry-run", old);
+  await eventually(async () =>
+    expect(await story.run("skerry rollout plan rollouts/signage.yaml", old)).toContain("s-1"),
+  );
+  await story.run("skerry release --all", old);
+  await story.runs(["s-1"], "signage", "1.1.1 spring");
+});
+
 test("the backup has the same runs, and the ship's last visit", LONG, async () => {
   const fleet = await openStoredFleet("0.8.0", undo);
   const story = new FleetStory(fleet);
