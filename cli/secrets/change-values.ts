@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { canonicalJson } from "../../shared/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import { withoutUnreadable } from "../error-details.ts";
@@ -78,11 +79,12 @@ export async function printNextRuns(
 ): Promise<void> {
   for (const [bundle, changed] of changesByBundle(changes)) {
     const rollouts = await withoutUnreadable(context, bundle, () => rolloutsOf(checkout, bundle));
-    for (const { name, deployed } of await withoutPartialRemovals(checkout, rollouts)) {
-      if (deployed === null) continue;
+    for (const { name, deployed, sites } of await withoutPartialRemovals(checkout, rollouts)) {
+      const selected = changed.filter((change) => matchesLabels(sites, change.next.labels));
+      if (deployed === null || selected.length === 0) continue;
       const next = `\`skerry rollout start ${name} --records-only --reason "new secret values"\``;
       context.print(
-        `${bundle} gets other secret values at ${nameSites(changed)} with its next release, or with ${next}`,
+        `${bundle} gets other secret values at ${nameSites(selected)} with its next release, or with ${next}`,
       );
     }
   }

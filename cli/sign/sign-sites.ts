@@ -8,6 +8,7 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
+import { readYamlDocuments } from "../../shared/yaml/yaml-documents.ts";
 import type { CliContext } from "../context.ts";
 import { remembered } from "../git/git-session.ts";
 import { schemaComment } from "./editor-schemas.ts";
@@ -79,9 +80,16 @@ export async function signSites(
   return await incompleteRecords(folder, ids, root);
 }
 
-/** Parsing a draft takes longer than signing its record, so a command does it once. */
+/** Returns null for a text that Skerry cannot read. A command parses each text only once. */
 export function draftContent(text: string): Promise<unknown> {
-  return remembered(["draft", text], async () => parseDocument(text).toJS());
+  return remembered(["draft", text], async () => {
+    try {
+      return readYamlDocuments(text, "the draft")[0]?.value ?? null;
+    } catch (error) {
+      if (error instanceof AppError) return null;
+      throw error;
+    }
+  });
 }
 
 /** Returns the sites whose records do not have enough signatures. */

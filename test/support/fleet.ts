@@ -1,4 +1,5 @@
 import { signSsh } from "../../cli/sign/sign-ssh.ts";
+import { type AgeIdentity, ageIdentityFrom } from "../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey, type PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
@@ -37,6 +38,10 @@ export const keys = {
 
 function key(seed: number): PrivateKey {
   return ed25519FromSeed(new Uint8Array(32).fill(seed));
+}
+
+export function boxOf(site: string): AgeIdentity {
+  return ageIdentityFrom(Buffer.from(sha256Hex(site), "hex"));
 }
 
 export function line(of: PrivateKey): string {

@@ -1,8 +1,9 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { ADA } from "../release/release-fleet.ts";
-import { boxOf, SET, secretFleet } from "../secrets/secret-fleet.ts";
+import { SET, secretFleet } from "../secrets/secret-fleet.ts";
 import { rolloutYaml, teamOf } from "./team.ts";
 
 /** s-1 and s-2 are in the south, and s-3 is in the north. */

@@ -11,9 +11,10 @@ import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { pathWithBuiltTools } from "../../k8s/build-tools.ts";
 import { prebuiltFolder } from "../../k8s/prebuilt.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { DIGEST } from "../build/chart-fleet.ts";
 import { ADA } from "../release/release-fleet.ts";
-import { boxOf, operator, secretFleet } from "../secrets/secret-fleet.ts";
+import { operator, secretFleet } from "../secrets/secret-fleet.ts";
 
 const KEY = boxOf("the old repository");
 export const SOPS_AGE_KEY: string = formatAgeIdentity(KEY);

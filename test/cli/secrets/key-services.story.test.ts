@@ -8,12 +8,13 @@ import { formatAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { openValue } from "../../../shared/crypto/sealed-value.ts";
 import { recordFloor, sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import { prebuiltFolder } from "../../k8s/prebuilt.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
 import { blockOf } from "../../support/page-blocks.ts";
 import { waitFor } from "../../support/wait.ts";
 import { BUNDLE_YAML } from "../fleet-fixture.ts";
 import { ADA } from "../release/release-fleet.ts";
-import { boxOf, operator, SECRET_YAML, secretFleet } from "./secret-fleet.ts";
+import { operator, SECRET_YAML, secretFleet } from "./secret-fleet.ts";
 
 const PATH = [prebuiltFolder("go-sops", process.env), prebuiltFolder("vault", process.env), process.env["PATH"]].join(
   delimiter,

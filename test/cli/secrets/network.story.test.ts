@@ -6,8 +6,9 @@ import { NETWORK_BUNDLE, type NetworkSettings } from "../../../shared/documents/
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { ADA } from "../release/release-fleet.ts";
-import { boxOf, SET, secretFleet } from "./secret-fleet.ts";
+import { SET, secretFleet } from "./secret-fleet.ts";
 
 function settingsIn(record: SiteRecord, box = boxOf(record.id)): NetworkSettings {
   return unsealSettings(sealedValuesOf(record, NETWORK_BUNDLE), record.id, box);

@@ -1,8 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { boxOf } from "../../support/fleet.ts";
 import { ADA, ONE_SIGNER } from "../release/release-fleet.ts";
-import { boxOf, SET, secretFleet } from "./secret-fleet.ts";
+import { SET, secretFleet } from "./secret-fleet.ts";
 
 const COPY = ["secret", "set", "till", "DB_PASSWORD"];
 const RELEASE = ["release", "till", "pos", "--dry-run", ...ADA];

@@ -9,8 +9,9 @@ import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
 import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf, reportOf, withReport } from "../../hub/rollout/samples.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { ADA } from "../release/release-fleet.ts";
-import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
+import { operator, SET, secretFleet } from "./secret-fleet.ts";
 
 const GET = ["secret", "get", "pos", "DB_PASSWORD"];
 const KEYS = ".config/skerry/fleets/demo/keys";
@@ -127,4 +128,28 @@ test("the Secrets of the manual need no bundle.yaml: the first release declares 
   rmSync(join(fleet.folder, "bundles/pos/bundle.yaml"));
   await ada.ok(["release", "pos", ...ADA]);
   expect(fleet.newest().secretVariables?.toSorted()).toEqual(["DB_PASSWORD", "REGISTRY_AUTH", "TLS_CERT", "TLS_KEY"]);
+});
+
+test("a new value names each site once, with the rollout that selects it", async () => {
+  const { fleet, ada } = await secretFleet();
+  for (const region of ["north", "south", "west"]) {
+    const rollout = `kind: Rollout/v1\nbundle: pos\nversion: 1.0.0\nsites: { region: ${region} }\n`;
+    await fleet.write(`rollouts/pos-${region}.yaml`, rollout);
+  }
+  fleet.commit("regions");
+  fleet.git("push", "--quiet");
+  expect((await ada.ok([...SET, "--random", ...ADA])).match(/gets other secret values .*/g)).toEqual([
+    expect.stringMatching(/ at s-3 with .* start pos-north /),
+    expect.stringMatching(/ at s-1, s-2 with .* start pos-south /),
+  ]);
+});
+
+test("a new value leaves a draft as Windows has saved it, and takes it for no edit", async () => {
+  const { fleet, ada } = await secretFleet();
+  const draft = `\u{feff}${fleet.read("sites/s-1.yaml").replaceAll("\n", "\r\n")}`;
+  await fleet.write("sites/s-1.yaml", draft);
+  fleet.commit("Notepad");
+  fleet.git("push", "--quiet");
+  expect(await ada.ok([...SET, "--random", ...ADA])).not.toContain("committed edits");
+  expect(fleet.read("sites/s-1.yaml")).toBe(draft);
 });

@@ -2,12 +2,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
-import { type AgeIdentity, ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
 import { openValue } from "../../../shared/crypto/sealed-value.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { BUNDLE_YAML } from "../fleet-fixture.ts";
 import { ADA, ONE_SIGNER, preparedFleet, type ReleaseFleet } from "../release/release-fleet.ts";
 
@@ -19,10 +19,6 @@ kind: Secret
 metadata: { name: db, namespace: shop }
 stringData: { password: "\${DB_PASSWORD}" }
 `;
-
-export function boxOf(site: string): AgeIdentity {
-  return ageIdentityFrom(Buffer.from(sha256Hex(site), "hex"));
-}
 
 /** A person with a home folder of their own, in the checkout of the fleet. */
 export function operator(fleet: ReleaseFleet, name: string, env: Record<string, string> = {}) {

@@ -8,9 +8,10 @@ import { recordFloor } from "../../../shared/documents/site-secrets.ts";
 import { rollingHub } from "../../hub/http/hub.ts";
 import { serveApi } from "../../hub/http/serve.ts";
 import { memberOf } from "../../hub/rollout/samples.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { BUNDLE_YAML, ROOT_YAML } from "../fleet-fixture.ts";
 import { ADA, BOB } from "../release/release-fleet.ts";
-import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
+import { operator, SET, secretFleet } from "./secret-fleet.ts";
 
 test("one command sets a value for all sites, a selector, a list, or a random one for each", async () => {
   const { fleet, ada, values, valueAt, recordOf } = await secretFleet();

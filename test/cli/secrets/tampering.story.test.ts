@@ -9,8 +9,9 @@ import { parsePrivateKey } from "../../../shared/crypto/ssh-private-key.ts";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { withSecrets } from "../../../shared/documents/site-secrets.ts";
+import { boxOf } from "../../support/fleet.ts";
 import { ADA, BOB, ONE_SIGNER, type ReleaseFleet } from "../release/release-fleet.ts";
-import { boxOf, operator, SET, secretFleet } from "./secret-fleet.ts";
+import { operator, SET, secretFleet } from "./secret-fleet.ts";
 
 const SIGN = ["secret", "sign", ...ADA];
 

@@ -16,7 +16,7 @@ import { encryptEntry } from "../../../cli/secrets/entry-content.ts";
 import { Sealer } from "../../../cli/secrets/sealer.ts";
 import { VALUES_NAMESPACE, VALUES_PATH, type ValuesFile } from "../../../cli/secrets/values-file.ts";
 import { updateDraft } from "../../../cli/sign/sign-sites.ts";
-import { type AgeIdentity, ageIdentityFrom, formatAgeIdentity } from "../../../shared/crypto/age-key.ts";
+import { ageIdentityFrom, formatAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
@@ -28,6 +28,7 @@ import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { keyOf } from "../../faults/hub-site.ts";
 import { FLEET } from "../../hub/engine/fake-site.ts";
 import {
+  boxOf,
   CREATED,
   filesOfBundle,
   keys,
@@ -124,10 +125,6 @@ export class RetailerRepository {
     commitFiles(folder, path, filesOfBundle({ document, files }), manifest.version);
     this.#versions.set(name, [{ commit: path, digest, manifest }, ...versions]);
   }
-}
-
-export function boxOf(site: string): AgeIdentity {
-  return ageIdentityFrom(Buffer.from(sha256Hex(site), "hex"));
 }
 
 export function retailerRoot(hub: RootDocument["hubs"][number]): TrustedRoot {
