@@ -390,3 +390,18 @@
     - rule: A site that its first installation has left without a version can be retried
       when: c opens, c fails, c has a new record, c is redeployed
       expect: { c is assigned: v1#2 retry }
+
+- given: a opens, b opens, north completes v1
+  rules:
+    - rule: A run that needs an approval says so right after a start of the hub
+      when: north names v2 approved, a commits, the hub restarts
+      expect: { north status: approval }
+    - rule: A run whose wave has not passed waits for its sites then
+      when: north names v2 approved, the hub restarts
+      expect: { north says: /The hub has just started/ }
+    - rule: A wave that passes only after that start is judged when the sites are back
+      when: north names v2 approved, the hub restarts, a commits
+      expect: { north says: /The hub has just started/ }
+    - rule: A run whose wave lacks its quorum needs no approval yet
+      when: a is held, north names v2 approved, the hub restarts
+      expect: { north says: /The hub has just started/ }

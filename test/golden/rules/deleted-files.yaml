@@ -335,3 +335,18 @@
     - rule: A run that was aborted is no return under its new name
       when: north names v2, abort north, north is renamed east
       expect: { east is a return: 'no', east is: aborted }
+
+- given: a opens, b opens
+  rules:
+    - rule: A file that keeps only the canary goes on with its update
+      when: north names v2 three-waves, in one commit north loses its file and lab names v2 only-a
+      expect: { a gets: v2 }
+    - rule: A renamed file plans a site that has joined while the hub was starting
+      when: the hub restarts, north names v1 everywhere soaking, e opens, north is renamed east
+      expect: { east plans: a b e }
+    - rule: It does not plan a site that no rollout selects
+      when: north completes v1, c moves west, north is renamed east
+      expect: { east plans: a b }
+    - rule: A new site gets the stable version while the pace of a renamed file is used up
+      when: north completes v1, north names v2 one-by-one, c opens, north is renamed east
+      expect: { c gets: v1 }

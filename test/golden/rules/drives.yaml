@@ -247,3 +247,48 @@
     - rule: A held site keeps the reverted record
       when: c has a new secret, start north --records-only, c is sent a drive, c adopts its drive, c is held, revert north
       expect: { c gets by drive: v2#3 }
+
+- given: a opens, b opens, north completes v1, a is visited, b is visited
+  rules:
+    - rule: A run that has only sites with drives counts those that have reported its version
+      when: north names v2, a adopts its drive
+      expect: { north says: /ready for USB drives.* 1 of 2 sites/ }
+    - rule: It does not count a site that was still updating
+      when: north names v2, a begins its drive
+      expect: { north says: / 0 of 2 sites/ }
+    - rule: It does not count a retired site
+      when: north names v2, a adopts its drive, b is retired
+      expect: { north says: / 1 of 1 site/ }
+    - rule: A run of new records counts the sites that have reported their new values
+      when: a has a new secret, b has a new secret, start north --records-only, a adopts its drive
+      expect: { north says: / 1 of 2 sites/ }
+    - rule: A wave that waits for a person says that it is open for drives
+      when: north names v2 canary
+      expect: { north says: /is open for USB drives/ }
+    - rule: A later wave without any site is no reason to wait
+      when: north names v2 canary, skip north --site b
+      expect: { north is: completed }
+    - rule: A rollout that waits for a third one is no reason to wait
+      when: d opens in the south, e opens in the west, west completes v1, south completes v1 after-west, north names v2
+      expect: { north is: completed }
+    - rule: No rollout waits for new records
+      when: d opens in the south, south completes v1, d is visited, north names v1 after-south, d has a new secret, start south --records-only
+      expect: { south is: completed }
+    - rule: A connected site that may not run the version is no site with drives
+      when: c opens, c commits, north names v2, c drops the bundle
+      expect: { north is: paused }
+
+- given: a opens, c opens, north completes v1
+  rules:
+    - rule: A drive takes back a rotation that began while the site was connected
+      when: north names v2, c commits, c has a new secret, start north --records-only, c adopts its drive, revert north
+      expect: { c gets by drive: v2 back }
+    - rule: A pin takes such a rotation back too
+      when: c has a new secret, start north --records-only, c adopts its drive, c is pinned, the fleet is paused
+      expect: { c gets by drive: v1 back }
+    - rule: A visited site that still has the reverted version has not rolled back
+      when: north names v2, c is approved, c commits, revert north, c is visited
+      expect: { c is: ineligible }
+    - rule: A drive may lead down after a step back in Git, because the site may have the later version
+      when: c is visited, north names v3 soaking, north completes v2
+      expect: { c gets by drive: v2 back }

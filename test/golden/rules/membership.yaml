@@ -272,3 +272,15 @@
     - rule: The rollout that began last gets the site when that run has ended
       when: promote kiosk --wave lab
       expect: { a gets: v3 }
+
+- given: a opens, b opens, c opens in the south
+  rules:
+    - rule: A version from a USB drive is not assigned by a rollout that does not select the site
+      when: south completes v1, north completes v2, c installs v2 by USB
+      expect: { c is assigned: nothing }
+    - rule: A site that moves to a rollout with its own version keeps its password
+      when: south completes v2, c has a new secret, north completes v2, c moves north
+      expect: { c gets: nothing }
+    - rule: A step back does not take down a site that brings the version along later
+      when: north completes v1, south names v2, south completes v1, north completes v2, b moves south
+      expect: { b gets: nothing, b is behind: ahead }

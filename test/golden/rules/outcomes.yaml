@@ -238,3 +238,21 @@
     - rule: A site shows no wait for a window before the run has begun
       when: north names v2 after-south nightly
       expect: { a is: pending }
+
+- given: a opens, north completes v1
+  rules:
+    - rule: A held site stays held while its preparing run is paused
+      when: north names v2 prepared, b is held, pause north
+      expect: { b is: held }
+    - rule: A run that replaces a preparing one asks its sites to prepare at once
+      when: north names v2 prepared one-by-one, start north
+      expect: { a is: preparing }
+    - rule: A person's retry does not wait for the other sites after a start of the hub
+      when: c opens, c fails, the hub restarts, c is retried
+      expect: { c is: notified }
+    - rule: A replaced machine gets its version once a person has aborted the restored run
+      when: the hub is restored, abort north, the restore ends, a loses its disk
+      expect: { a gets: v1 }
+    - rule: A machine that is replaced during an update takes part in the step back
+      when: north names v2, a loses its disk, north completes v1
+      expect: { a runs: v1 }

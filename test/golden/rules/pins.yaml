@@ -91,3 +91,9 @@
     - rule: A pinned site is named as pinned while it gets a new record
       when: b has a new secret, start north --records-only
       expect: { b gets: v1#2, b is behind: pinned }
+
+- given: a opens, north completes v1, north completes v2, sites follow
+  rules:
+    - rule: A pinned site no longer counts as a success of its run
+      when: a is pinned
+      expect: { a is: ineligible, a has code: rollback }

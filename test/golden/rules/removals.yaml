@@ -100,3 +100,9 @@
     - rule: A removal without a file still removes the bundle at a site that it had planned
       when: d opens in the south, d commits, d leaves, d moves west, west names v4 exclusive prepared, west loses its file
       expect: { west serves: c d }
+
+- given: a opens, v4 removes the bundle, north names v4, sites follow
+  rules:
+    - rule: A site that has the removal is not behind while a later version is under way
+      when: north names spring soaking
+      expect: { a is behind: 'no' }

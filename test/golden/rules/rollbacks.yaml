@@ -402,3 +402,60 @@
     - rule: Neither does a new secret that the site has not got yet
       when: north completes v3, b has a new secret
       expect: { north previews: sites=2 }
+
+# A revert that moves no site says what the sites keep, and which run has brought that.
+- given: a opens, b opens, d opens in the south, south completes v5, north completes v1, north completes v2
+  rules:
+    - rule: The preview names the version that the run's own sites keep
+      when: north names v3 nightly
+      expect: { north would keep: 1.2.0=2 north-2 }
+    - rule: It leaves out a site that runs nothing
+      when: c opens, north names v3 nightly
+      expect: { north would keep: 1.2.0=2 north-2 }
+    - rule: It names none if a site would roll back
+      when: north names v3, a commits
+      expect: { north would keep: nothing }
+    - rule: It names none if a site has rolled back by itself
+      when: north names v3, a fails
+      expect: { north would keep: nothing }
+    - rule: It names none after the revert
+      when: north names v3 nightly, revert north
+      expect: { north would keep: nothing }
+    - rule: It names none for a run of new records
+      when: a has a new secret, a is held, start north --records-only
+      expect: { north would keep: nothing }
+    - rule: It does not offer the same run for a revert
+      expect: { south would keep: 1.5.0=1 }
+    - rule: It does not offer a run that is reverted already
+      when: south completes v5+5, d is held, revert south, south names v5+6
+      expect: { south would keep: 1.5.0=1 }
+    - rule: It does not offer a return
+      when: north completes v1, north names v3 nightly
+      expect: { north would keep: 1.1.0=2 }
+    - rule: It does not offer a run that has brought only records
+      when: a has a new secret, start north, sites follow, north names v3 nightly
+      expect: { north would keep: 1.2.0=2 }
+
+- given: a opens, b opens, north completes v1, north completes v2
+  rules:
+    - rule: A machine that is replaced before a revert gets the good version, and is not held
+      when: b loses its disk, revert north
+      expect: { b gets: v1, b is behind: updating }
+    - rule: A hold ends the assignment of a reverted update that the site has begun
+      when: north names v3, a begins, revert north, a is held
+      expect: { a is assigned: v3 ended }
+    - rule: A site that has moved away still rolls back after a later run was aborted
+      when: revert north, b moves south, north names v4 nightly, north names v1, abort north
+      expect: { b gets: v1 }
+
+- given: a opens, b opens, gone names v4 only-a, north completes v4
+  rules:
+    - rule: A revert also covers a site of the run that got the version from another rollout
+      when: revert north
+      expect: { a is behind: no-rollback }
+
+- given: a opens, north completes v1, c opens, north names v3, c commits, revert north
+  rules:
+    - rule: A machine that could not roll back gets the stable version once it is replaced
+      when: c loses its disk
+      expect: { c gets: v1 }

@@ -237,3 +237,9 @@
     - rule: Neither does a site that has moved here with a version that is not passed
       when: north names v4 soaking, c moves north, north names v2
       expect: { c gets: nothing }
+
+- given: a opens, north completes v2, north names v3, start north --records-only
+  rules:
+    - rule: A step back after a run of new records is a return
+      when: north names v2
+      expect: { north is a return: 'yes' }

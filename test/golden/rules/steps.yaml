@@ -153,3 +153,9 @@
     - rule: A site that a person has reverted from a step does not take it again
       when: north completes v2, c returns, c commits, c is pinned, c commits, v3 is from v2, north names v3
       expect: { c gets: nothing }
+
+- given: a opens, c opens, north completes v1, c leaves, north completes v2, v3 is from v2, north completes v3
+  rules:
+    - rule: A step is still served after many later runs
+      when: north names v4, north names spring, revert north
+      expect: { c gets: v2 }

@@ -262,3 +262,12 @@
     - rule: Another version is a new candidate, too
       when: north names v3 everywhere revertAll, a commits, b fails
       expect: { north repeats: nothing, a gets: v2, north stable: v2 stopped }
+
+- given: a opens, c opens in the south
+  rules:
+    - rule: A revert of new records does not stop the version
+      when: north names v1 approved, start north --records-only, revert north
+      expect: { north is stopped: 'no' }
+    - rule: An aborted rollout stays stopped when another one starts the version again
+      when: north names v2, south names v2, abort south, start north, promote north --wave rest
+      expect: { south is stopped: 'yes' }

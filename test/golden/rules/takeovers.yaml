@@ -120,3 +120,14 @@
     - rule: Neither does a run that is reverted
       when: revert north
       expect: { north asks to approve: nothing }
+
+- given: a opens, b opens, north names v1 guarded, b would change 1 value
+  rules:
+    - rule: A run that still waits for a dry run does not ask for the approval yet
+      expect: { north status: preparing }
+    - rule: Neither does a run whose other sites are updating
+      when: a would change 0 values
+      expect: { north status: moving }
+    - rule: A wave that lacks its quorum for want of approvals asks for them
+      when: a would change 0 values, a refuses, retry north, a would change 1 value
+      expect: { north status: approval }

@@ -32,6 +32,22 @@ it.each([
 });
 
 it.each([
+  ["v1", undefined],
+  ["v3", 1],
+  ["v4", undefined],
+])("a rule of %s makes the way from v3 back to v2 uncertain at %s sites", (name, sites) => {
+  const fleet = fleetAfter(
+    "a opens, b opens, c opens in the south, south completes v2, south completes v3, north completes v1, north completes v2, north names v3 soaking, a commits",
+  );
+  const { hub } = fleet;
+  const versions = [{ ...hub.version(name), objects: [], recreate }];
+  const mayFail = () => rollbackPreview(hub.run("north"), hub.facts(), hub.fleet.values(), versions).mayFail;
+  expect(mayFail()).toBe(sites);
+  fleet.play("north names v2");
+  expect(mayFail()).toBe(sites);
+});
+
+it.each([
   ["1.1.0", "1.0.0", ["the sites with an old agent"]],
   ["1.2.0", "1.0.0", ["the sites with an old agent"]],
   ["1.2.0", "1.1.0", []],

@@ -60,6 +60,18 @@ it.each<[string, RunStatus, RegExp, StatusDetails?]>([
   ["a person's reason keeps its own punctuation", { kind: "paused", why: BY_ADA, finishing: NONE }, /lunch!$/],
   ["a dead node is named", { ...MOVING, waitingFor: one({ note: "node-down", node: "box" }) }, /node box is not ready/],
   ["a lost connection is named", { ...MOVING, waitingFor: one({ note: "disconnected" }) }, /a \(not connected/],
+  ["a wait for an owner is no hold", { ...MOVING, held: one({ note: "owner" }) }, /a is waiting for its owner/],
+  [
+    "unnamed sites may be held for other reasons",
+    { ...MOVING, held: { ...one({ note: "owner" }), count: 3 } },
+    /2 more are held/,
+  ],
+  [
+    "two sites have two owners",
+    { ...MOVING, held: { count: 2, first: AWAY.first.map((site) => ({ ...site, note: "owner" })) } },
+    /are waiting for their owners/,
+  ],
+  ["a rollback can wait for an owner", { ...REVERTED, behind: one({ note: "owner" }) }, /a \(waiting for its owner\)/],
   ["a suspension is named", { ...MOVING, held: one({ note: "suspended" }) }, /a \(suspended\) is held/],
   ["a wait for another update is named", { ...MOVING, deferred: one({ code: "busy" }) }, /another update/],
   ["a wait for a window is named", { ...QUORUM, deferred: sampleOf("deferred", "a") }, /wait for their window/],

@@ -78,6 +78,10 @@ const OF_SITE: Events<TableSite> = {
     for (const target of targets) site.disk.update({ ...target, record }, verb === "adopts" ? "committed" : "applying");
     site.importReport();
   },
+  "adopts its drive without a report": (site) => {
+    const { targets = [], record = 1 } = site.writeDrive() ?? {};
+    for (const target of targets) site.disk.update({ ...target, record }, "committed");
+  },
   "has an owner": (site) => {
     site.offers = [];
     site.report();
@@ -114,6 +118,7 @@ const OF_SITE: Events<TableSite> = {
   "has a new secret": (site) => site.changeValues(),
   "has a new secret with --no-return": (site) => site.changeRecord({ recordFloors: { pos: site.changeValues() } }),
   "drops the bundle": (site) => site.changeRecord({ bundles: [] }),
+  "is retired": (site) => site.changeRecord({ retired: true }),
   "is deleted": ({ hub, id }) => hub.fleet.delete(id),
   "has agent (.+)": (site, agent) => site.store({ agent }),
   "is cloned": (site) => site.store({ cloned: { since: 0, connectedAt: 0 } }),

@@ -18,6 +18,9 @@ const OF_SITE: Readonly<Record<string, (site: TableSite, run: string) => string>
   runs: ({ disk }) => nameOf(disk.state?.running),
   "gets by drive": describeDrive,
   "has the drive note": (site) => words([site.drive()?.note]),
+  "is told by drive to avoid": (site) =>
+    words(site.drive()?.stopped.map((digest) => nameOf({ digest, values: "" })) ?? []),
+  "goes back by drive from": (site) => site.drive()?.backFrom?.map(nameOf).join(" ") ?? "any version",
   "is assigned": (site) => describeItem(site, "run"),
   "is assigned by": ({ state: { sent } }) => words([sent?.run, sent?.kind]),
   prepares: (site) => describeItem(site, "prepare"),
@@ -57,6 +60,10 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   candidate: ({ standing }) => nameOf(standing.candidate?.target),
   allows: ({ run, blockers, standing }) =>
     words(availableVerbs(run, blockers, standing).verbs.map(({ verb, blocker }) => blocker === null && verb)),
+  "would keep": ({ run, hub }) => {
+    const { kept } = rollbackPreview(run, hub.facts(), hub.fleet.values());
+    return kept?.map((each) => words([`${each.version}=${each.sites}`, each.run])).join(", ") ?? "nothing";
+  },
   previews: ({ run, hub }) => {
     const { jobs: _, to: _to, kept: _kept, left, ...counts } = rollbackPreview(run, hub.facts(), hub.fleet.values());
     return words([
