@@ -78,7 +78,7 @@ async function foreignFiles(
 ): Promise<string[]> {
   const foreign: string[] = [];
   // An interrupted call can leave a readable copy without its packed file, so the content decides.
-  const copies = new Map(documents.map(({ path }) => [path, /"kind":\s*"\w+\/v\d+"/]));
+  const copies = new Map(documents.map(({ path }) => [path, /"fleet":".*"number":\d/]));
   copies.set("index.json", /^\{\s*"bundles":.*"sites":/s);
   if (staged !== null) {
     const { name, version } = staged.manifest;

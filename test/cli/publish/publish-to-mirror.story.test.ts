@@ -4,6 +4,7 @@ import { once } from "node:events";
 import {
   cpSync,
   existsSync,
+  globSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -370,6 +371,14 @@ describe("writes nothing", () => {
 });
 
 describe("after an interruption", () => {
+  test("between the readable copies and their packed files, the next call completes it", async () => {
+    await release("1.4.2");
+    const whole = tree(mirror);
+    for (const file of globSync(["*.zst", "*/*.zst"], { cwd: mirror })) rmSync(join(mirror, file));
+    expect(await toMirror("1.4.2")).toMatchObject({ code: 0 });
+    expect(tree(mirror)).toEqual(whole);
+  });
+
   test("at any point, a site reads the old or the new state, and the next call completes it @long", async () => {
     await release("1.4.2");
     const before = await shownBy(mirror);
