@@ -4,7 +4,8 @@
  */
 import { AppError, allErrorsIn } from "../../../shared/errors.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
-import { type BundleFolder, readFiles } from "../../git/repository.ts";
+import { remembered } from "../../git/git-session.ts";
+import { type BundleFolder, readFiles, readTree } from "../../git/repository.ts";
 import { gitText, runGit } from "../../git/run-git.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import type { BundleContent } from "../content/read-content.ts";
@@ -84,7 +85,9 @@ async function findReferences(
   bundle: BundleFolder,
 ): Promise<{ submodules: string[]; pointers: Pointer[]; links: string[] }> {
   const { folder, treeish } = bundle;
-  const listing = await runGit(folder, ["ls-tree", "-r", "-z", "--long", "--full-tree", treeish, "--", bundle.path]);
+  const { oid: tree } = await readTree(folder, treeish);
+  const args = ["ls-tree", "-r", "-z", "--long", "--full-tree", tree, "--", bundle.path];
+  const listing = await remembered([folder, ...args], () => runGit(folder, args));
   const entries = listing
     .toString()
     .split("\0")
