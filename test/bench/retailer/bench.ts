@@ -106,6 +106,8 @@ function figuresOf(own: readonly Sample[], peer: readonly Sample[]): Figure[] {
     figure("a new secret for all sites", "ms", "secret", 0.35 * old("secret")),
     figure(`plan, against the release of ${PEER}`, "ms", "plan", old("release")),
     figure("the hub's highest memory", "MB", "memory", 0.7 * old("memory")),
+    figure("  until the rollout has ended", "MB", "rolloutMemory"),
+    figure("the hub's time for that rollout", "ms", "rollout"),
     figure("the hub's memory at rest", "MB", "memoryAtRest"),
     figure("  in the small fleet", "MB", "smallMemoryAtRest"),
     figure("the hub's time from its start until all sites are back", "ms", "start"),

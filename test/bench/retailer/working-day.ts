@@ -7,7 +7,6 @@ import { promisify } from "node:util";
 import Sqlite from "better-sqlite3";
 import { writeOperatorKeys } from "../../lab/demo/retailer-repository.ts";
 import { type RunningFleet, savedFleet } from "../../lab/demo/simulated-fleet.ts";
-import type { SimulatedSite } from "../../lab/demo/simulated-site.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { waitFor, waitUntil } from "../../support/wait.ts";
 import { percentile } from "../figures.ts";
@@ -27,7 +26,15 @@ const SLOWLY = { everyMs: 1_000, withinMs: 1_800_000 };
 
 export const ROWS = ["status", "plan", "label", "release", "memory", "secret", "small"] as const;
 export type Row = (typeof ROWS)[number];
-type Detail = "statusBytes" | "gitStarts" | "memoryAtRest" | "smallMemoryAtRest" | "start" | "disk";
+type Detail =
+  | "statusBytes"
+  | "gitStarts"
+  | "memoryAtRest"
+  | "smallMemoryAtRest"
+  | "start"
+  | "disk"
+  | "rollout"
+  | "rolloutMemory";
 export type Sample = Partial<Record<Row | Detail, number>>;
 
 const run = promisify(execFile);
@@ -56,13 +63,17 @@ export async function workingDay(
     if (wants("plan") && !isPeer) sample.plan = await desk.skerry("plan", /Plan: 1 change\./);
     if (wants("label")) sample.label = await desk.skerry(`site label ${online[9]?.id} format=express`, /published/);
     const version = online[0]?.version(BUNDLE);
+    const updated = (): number => online.filter((site) => site.version(BUNDLE) !== version).length;
+    // A command gives up on a busy hub, and then does less work.
+    await atRest(fleet);
+    const beforeRelease = cpuOf(pid);
     if (wants("release")) sample.release = await desk.skerry(`release ${BUNDLE}`, /published/);
-    if (wants("memory")) {
-      const isUpdated = (site: SimulatedSite): boolean => site.version(BUNDLE) !== version;
-      Object.assign(
-        sample,
-        await watchRollout(fleet, desk, isPeer, () => online.filter(isUpdated).length >= FIRST_SITES),
-      );
+    if (wants("memory")) Object.assign(sample, await watchRollout(fleet, desk, isPeer, () => updated() >= FIRST_SITES));
+    await atRest(fleet);
+    // The peer may pause this run half way, because of a store that was unhealthy before.
+    if (wants("memory") && !isPeer) {
+      await waitUntil(() => updated() >= 0.95 * online.length, "the rollout has reached the fleet", SLOWLY);
+      Object.assign(sample, { rollout: cpuOf(pid) - beforeRelease, rolloutMemory: memoryOf(pid).peak });
     }
     if (rows.includes("secret"))
       sample.secret = await desk.skerry("secret set point-of-sale DATABASE_PASSWORD --random", /published/);
