@@ -73,14 +73,10 @@ const OF_SITE: Events<TableSite> = {
   },
   "is visited": (site) => site.importReport(),
   "is sent a drive": (site) => site.writeDrive(),
-  "(adopts|begins) its drive": (site, verb) => {
+  "(adopts|begins) its drive( without a report)?": (site, verb, unreported) => {
     const { targets = [], record = 1 } = site.writeDrive() ?? {};
     for (const target of targets) site.disk.update({ ...target, record }, verb === "adopts" ? "committed" : "applying");
-    site.importReport();
-  },
-  "adopts its drive without a report": (site) => {
-    const { targets = [], record = 1 } = site.writeDrive() ?? {};
-    for (const target of targets) site.disk.update({ ...target, record }, "committed");
+    if (!unreported) site.importReport();
   },
   "has an owner": (site) => {
     site.offers = [];
