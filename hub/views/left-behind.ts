@@ -32,7 +32,7 @@ export function leftBehindReasons(
  * Returns a check of whether a version's scope includes a site. The check takes a short digest, and
  * returns true for an unknown version.
  */
-function scopeCheck({ bundles }: Pick<Snapshot, "bundles">): (member: FleetMember, digest: string) => boolean {
+export function scopeCheck({ bundles }: Pick<Snapshot, "bundles">): (member: FleetMember, digest: string) => boolean {
   const scopes = new Map<string, BundleManifest["scope"]>();
   for (const versions of bundles.values()) {
     for (const version of versions.values()) {

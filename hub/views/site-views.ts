@@ -47,7 +47,8 @@ export class SiteViews {
    */
   private setContext(context: SiteContext): void {
     this.context = context;
-    const versions = JSON.stringify([...context.versions, ...context.explanations, context.suspectsClock]);
+    const { explanations, suspectsClock, withheldAt } = context;
+    const versions = JSON.stringify([...context.versions, ...explanations, suspectsClock, withheldAt === null]);
     if (versions !== this.versions) this.versions = versions;
   }
 }

@@ -10,6 +10,7 @@ import { type LaggingRollout, laggingRollouts } from "../behind.ts";
 import { crashViews } from "../crash-views.ts";
 import { type KnownVersions, versionsAndRemovals } from "../known-versions.ts";
 import type { RunSnapshot, Snapshot } from "../snapshot.ts";
+import { type WithheldBundles, withheldAfterRestore } from "./withheld-bundles.ts";
 
 /** Holds what the detectors of all sites share, so that it is computed once for a snapshot. */
 export interface FleetContext extends KnownVersions {
@@ -27,6 +28,7 @@ export interface FleetContext extends KnownVersions {
    */
   laggingAt: ReadonlyMap<string, readonly LaggingRollout[]>;
   unusualAt: ReadonlyMap<string, readonly RunSnapshot[]>;
+  withheldAt: WithheldBundles | null;
   connected: Snapshot["connected"];
   trouble: Snapshot["trouble"];
   /** While the hub suspects its own clock, it cannot judge the clocks of sites. */
@@ -68,6 +70,7 @@ export function fleetContext(snapshot: Snapshot): FleetContext {
     lagging,
     laggingAt: bySite(lagging, ({ behind }) => behind.keys()),
     unusualAt: bySite(live, offlineOrAhead),
+    withheldAt: withheldAfterRestore(snapshot, known),
     connected,
     trouble: snapshot.trouble,
     suspectsClock: snapshot.wrongClock !== undefined,

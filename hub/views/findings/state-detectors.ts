@@ -29,6 +29,7 @@ export const STATE_DETECTORS: readonly Detector[] = [
   ofTheLastReport(unfinishedUpdates),
   ofTheLastReport(unhealthyObjects),
   ofThePresent(missingBundles),
+  ofThePresent(withheldBundles),
   troubledNode,
   ofThePresent(delayedUpdate),
   crashes,
@@ -226,6 +227,10 @@ function unhealthyObjects({ member: { site }, items }: SiteFacts): readonly Find
 
 function missingBundles({ member, context }: SiteFacts): readonly Finding[] {
   return context.laggingAt.get(member.id)?.flatMap((rollout) => missingBundle(member, rollout) ?? []) ?? NOTHING;
+}
+
+function withheldBundles({ member, context, found }: SiteFacts): readonly Finding[] {
+  return context.withheldAt?.(member).filter(({ bundle }) => !found.some((each) => each.bundle === bundle)) ?? NOTHING;
 }
 
 /** An offline site keeps this finding from its last report. */

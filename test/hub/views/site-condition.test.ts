@@ -96,3 +96,32 @@ describe("a site without a bundle", () => {
     expect(fleetView(snapshotOf(lacking(standing))).sites).toMatchObject([{ condition }]);
   });
 });
+
+describe("a replaced machine on a restored hub", () => {
+  const version = { digest: digestOf(1).slice(0, 32), values: "", record: 1 };
+  const other = siteOf("s-1", { bundle: "web" }, { site: { commits: { pos: [version] } } });
+  const replaced: FleetMember = {
+    ...other,
+    assigned: { pos: { ...version, digest: digestOf(1), run: "pos-1", introduced: [1, 1], at: NOW, ended: [2, 1] } },
+  };
+  const viewOf = (member: FleetMember, standings: Standing[] = []) =>
+    fleetView(snapshotOf({ members: [member], standings, restored: "it was restored" }));
+
+  test.each([
+    ["no rollout selects its site", []],
+    ["it is behind in a rollout", [standingOf({ "s-1": "restore" })]],
+  ])("lacks the bundle that its site had, if %s", (_, standings) => {
+    const fleet = viewOf(replaced, standings);
+    expect(fleet.sites).toMatchObject([{ condition: "unhealthy", cause: { code: "missing" } }]);
+    expect(fleet.sites.flatMap(detailsOf)).toEqual([
+      expect.stringMatching(/lacks the bundle pos.*because the hub was restored/),
+    ]);
+  });
+
+  test.each<[string, Partial<FleetMember>]>([
+    ["its record no longer lists", { bundles: ["web"] }],
+    ["its site never had", { site: { ...replaced.site, commits: {} } }],
+  ])("does not lack a bundle that %s", (_, more) => {
+    expect(viewOf({ ...replaced, ...more }).sites).toMatchObject([{ condition: "healthy" }]);
+  });
+});
