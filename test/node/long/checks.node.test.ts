@@ -112,7 +112,7 @@ test.concurrent("the hub does not count a committed version as healthy while its
   await untilHubSays("app-till is unhealthy at s-1");
   expect(await logs("till", "--previous")).toContain("there is no log from before a restart");
   await node.kubectl("-n", "shop", "exec", "deployment/till", "--", "rm", "/broken");
-  await eventually(async () => expect(await fleet.skerry("rollout", "status", "app-till")).not.toContain("unhealthy"));
+  await untilHubSays("1 of 1 sites is updated and healthy");
 });
 
 test("without link and cluster DNS, a version that is ready and answers 500 is rolled back", async () => {
