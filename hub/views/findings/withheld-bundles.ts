@@ -12,8 +12,8 @@ import type { Snapshot } from "../snapshot.ts";
 export type WithheldBundles = (member: FleetMember) => Finding[];
 
 /**
- * A restored hub gives an empty machine its bundles back only after `resume`. The machine lacks them
- * even if it is behind in no rollout, for example because no rollout selects its site any more.
+ * A restored hub gives an empty machine its bundles back only after `resume`. The machine lacks
+ * them even if it is behind in no rollout, for example because none selects its site any more.
  * Returns null if the hub waits for no such `resume`.
  */
 export function withheldAfterRestore(snapshot: Snapshot, known: KnownVersions): WithheldBundles | null {
