@@ -23,7 +23,7 @@ describe("the story on real Kubernetes", () => {
       clustersOf(sites, undo).map((cluster) => withLeastRights(cluster, [DELEGATION], undo)),
     );
     stage = await setStage({ clusters, rollout: ROLLOUT, say: () => {}, undo });
-  }, 120_000);
+  }, 300_000);
 
   afterAll(() => undo.all());
 

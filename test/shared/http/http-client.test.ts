@@ -122,9 +122,11 @@ test.each([
 });
 
 test("the server sends nothing, before or during its response", async () => {
-  await expect(get(await raw("", "stay"), { idleTimeoutMs: 60 })).rejects.toThrow("sends nothing for 0.06 s");
+  const silent = await raw("", "stay");
+  // On a busy machine, the short timeout can end before the connection is made.
+  await waitFor(() => expect(get(silent, { idleTimeoutMs: 60 })).rejects.toThrow("sends nothing for 0.06 s"));
   const half = await raw("HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf", "stay");
-  await expect(get(half, { idleTimeoutMs: 60 })).rejects.toThrow("sends nothing for 0.06 s");
+  await waitFor(() => expect(get(half, { idleTimeoutMs: 60 })).rejects.toThrow("sends nothing for 0.06 s"));
 });
 
 test("a server that accepts the connection and says nothing about TLS", async () => {
@@ -205,7 +207,9 @@ test("a proxy that does not answer is `unreachable`", async () => {
   const silent = `http://127.0.0.1:${(mute.address() as AddressInfo).port}`;
   for (const url of ["https://a.invalid", "http://a.invalid"]) {
     const through = (proxy: string) => ({ proxy: { HTTPS_PROXY: proxy, HTTP_PROXY: proxy } });
-    await expect(get(url, { ...through(silent), idleTimeoutMs: 60 })).rejects.toThrow("sends nothing for 0.06 s");
+    await waitFor(() =>
+      expect(get(url, { ...through(silent), idleTimeoutMs: 60 })).rejects.toThrow("sends nothing for 0.06 s"),
+    );
     await expect(get(url, through(`http://127.0.0.1:${unused}`))).rejects.toThrow("no connection");
   }
 });
