@@ -5,7 +5,7 @@ import { isRepeated, withRequest } from "../fleet/requests.ts";
 import { upgradeWaits, withoutUpgradeWaits } from "../old-releases/stores/upgrade-waits.ts";
 import type { FleetCommand, FleetCommandResult } from "../people/commands.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
-import { hasPause, isFinal, type Run } from "../rollout/model/run.ts";
+import { isPausedByRestore, type Run } from "../rollout/model/run.ts";
 import { withoutRestorePause } from "../rollout/requests/start-run.ts";
 import { describePause } from "../rollout/status/pause-text.ts";
 import { notice } from "../store/notice.ts";
@@ -140,7 +140,7 @@ function afterResume({ freeze: time }: FleetCommand, state: State, waits: SiteCh
   const by = paused?.by ?? [];
   const frozen = by.filter(({ isFreeze }) => isFreeze === true);
   if (time === undefined && frozen.length < by.length) return { meta: withPauses(meta, frozen, freezes, now) };
-  const restored = [...state.runs.values()].filter((run) => hasPause(run, "restore") && !isFinal(run));
+  const restored = [...state.runs.values()].filter(isPausedByRestore);
   if (time === undefined && (meta.restored !== null || restored.length > 0)) {
     const runs = restored.map((run) =>
       withoutRestorePause(run, factsOfBundle(run.target.bundle, state.hubFacts(), now), state.members),

@@ -13,7 +13,7 @@ import { isPausing } from "../rollout/facts/blockers.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
-import { hasPause, isFailure, isFinal, type Run } from "../rollout/model/run.ts";
+import { isFailure, isFinal, isPausedByRestore, type Run } from "../rollout/model/run.ts";
 import { FAILURES } from "../rollout/model/site-progress.ts";
 import { unapprovedSites } from "../rollout/requests/takeover.ts";
 import { describePause, describeRevert, stepAfterPause } from "../rollout/status/pause-text.ts";
@@ -350,7 +350,7 @@ function recoveredSites(
  * secret rotation, and a restored hub does not know about the revert.
  */
 function warningBeforeResume(run: Run, { members }: FleetFacts): Sentence {
-  if (!hasPause(run, "restore") || isFinal(run)) return null;
+  if (!isPausedByRestore(run)) return null;
   const sites = [...members.values()].filter((member) => getsOtherValuesOnResume(run, member)).map(({ id }) => id);
   const check = `\`skerry secret revert ${run.target.bundle} --dry-run\` compares the secret ones`;
   return aboutSites(

@@ -5,7 +5,7 @@ import type { PauseEntry } from "../../fleet/pause-entry.ts";
 import type { Assigned, Fleet } from "../../fleet/site.ts";
 import type { ArchivedRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";
-import { hasPause, isFinal, isStopped, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
+import { isPausedByRestore, isStopped, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
 import type { SeenRollout } from "../model/seen-rollout.ts";
 import { type Blocker, blockers } from "./blockers.ts";
 import { type History, historyOf } from "./history.ts";
@@ -179,8 +179,7 @@ export function runOfFile(facts: BundleFacts, rollout: string): Run | undefined 
 export function isFromBackup(term: number, rollout: string, facts: BundleFacts): boolean {
   if (term >= facts.hub.term) return false;
   const last = lastRunOf(facts, rollout);
-  // Nobody can resume a run that was aborted.
-  return facts.hub.restored !== null || (last !== undefined && !isFinal(last) && hasPause(last, "restore"));
+  return facts.hub.restored !== null || (last !== undefined && isPausedByRestore(last));
 }
 
 /**

@@ -272,6 +272,11 @@ export function hasPause({ pauses }: Pick<Run, "pauses">, kind: Pause["kind"]): 
   return pauses.some((pause) => pause.kind === kind);
 }
 
+/** Returns true if the run waits for `resume` after a restore. Nobody can resume a final run. */
+export function isPausedByRestore(run: Pick<Run, "pauses" | "abort" | "superseded">): boolean {
+  return hasPause(run, "restore") && !isFinal(run);
+}
+
 export function withPause(run: Run, pause: Pause): Run {
   return { ...run, pauses: [...run.pauses, pause] };
 }

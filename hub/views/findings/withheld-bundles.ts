@@ -3,7 +3,7 @@ import type { Finding } from "../../common/findings/causes.ts";
 import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import { hasPause, isFinal } from "../../rollout/model/run.ts";
+import { isPausedByRestore } from "../../rollout/model/run.ts";
 import { assignedBundles } from "../behind.ts";
 import type { KnownVersions } from "../known-versions.ts";
 import { scopeCheck } from "../left-behind.ts";
@@ -17,7 +17,7 @@ export type WithheldBundles = (member: FleetMember) => Finding[];
  * Returns null if the hub waits for no such `resume`.
  */
 export function withheldAfterRestore(snapshot: Snapshot, known: KnownVersions): WithheldBundles | null {
-  const hasPausedRuns = snapshot.runs.some(({ run }) => hasPause(run, "restore") && !isFinal(run));
+  const hasPausedRuns = snapshot.runs.some(({ run }) => isPausedByRestore(run));
   if (snapshot.restored === undefined && !hasPausedRuns) return null;
   const isMeantFor = scopeCheck(snapshot);
   return (member) => {
