@@ -40,13 +40,16 @@ afterAll(async () => {
   kube.close();
 });
 
-describe("an edit on a real API server is healed, and reported with field and manager", { timeout: 60_000 }, () => {
+describe("an edit on a real API server is healed, and reported with field and manager", () => {
   it.each([...EDITS])("%s (%#)", async (...edit) => await heals(site, cluster, edit));
 });
 
-describe("other controllers on a real API server", { timeout: 120_000 }, () => {
+describe("other controllers on a real API server", () => {
+  // Each test needs a new name, because a namespace that is being deleted accepts no objects.
+  let count = 0;
   it.each(Object.entries({ ...SCRIPTS, ...RIGHTFUL, ...RESTARTS, ...SUCCESSORS }))("%s", async (_title, script) => {
-    const namespace = `${NAMESPACE}-${randomBytes(2).toString("hex")}`;
+    count += 1;
+    const namespace = `${NAMESPACE}-${count}`;
     const space = { ...SPACE, metadata: { name: namespace } };
     await kube.apply(space, ADMIN);
     try {
