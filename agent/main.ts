@@ -31,12 +31,12 @@ import { openSiteConnector } from "./network/open-connector.ts";
 import { newFingerprinter } from "./observe/fingerprint.ts";
 import { LiveState } from "./observe/live-state.ts";
 import { Agent } from "./process/agent.ts";
-import { type Site } from "./process/site.ts";
-import { newTrialState, type TrialState } from "./reconcile/trial-state.ts";
+import type { Site } from "./process/site.ts";
 import type { HubMirrorOptions } from "./sources/open-hub-mirror.ts";
 import { openSources } from "./sources/open-sources.ts";
 import { countRequests, newCounters } from "./status/counters.ts";
 import { openStore } from "./store/open-store.ts";
+import { newTrialState, type TrialState } from "./target/trial-state.ts";
 import { runAsLeader } from "./upgrade/run-as-leader.ts";
 
 /** `gitChild` is the path of the script for the Git child process. */

@@ -1,6 +1,6 @@
 import type * as z from "zod/mini";
-import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../hub/common/contract/actions.ts";
-import type { DriveContent, VisitAnswer } from "../hub/common/contract/drives.ts";
+import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../shared/api/actions.ts";
+import type { DriveContent, VisitAnswer } from "../shared/api/drives.ts";
 import {
   type EventList,
   eventList,
@@ -11,13 +11,13 @@ import {
   type RunView,
   revertView,
   rolloutList,
-} from "../hub/common/contract/fleet.ts";
-import type { FleetExport } from "../hub/common/contract/fleet-export.ts";
-import type { JoinBatchView, JoinList, NewJoinBatch } from "../hub/common/contract/joins.ts";
-import type { LoginAnswer, loginCode } from "../hub/common/contract/login.ts";
-import type { LogList, LogRequest } from "../hub/common/contract/logs.ts";
-import type { AuditList } from "../hub/common/contract/people.ts";
-import type { RepairAnswer, RepairBody } from "../hub/common/contract/repair.ts";
+} from "../shared/api/fleet.ts";
+import type { FleetExport } from "../shared/api/fleet-export.ts";
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../shared/api/joins.ts";
+import type { LoginAnswer, loginCode } from "../shared/api/login.ts";
+import type { LogList, LogRequest } from "../shared/api/logs.ts";
+import type { AuditList } from "../shared/api/people.ts";
+import type { RepairAnswer, RepairBody } from "../shared/api/repair.ts";
 import {
   type FleetVerbAnswer,
   fleetVerbAnswer,
@@ -27,7 +27,7 @@ import {
   siteVerbAnswer,
   type VerbAnswer,
   verbAnswer,
-} from "../hub/common/contract/verb.ts";
+} from "../shared/api/verb.ts";
 import { webAddressOf } from "../shared/documents/root.ts";
 import { validate } from "../shared/documents/validate.ts";
 import { AppError, messageOf } from "../shared/errors.ts";
@@ -162,7 +162,7 @@ export class HubClient {
   }
 
   async fleet(bundle?: string): Promise<FleetExport> {
-    const { fleetExport } = await import("../hub/common/contract/fleet-export.ts");
+    const { fleetExport } = await import("../shared/api/fleet-export.ts");
     const parts = { with: "scope", health: "true", timing: "true", steps: "true" };
     // Hubs before 0.9.0 ignore `bundle`, and say what the sites run of all bundles.
     return this.get(fleetExport, "/api/v1/fleet/export", { ...parts, bundle });
@@ -183,7 +183,7 @@ export class HubClient {
 
   /** Returns audit entries, newest first. `before` is `next` from the previous page. */
   async audit(before?: number): Promise<AuditList> {
-    const { auditList } = await import("../hub/common/contract/people.ts");
+    const { auditList } = await import("../shared/api/people.ts");
     const query = before === undefined ? "" : `&before=${before}`;
     return this.#request(auditList, `/api/v1/audit?limit=1000${query}`);
   }
@@ -222,12 +222,12 @@ export class HubClient {
   }
 
   async logs(site: string, request: LogRequest): Promise<LogList> {
-    const { logList } = await import("../hub/common/contract/logs.ts");
+    const { logList } = await import("../shared/api/logs.ts");
     return this.#post(logList, `/api/v1/sites/${encodeURIComponent(site)}/logs`, request);
   }
 
   async repair(site: string, verb: RepairAnswer["verb"], body: RepairBody): Promise<RepairAnswer> {
-    const { repairAnswer } = await import("../hub/common/contract/repair.ts");
+    const { repairAnswer } = await import("../shared/api/repair.ts");
     return this.#post(repairAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
@@ -236,7 +236,7 @@ export class HubClient {
     verb: "run" | "result",
     body: ActionRunRequest | ActionResultRequest,
   ): Promise<ActionAnswer> {
-    const { actionAnswer } = await import("../hub/common/contract/actions.ts");
+    const { actionAnswer } = await import("../shared/api/actions.ts");
     return this.#post(actionAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
   }
 
@@ -251,29 +251,29 @@ export class HubClient {
   }
 
   async joins(): Promise<JoinList> {
-    const { joinList } = await import("../hub/common/contract/joins.ts");
+    const { joinList } = await import("../shared/api/joins.ts");
     return this.#request(joinList, "/api/v1/joins");
   }
 
   async createJoinBatch(batch: NewJoinBatch): Promise<JoinBatchView> {
-    const { joinBatchView } = await import("../hub/common/contract/joins.ts");
+    const { joinBatchView } = await import("../shared/api/joins.ts");
     return this.#post(joinBatchView, "/api/v1/joins", batch);
   }
 
   async revokeJoinBatch(name: string, named: string | undefined): Promise<JoinBatchView> {
-    const { joinBatchView } = await import("../hub/common/contract/joins.ts");
+    const { joinBatchView } = await import("../shared/api/joins.ts");
     const who = named ?? (await this.#ownName());
     const query = who === undefined ? "" : `?who=${encodeURIComponent(who)}`;
     return this.#request(joinBatchView, `/api/v1/joins/${encodeURIComponent(name)}${query}`, { method: "DELETE" });
   }
 
   async driveContent(site: string): Promise<DriveContent> {
-    const { driveContent } = await import("../hub/common/contract/drives.ts");
+    const { driveContent } = await import("../shared/api/drives.ts");
     return this.#request(driveContent, `/api/v1/sites/${encodeURIComponent(site)}/drive`);
   }
 
   async importVisit(body: { visit: Visit; who: string | undefined }): Promise<VisitAnswer> {
-    const { visitAnswer } = await import("../hub/common/contract/drives.ts");
+    const { visitAnswer } = await import("../shared/api/drives.ts");
     return this.#post(visitAnswer, "/api/v1/visits", body);
   }
 
@@ -286,7 +286,7 @@ export class HubClient {
   }
 
   async startSession(code: z.infer<typeof loginCode>): Promise<LoginAnswer> {
-    const { loginAnswer } = await import("../hub/common/contract/login.ts");
+    const { loginAnswer } = await import("../shared/api/login.ts");
     return this.#request(loginAnswer, "/login/command/session", jsonRequest(code));
   }
 

@@ -147,7 +147,7 @@ function commandWords(args: readonly string[]): string {
 async function stepsAfter(error: unknown, { env }: CliContext): Promise<string[]> {
   if (!(error instanceof AppError) || error.code !== "privilege") return [];
   const { MissingRights } = await import("./build/checks/missing-rights.ts");
-  const { rightsSteps } = await import("./release/rights-steps.ts");
+  const { rightsSteps } = await import("./agents/rights-steps.ts");
   return error instanceof MissingRights ? rightsSteps(error, env).map((line) => `  ${line}`) : [];
 }
 

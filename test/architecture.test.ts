@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { DATA_FILES } from "../agent/failover/data-files.ts";
-import { breaches, type Source, WHY } from "./support/import-rules.ts";
+import { breaches, type Source, unusedPublicFiles, WHY } from "./support/import-rules.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -15,6 +15,10 @@ describe("the tree", () => {
   it("follows the import rules", () => {
     const violations = breaches(tree()).map(({ path, rule, words }) => `${path}: ${words} (${rule}: ${WHY[rule]})`);
     expect(violations).toEqual([]);
+  });
+
+  it("lists only those files as public that another module imports", () => {
+    expect(unusedPublicFiles(tree())).toEqual([]);
   });
 
   it("has no test that waits with vitest, which gives up after a second", () => {
@@ -50,7 +54,12 @@ const VIOLATIONS: Readonly<Record<keyof typeof WHY, Source[]>> = {
     { path: "agent/plan/plan.ts", text: 'import type { Run } from "../../hub/rollout/model/run.ts";\n' },
   ],
   "hub-never-signs": [{ path: "hub/main.ts", text: 'import { signFile } from "../cli/sign/sign-file.ts";\n' }],
-  "common-only": [{ path: "cli/program.ts", text: 'import type { Store } from "../hub/store/store.ts";\n' }],
+  "agent-is-light": [{ path: "agent/plan/plan.ts", text: 'import { ago } from "../../shared/texts/labels.ts";\n' }],
+  "public-files": [{ path: "hub/engine/decide.ts", text: 'import { begin } from "../rollout/gates/pass-gates.ts";\n' }],
+  "convert-at-the-edge": [
+    { path: "hub/rollout/step.ts", text: 'import { withBlockCodes } from "../old-releases/old-agents.ts";\n' },
+  ],
+  "cli-without-hub": [{ path: "cli/program.ts", text: 'import type { Store } from "../hub/store/store.ts";\n' }],
   "shared-alone": [
     { path: "shared/verify/root.ts", text: 'import type { Store } from "../../agent/store/store.ts";\n' },
   ],
@@ -81,7 +90,7 @@ describe("a violation", () => {
     ["a lazy import", "agent/plan/plan.ts", 'const late = () => import("../hub-link/report.ts");\n'],
     ["in the command line", "cli/build/file.ts", 'import { draft } from "../release/draft.ts";\n'],
     ["of a listed file", "cli/git/file.ts", 'import { HubClient } from "../hub-client.ts";\n'],
-    ["in hub/common", "hub/common/contract/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
+    ["in shared", "shared/api/file.ts", 'import { ago } from "../texts/labels.ts";\n'],
     ["in hub/rollout", "hub/rollout/facts/file.ts", 'import { begin } from "../gates/pass-gates.ts";\n'],
     ["in a converter", "hub/old-releases/old-agents.ts", 'import { step } from "../rollout/step.ts";\n'],
     ["of a converter", "hub/rollout/step.ts", 'import { runToRow } from "../old-releases/run-row.ts";\n'],
@@ -104,17 +113,12 @@ describe("a violation", () => {
     expect(breaches([{ path: "shared/verify/root.ts", text }]).map((breach) => breach.rule)).toContain("pure-is-pure");
   });
 
-  it("of common-only is found in hub/common, too", () => {
-    const source = { path: "hub/common/waves/plan.ts", text: 'import type { Site } from "../../fleet/site.ts";\n' };
-    expect(breaches([source]).map((breach) => breach.rule)).toEqual(["common-only"]);
-  });
-
   it("is not reported for allowed code", () => {
     const allowed: Source[] = [
       { path: "agent/plan/plan.ts", text: 'import { place } from "../store/store.ts";\n// Date.now() in words\n' },
       { path: "agent/main.ts", text: 'import { sqliteStore } from "./store/sqlite.ts";\n' },
       { path: "shared/render/render.ts", text: 'import { sha256Hex } from "../crypto/sha256.ts";\n' },
-      { path: "hub/ui/app.tsx", text: 'import type { FleetView } from "../common/contract/fleet.ts";\n' },
+      { path: "hub/ui/app.tsx", text: 'import type { FleetView } from "../../shared/api/fleet.ts";\n' },
     ];
     expect(breaches(allowed)).toEqual([]);
   });

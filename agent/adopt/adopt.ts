@@ -2,10 +2,11 @@ import { formatError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { type BlockedVersion, type BlockReason, describeBlocked } from "../../shared/messages/blocked.ts";
 import type { Source } from "../../shared/source/source.ts";
+import { storedManifest } from "../sources/stored-manifest.ts";
 import type { Adoption, AgentStore, StoredRecord } from "../store/store.ts";
 import { type Choice, chooseAdoption, chooseRollback, NOT_NEWER, type SiteBundle } from "./choose-adoption.ts";
 import { driveChoices } from "./drive-choices.ts";
-import { type DriveDeps, offeredVersion, readDrive, storedManifest } from "./read-drive.ts";
+import { type DriveDeps, offeredVersion, readDrive } from "./read-drive.ts";
 import type { AdoptAnswer, AdoptRequest } from "./request-files.ts";
 
 /** What the site would do with an adoption. */

@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { compareVersionOrder, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError, isRefusal } from "../../shared/errors.ts";
@@ -14,6 +13,7 @@ import type { Source } from "../../shared/source/source.ts";
 import { verifyDriveAssignment } from "../../shared/verify/drive-assignment.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { compareVersions } from "../../shared/version-order.ts";
+import { storedManifest } from "../sources/stored-manifest.ts";
 import type { AgentStore, Refusal, StoredRecord } from "../store/store.ts";
 import type { Offer, OfferedVersion } from "./choose-adoption.ts";
 import { readEarlierRecords } from "./earlier-records.ts";
@@ -164,10 +164,4 @@ export function offeredVersion(store: AgentStore, bundle: string, digest: string
   if (manifest?.name !== bundle) return [];
   const { version, epoch, seq, from } = manifest;
   return [{ digest, version, pair: [epoch, seq], from }];
-}
-
-/** The site has already verified each version on its disk, so the manifest is only parsed here. */
-export function storedManifest(store: AgentStore, digest: string): BundleManifest | null {
-  const document = store.manifest(digest);
-  return document && bundleManifest.parse(JSON.parse(Buffer.from(document.body).toString()));
 }

@@ -6,13 +6,12 @@ import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { compareVersionOrder, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
-import { type LiveView } from "../../shared/kubernetes/kube-object.ts";
+import type { LiveView } from "../../shared/kubernetes/kube-object.ts";
 import type { Log } from "../../shared/ports.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { verifyAssignment } from "../../shared/verify/assignment.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
-import { activeAdoption } from "../adopt/active-adoption.ts";
 import { type DryRunResult, dryRunBundle } from "../dry-run/dry-run-bundle.ts";
 import type { Kube } from "../kube/kube.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
@@ -31,13 +30,14 @@ import {
   without,
 } from "../plan/ownership.ts";
 import { evaluate } from "../reconcile/evaluate.ts";
-import { newTrialState } from "../reconcile/trial-state.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
 import { type BundleContent, RenderedBundleCache } from "../sources/rendered-bundles.ts";
 import { loadTrust, type Trust } from "../sources/trust.ts";
 import type { AgentStore, BundleState, Revision } from "../store/store.ts";
+import { activeAdoption } from "../target/active-adoption.ts";
 import { isSameRevision, startUpdate } from "../target/bundle-state.ts";
 import { isUpgrade, jobRecordsAtStart } from "../target/job-records.ts";
+import { newTrialState } from "../target/trial-state.ts";
 
 /** The next steps of a bundle, and the changes that the API server's dry runs expect from them. */
 export interface PlannedBundle {

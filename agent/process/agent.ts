@@ -7,12 +7,14 @@ import { isActionRequest } from "../../shared/messages/site-operation.ts";
 import { ClockSync } from "../../shared/process/clock-sync.ts";
 import { VERSION } from "../../shared/version.ts";
 import type { ActionRunner } from "../actions/action-runner.ts";
+import { adoptionOutlook } from "../adopt/adoption-outlook.ts";
 import { adoptRequestDir } from "../adopt/request-files.ts";
 import { watchAdoptRequests } from "../adopt/request-watcher.ts";
 import type { AgentConfig } from "../config.ts";
 import { CrashCounter } from "../crashes/crash-counter.ts";
 import { crashFile } from "../crashes/crash-file.ts";
 import { CrashFinder } from "../crashes/crash-finder.ts";
+import { podOwnerOf } from "../crashes/crash-owners.ts";
 import { holdFiles, releaseHold, writeHoldRequest } from "../hold/hold-files.ts";
 import { openHoldTracker } from "../hold/hold-tracker.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
@@ -20,19 +22,21 @@ import { siteObjects, workloadNamespaces } from "../hub-link/site-objects.ts";
 import { listWorkloadPods } from "../hub-link/workload-pods.ts";
 import { BackupSync } from "../identity/backup-sync.ts";
 import { ImageKeeper } from "../images/image-keeper.ts";
+import { ImageLoop } from "../images/image-loop.ts";
 import { RegistryProbe } from "../images/registry-probe.ts";
 import { SiteMirror } from "../images/site-mirror.ts";
+import { logSourceOf } from "../logs/log-source.ts";
 import { readLogs } from "../logs/read-logs.ts";
 import { siteFingerprinter } from "../observe/fingerprint.ts";
 import { LiveState } from "../observe/live-state.ts";
+import { operableBundleOf } from "../operations/operable-bundles.ts";
 import { operationFiles, watchLocalRequests } from "../operations/operation-files.ts";
 import { OperationTracker } from "../operations/operation-tracker.ts";
-import { ImageLoop } from "../reconcile/image-loop.ts";
 import { ReconcileLoop } from "../reconcile/loop.ts";
-import { neededDigests } from "../reconcile/needed-content.ts";
 import { repairSite } from "../repair/repair-site.ts";
 import { RootFollower } from "../rights/follow-root.ts";
 import { decryptSecrets } from "../secrets/decrypt.ts";
+import { neededDigests } from "../sources/needed-content.ts";
 import { Puller } from "../sources/puller.ts";
 import { loadTrust, type SiteIdentity, type Trust } from "../sources/trust.ts";
 import { buildStatus } from "../status/build-status.ts";
@@ -123,7 +127,12 @@ export class Agent {
       ...site,
       live: this.live,
       onChange: this.wake,
-      ownerOf: (object, created) => this.loop.ownerOf(object, created),
+      ownerOf: (object, created) =>
+        podOwnerOf(object, created, {
+          live: this.live.view(),
+          state: site.store.bundleState(object.bundle),
+          view: this.loop.viewOf(object.bundle),
+        }),
       onCrashes: (crashes) => this.crashCounter.add(crashes),
     });
     this.crashCounter = new CrashCounter({
@@ -313,7 +322,14 @@ export class Agent {
       networkSettings: () => this.network.report,
       onAck: () => this.hub.onAck(),
       silence: () => this.hub.silence,
-      siteLogs: (query) => readLogs(this.loop.logSources(), query, this.site.kube),
+      siteLogs: (query) =>
+        readLogs(
+          this.loop
+            .runningBundles()
+            .map((bundle) => logSourceOf(bundle, this.crashCounter.lastLog(bundle.state.bundle))),
+          query,
+          this.site.kube,
+        ),
       operations: {
         carryOut: async (request) =>
           isActionRequest(request)
@@ -333,7 +349,7 @@ export class Agent {
     const { owner, operationTracker: tracker } = this;
     const sources = () => {
       const ownerRefusal = owner && whyNoOperation(owner.state());
-      return this.loop.operableBundles().map((bundle) => ({ ...bundle, ownerRefusal }));
+      return this.loop.runningBundles().map((bundle) => ({ ...operableBundleOf(bundle), ownerRefusal }));
     };
     return { ...this.site, tracker, sources };
   }
@@ -410,7 +426,8 @@ export class Agent {
         return set === null ? null : [set.term, set.number];
       },
       pullOnce: (source, needed) => this.puller.pullOnce(source, needed),
-      outlookOf: (bundle, adoption) => this.loop.outlookOf(bundle, adoption),
+      outlookOf: (bundle, adoption) =>
+        adoptionOutlook(bundle, adoption, this.site.store, this.loop.decisionInputs(bundle)),
       pendingBundles: () =>
         this.status().bundles.flatMap(({ bundle, blocked }) =>
           this.config.adopt === "always" || blocked?.reason === "held" || blocked?.reason === "downloading"

@@ -1,10 +1,10 @@
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { storedManifest } from "../adopt/read-drive.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
-import { isMoving } from "../reconcile/evaluate.ts";
 import type { ReconcileLoop } from "../reconcile/loop.ts";
+import { storedManifest } from "../sources/stored-manifest.ts";
 import type { Status, VisitAnswer } from "../status/status.ts";
 import type { AgentStore } from "../store/store.ts";
+import { isMoving } from "../target/bundle-state.ts";
 
 interface VisitDeps {
   store: AgentStore;

@@ -5,9 +5,9 @@ import type { BoxKey, ReportKey } from "../identity/site-keys.ts";
 import type { Kube, Rights, Servers } from "../kube/kube.ts";
 import type { SiteConnector } from "../network/site-connector.ts";
 import type { LiveState } from "../observe/live-state.ts";
-import type { TrialState } from "../reconcile/trial-state.ts";
 import type { Counters } from "../status/counters.ts";
 import type { AgentStore } from "../store/store.ts";
+import type { TrialState } from "../target/trial-state.ts";
 
 /** An agent that can move between nodes pauses while it cannot renew the failover Lease. */
 export interface Pause {

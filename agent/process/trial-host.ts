@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
 import type { Clock } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
-import type { TrialState } from "../reconcile/trial-state.ts";
 import type { Puller } from "../sources/puller.ts";
+import type { TrialState } from "../target/trial-state.ts";
 import type { HubAccess } from "./hub-access.ts";
 
 /**

@@ -2,6 +2,7 @@ import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { EventDraft } from "../hub-link/events.ts";
 import type { BundleImageState } from "../hub-link/report.ts";
 import type { WantedImages } from "../images/image-keeper.ts";
+import type { ImageLoop } from "../images/image-loop.ts";
 import { type ImageState, isMissing, PRESENT } from "../images/image-state.ts";
 import { neededImages, type WorkloadImages } from "../images/needed-images.ts";
 import { type RevisionKey, revisionKey } from "../sources/rendered-bundles.ts";
@@ -9,7 +10,6 @@ import type { Trust } from "../sources/trust.ts";
 import type { BundleState } from "../store/store.ts";
 import type { DesiredState } from "../target/desired-state.ts";
 import { type BundleResolver, mayStillStart } from "./bundle-resolver.ts";
-import type { ImageLoop } from "./image-loop.ts";
 
 interface BundleImagesDeps {
   /**

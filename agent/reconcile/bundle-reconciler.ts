@@ -6,6 +6,7 @@ import { CheckRunner } from "../checks/check-runner.ts";
 import { type EventDraft, eventOf } from "../hub-link/events.ts";
 import type { BundleReportInput } from "../hub-link/report.ts";
 import { waitingReason } from "../hub-link/waiting-on.ts";
+import type { ImageLoop } from "../images/image-loop.ts";
 import { isKept } from "../plan/apply-plan.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
 import { currentTakeovers } from "../plan/object-history.ts";
@@ -14,16 +15,17 @@ import { heldObjects } from "../plan/ownership.ts";
 import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
 import type { BundleState, InventoryRow, Revision } from "../store/store.ts";
+import { isMoving, isUpdating } from "../target/bundle-state.ts";
 import type { Decision, DecisionInput } from "../target/decide.ts";
+import type { TrialState } from "../target/trial-state.ts";
 import { BundleImages } from "./bundle-images.ts";
 import { BundleResolver, type DecisionContext } from "./bundle-resolver.ts";
 import { type BundleView, emptyView, withDecision, withEvaluation } from "./bundle-view.ts";
 import { CauseTracker } from "./cause-tracker.ts";
 import { ownChecks, podToAsk, withCheckHealth } from "./check-health.ts";
 import { ClaimTracker } from "./claim-tracker.ts";
-import { type Evaluation, evaluate, isMoving, isUpdating } from "./evaluate.ts";
+import { type Evaluation, evaluate } from "./evaluate.ts";
 import { Handover, type HandoverInput } from "./handover.ts";
-import type { ImageLoop } from "./image-loop.ts";
 import { PlanApplier, type PlanApplierDeps } from "./plan-applier.ts";
 import {
   afterDecision,
@@ -39,7 +41,6 @@ import {
 } from "./progress.ts";
 import { recordTargetRefusal } from "./target-refusal.ts";
 import { transitionOf } from "./transition.ts";
-import type { TrialState } from "./trial-state.ts";
 
 export interface BundleReconcilerDeps extends PlanApplierDeps {
   site: string;

@@ -12,7 +12,6 @@ import {
   unmetRequirement,
 } from "../../shared/verify/requirements.ts";
 import { VERSION } from "../../shared/version.ts";
-import { remainingSteps } from "../adopt/active-adoption.ts";
 import type { EventDraft } from "../hub-link/events.ts";
 import {
   type BundleOwnership,
@@ -25,13 +24,14 @@ import { type BundleContent, RenderedBundleCache, type RevisionKey } from "../so
 import type { Trust, Unseal } from "../sources/trust.ts";
 import { deleteOldVersions } from "../store/delete-old-versions.ts";
 import type { Adoption, AgentStore, BundleState, MaintenanceHold } from "../store/store.ts";
+import { remainingSteps } from "../target/active-adoption.ts";
 import { isSameRevision } from "../target/bundle-state.ts";
 import { type DesiredState, fromAdoption, fromAssignment, type VersionOnDisk } from "../target/desired-state.ts";
 import { isFirstInstallation, type OwnerBlock, type OwnerState, ownerBlock } from "../target/owner-rules.ts";
+import type { TrialState } from "../target/trial-state.ts";
 import type { TrustedTime } from "../target/trusted-time.ts";
 import { type AgentNeed, whyNoHandover, whyNotDuringHandover } from "./agent-needs.ts";
 import { newAgentOf } from "./evaluate.ts";
-import type { TrialState } from "./trial-state.ts";
 
 /** What the decisions about one bundle depend on, apart from its own state. */
 export interface DecisionContext {

@@ -8,7 +8,7 @@ import { type CaBundles, injectedCaBundles } from "../observe/ca-bundles.ts";
 import { recordedJobHealth } from "../observe/job-health.ts";
 import { type HealthSummary, healthOfObjects, summariseHealth } from "../observe/observe-object.ts";
 import { type PodHealth, withPodHealth } from "../observe/pod-health.ts";
-import { type ApplyPlan, type PlanInput } from "../plan/apply-plan.ts";
+import type { ApplyPlan, PlanInput } from "../plan/apply-plan.ts";
 import { withReruns } from "../plan/job-reruns.ts";
 import { historyOf } from "../plan/object-history.ts";
 import { type Moves, ownedPart } from "../plan/owner-of-moving-object.ts";
@@ -18,7 +18,8 @@ import { findScaling, type Scaling } from "../plan/scaled-workloads.ts";
 import { ALL_SERVED, unservedObjects } from "../plan/unserved-objects.ts";
 import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { BundleState, InventoryRow } from "../store/store.ts";
-import type { TrialState } from "./trial-state.ts";
+import { isUpdating } from "../target/bundle-state.ts";
+import type { TrialState } from "../target/trial-state.ts";
 
 /** The running revision compared with the cluster. */
 export interface Evaluation extends Omit<PodHealth, "health" | "awaited">, Scaling {
@@ -197,16 +198,4 @@ function withTrialMessage(summary: HealthSummary, { message }: TrialState): Heal
   const { verdict } = summary;
   if (message === null || verdict.health === "healthy") return summary;
   return { ...summary, verdict: { ...verdict, reason: `${verdict.reason}: ${message}` } };
-}
-
-/**
- * Returns true during an update or rollback that will end by its deadline. A suspension does not
- * interrupt it.
- */
-export function isMoving(state: BundleState): boolean {
-  return isUpdating(state) && state.state !== "stuck";
-}
-
-export function isUpdating({ state }: BundleState): boolean {
-  return ["applying", "verifying", "reverting", "stuck"].includes(state);
 }

@@ -22,8 +22,8 @@ import {
   SETTLE_MS,
 } from "../plan/own-guards.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
-import { isSameRevision } from "../target/bundle-state.ts";
-import { type Evaluation, isMoving, isUpdating } from "./evaluate.ts";
+import { isMoving, isSameRevision, isUpdating } from "../target/bundle-state.ts";
+import type { Evaluation } from "./evaluate.ts";
 
 /** A bundle can be stuck for days, and each search for refused Pods lists a namespace's Events. */
 const STUCK_SEARCH_MS = 60_000;

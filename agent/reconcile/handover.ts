@@ -1,9 +1,9 @@
 import { blocked } from "../target/blocked.ts";
 import { type Decision, type DecisionInput, decide } from "../target/decide.ts";
+import type { TrialState } from "../target/trial-state.ts";
 import { whyNoHandover } from "./agent-needs.ts";
 import type { DecisionContext } from "./bundle-resolver.ts";
 import type { Evaluation } from "./evaluate.ts";
-import type { TrialState } from "./trial-state.ts";
 
 /**
  * On probation, the agent must notice quickly that it has passed, or that the old agent has taken

@@ -2,15 +2,15 @@ import { maxHoldMs } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { formatError } from "../../shared/errors.ts";
-import { formatRef, type ObjectRef, type ObservedObject } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import type { Assignment, AssignmentSet } from "../../shared/messages/assignment.ts";
 import { cutWaitingText } from "../../shared/messages/blocked.ts";
 import type { AgentProblem, PreparedRevision } from "../../shared/messages/report.ts";
+import { SerialRunner } from "../../shared/process/serial-runner.ts";
 import type { CommittedVersion } from "../../shared/verify/requirements.ts";
-import { activeAdoption, remainingSteps, reportIntervalMs } from "../adopt/active-adoption.ts";
-import type { Outlook } from "../adopt/adopt.ts";
 import type { CrashCounter } from "../crashes/crash-counter.ts";
-import type { CrashFinder, PodOwner } from "../crashes/crash-finder.ts";
+import type { CrashFinder } from "../crashes/crash-finder.ts";
+import { countableCrashes } from "../crashes/crash-owners.ts";
 import type { HoldTracker } from "../hold/hold-tracker.ts";
 import type { HubSession } from "../hub-link/hub-session.ts";
 import {
@@ -23,31 +23,25 @@ import {
 } from "../hub-link/report.ts";
 import { blockOf } from "../hub-link/waiting-on.ts";
 import type { BackupSync } from "../identity/backup-sync.ts";
-import type { LogSource } from "../logs/select-logs.ts";
-import type { CronRun, SeenPod } from "../observe/pod-failure.ts";
-import type { OperableBundle } from "../operations/operable-bundle.ts";
 import type { OperationTracker } from "../operations/operation-tracker.ts";
 import { type BundleOwnership, without } from "../plan/ownership.ts";
 import { delegationsFor } from "../rights/delegations-for.ts";
 import { missingDigests } from "../sources/accept-version.ts";
 import { staleSince } from "../sources/freeze-detection.ts";
+import { neededDigests, neededRecords } from "../sources/needed-content.ts";
 import type { Trust } from "../sources/trust.ts";
-import type { Adoption, BundleState, MaintenanceHold } from "../store/store.ts";
+import type { BundleState, MaintenanceHold } from "../store/store.ts";
+import { activeAdoption, remainingSteps, reportIntervalMs } from "../target/active-adoption.ts";
 import type { OwnerState } from "../target/owner-rules.ts";
+import type { RunningBundle } from "../target/running-bundle.ts";
 import { minimumTimeAfter, type TrustedTime } from "../target/trusted-time.ts";
-import { adoptionOutlook } from "./adoption-outlook.ts";
 import { BundleReconciler, type BundleReconcilerDeps } from "./bundle-reconciler.ts";
-import type { DecisionContext } from "./bundle-resolver.ts";
+import type { BundleResolver, DecisionContext } from "./bundle-resolver.ts";
 import type { BundleView } from "./bundle-view.ts";
-import { countableCrashes, podOwnerOf } from "./crash-owners.ts";
 import { cycleInputsKey } from "./cycle-inputs.ts";
-import { logSourceOf } from "./log-source.ts";
-import { neededDigests, neededRecords } from "./needed-content.ts";
-import { operableBundleOf } from "./operable-bundles.ts";
 import { Preparer } from "./preparer.ts";
 import { CONTENT_MISSING } from "./progress.ts";
 import { refusedVersions } from "./refused-versions.ts";
-import { SerialRunner } from "./serial-runner.ts";
 import { TARGET_REFUSAL_ID } from "./target-refusal.ts";
 import { reportedOwner, type Upcoming, upcomingOf } from "./waiting-updates.ts";
 
@@ -62,6 +56,11 @@ const DOWNLOAD_REPORT_MS = 120_000;
  * show that the loop works.
  */
 const RESYNC_MS = 300_000;
+
+export interface DecisionInputs {
+  resolver: Pick<BundleResolver, "resolve" | "objectsHash">;
+  context: DecisionContext;
+}
 
 export interface ReconcileLoopDeps extends BundleReconcilerDeps {
   /** Returns the free disk space in bytes, or null if it is unknown. */
@@ -178,42 +177,25 @@ export class ReconcileLoop {
     return this.runner.isBusy();
   }
 
-  /** Says what the site would do with an adoption that is not stored yet. */
-  outlookOf(bundle: string, adoption: Adoption): Outlook {
+  /** Returns what a decision about the bundle would read now. It changes nothing at the site. */
+  decisionInputs(bundle: string): DecisionInputs {
     const cycle = this.readSite();
     for (const [name, state] of cycle.states) this.updateOwnership(cycle, name, state);
-    const parts = { store: this.deps.store, resolver: this.reconcilerOf(bundle).resolver };
-    return adoptionOutlook(bundle, parts, { ...this.contextOf(cycle, bundle, "run"), adoption });
+    return { resolver: this.reconcilerOf(bundle).resolver, context: this.contextOf(cycle, bundle, "run") };
   }
 
-  logSources(): LogSource[] {
-    const { store, trust, crashCounter } = this.deps;
-    return store.bundleStates().map((state) => {
-      const crashLog = crashCounter?.lastLog(state.bundle) ?? null;
-      return this.withOwnWorkloads(logSourceOf(state, this.reconcilerOf(state.bundle).resolver, trust(), crashLog));
-    });
+  runningBundles(): RunningBundle[] {
+    const [trust, { objects }] = [this.deps.trust(), this.deps.live.view()];
+    return this.deps.store.bundleStates().map((state) => ({
+      state,
+      trust,
+      content: (revision) => this.reconcilerOf(state.bundle).resolver.content(revision, trust),
+      owns: (ref) => (objects.get(formatRef(ref))?.bundle ?? state.bundle) === state.bundle,
+    }));
   }
 
-  ownerOf(object: ObservedObject, created: SeenPod | CronRun): PodOwner | null {
-    const { store, live } = this.deps;
-    const [state, view] = [store.bundleState(object.bundle), this.bundles.get(object.bundle)?.view];
-    return podOwnerOf(object, created, { live: live.view(), state, view });
-  }
-
-  operableBundles(): OperableBundle[] {
-    const { store, trust } = this.deps;
-    return store
-      .bundleStates()
-      .map((state) =>
-        this.withOwnWorkloads(operableBundleOf(state, this.reconcilerOf(state.bundle).resolver, trust())),
-      );
-  }
-
-  /** While a workload moves, both bundles list it, but only its owner's permissions count. */
-  private withOwnWorkloads<Source extends LogSource | OperableBundle>(source: Source): Source {
-    const { objects } = this.deps.live.view();
-    const isOwn = (ref: ObjectRef) => (objects.get(formatRef(ref))?.bundle ?? source.bundle) === source.bundle;
-    return { ...source, workloads: source.workloads.filter(isOwn) };
+  viewOf(bundle: string): BundleView | undefined {
+    return this.bundles.get(bundle)?.view;
   }
 
   /**

@@ -1,8 +1,8 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { MAX_OWNER_ENTRIES, type ReportedOwner } from "../../shared/messages/owner.ts";
-import { storedManifest } from "../adopt/read-drive.ts";
 import type { Approval } from "../hold/approvals.ts";
+import { storedManifest } from "../sources/stored-manifest.ts";
 import { type DescribedVersion, describeChanges } from "../status/describe-changes.ts";
 import type { WaitingUpdate } from "../status/status.ts";
 import type { AgentStore } from "../store/store.ts";

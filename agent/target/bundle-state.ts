@@ -131,3 +131,15 @@ function withoutCause(failed: FailedRevision): FailedRevision {
   const { cause: _, ...revision } = failed;
   return revision;
 }
+
+/**
+ * Returns true during an update or rollback that will end by its deadline. A suspension does not
+ * interrupt it.
+ */
+export function isMoving(state: BundleState): boolean {
+  return isUpdating(state) && state.state !== "stuck";
+}
+
+export function isUpdating({ state }: BundleState): boolean {
+  return ["applying", "verifying", "reverting", "stuck"].includes(state);
+}

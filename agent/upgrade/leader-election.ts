@@ -8,7 +8,7 @@ import { agentDeploymentRef } from "../../shared/kubernetes/agent-deployment.ts"
 import type { Clock, Log } from "../../shared/ports.ts";
 import { sleep } from "../../shared/process/sleep.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
-import type { TrialState } from "../reconcile/trial-state.ts";
+import type { TrialState } from "../target/trial-state.ts";
 import { type ActingLease, type Role, readActingLease, roleOf, writeActingLease } from "./acting-lease.ts";
 import { type Standby, takeBackReason, withPodReason } from "./standby.ts";
 

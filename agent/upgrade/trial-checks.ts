@@ -5,7 +5,6 @@ import { AppError, formatError } from "../../shared/errors.ts";
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { VERSION } from "../../shared/version.ts";
-import { activeAdoption } from "../adopt/active-adoption.ts";
 import type { AgentConfig } from "../config.ts";
 import { HubSession } from "../hub-link/hub-session.ts";
 import { type HubAddress, hubAddress, openHubConnection, type PasswordCounter } from "../hub-link/open-connection.ts";
@@ -19,6 +18,7 @@ import { decryptSecrets } from "../secrets/decrypt.ts";
 import { pull } from "../sources/pull.ts";
 import { loadTrust, type SiteIdentity, type Trust } from "../sources/trust.ts";
 import type { BundleState } from "../store/store.ts";
+import { activeAdoption } from "../target/active-adoption.ts";
 import type { TrialCheck } from "./trial.ts";
 
 /**

@@ -11,15 +11,17 @@ import { type BundleSource, gitSourcesOf } from "../build/bundle-source.ts";
 import { MissingRights } from "../build/checks/missing-rights.ts";
 import { isOneVersion } from "../build/content/locked-chart.ts";
 import { imagesInFiles } from "../build/images/lock-file.ts";
+import { rolloutRule } from "../checkout/half-signed.ts";
+import { type SigningRule } from "../checkout/own-keys.ts";
+import { printCommit } from "../checkout/print-commit.ts";
+import { rolloutsOf } from "../checkout/rollout-files.ts";
+import { type SigningContext } from "../checkout/signing-context.ts";
 import { type PublishedVersion, readHistory, readSignedManifest } from "../git/bundle-history.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import type { VersionContent } from "../inspect/versions.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { readPolicySettings, SETTINGS_FILE } from "../policies/policy-settings.ts";
-import { hasSameContent } from "../release/choose-version.ts";
-import { rolloutRule } from "../release/half-signed.ts";
 import { diffNotes } from "../release/moves/diff-notes.ts";
-import { type SigningRule } from "../release/own-keys.ts";
 import {
   type BuiltRelease,
   buildRelease,
@@ -27,11 +29,9 @@ import {
   releaseAs,
   withVersionInSource,
 } from "../release/plan-release.ts";
-import { printCommit } from "../release/print-commit.ts";
 import { bundleRule, checkContent, reviewRelease } from "../release/review-release.ts";
-import { rolloutsOf } from "../release/rollout-files.ts";
 import { signRelease } from "../release/run-release.ts";
-import { type SigningContext } from "../release/signing-context.ts";
+import { hasSameContent } from "../release/versions/choose-version.ts";
 import { differentValueWarnings } from "../secrets/different-values.ts";
 import {
   chooseVersions,

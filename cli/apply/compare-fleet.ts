@@ -1,6 +1,6 @@
 import { AppError } from "../../shared/errors.ts";
+import { type SigningContext } from "../checkout/signing-context.ts";
 import { HubClient } from "../hub-client.ts";
-import { type SigningContext } from "../release/signing-context.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { compareBundle } from "./bundle-releases.ts";

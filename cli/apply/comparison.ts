@@ -1,13 +1,13 @@
 /** This file has the types of the comparison that `skerry plan` and `skerry apply` share. */
 
-import { type RolloutList } from "../../hub/common/contract/fleet.ts";
+import { type RolloutList } from "../../shared/api/fleet.ts";
 import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { ErrorList } from "../build/error-list.ts";
+import { type SigningRule } from "../checkout/own-keys.ts";
+import { type SigningContext } from "../checkout/signing-context.ts";
 import { explainError } from "../error-details.ts";
 import { HubClient } from "../hub-client.ts";
-import { type SigningRule } from "../release/own-keys.ts";
-import { type SigningContext } from "../release/signing-context.ts";
 import { type RootChain } from "../sign/root-chain.ts";
 
 /** Describes something that changes at the sites, and what `skerry apply` does for it. */

@@ -3,8 +3,7 @@
  * it the new one, and a run gives each of its sites the whole newest record.
  */
 
-import { type RunView } from "../../hub/common/contract/fleet.ts";
-import { formatCount } from "../../hub/common/texts/labels.ts";
+import { type RunView } from "../../shared/api/fleet.ts";
 import { type BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
@@ -12,12 +11,13 @@ import { type Rollout } from "../../shared/documents/rollout.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { type SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
+import { formatCount } from "../../shared/texts/labels.ts";
 import { readHistory } from "../git/bundle-history.ts";
 import { changesByCommit, commitsOf, type DocumentChange, writtenContents } from "../git/document-history.ts";
 import { HubClient } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
 import { waitForRecords } from "../inspect/wait-for-records.ts";
-import { rendersDifferently } from "../release/relabel.ts";
+import { rendersDifferently } from "../records/relabel.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { attempt, type Comparison, someOf } from "./comparison.ts";
 import { type OpenRollout } from "./fleet-files.ts";

@@ -2,12 +2,12 @@
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
-import { type RolloutOfBundle, rolloutsToRelease } from "../release/rollout-files.ts";
+import { type RolloutOfBundle, rolloutsToRelease } from "../checkout/rollout-files.ts";
 import { readText } from "../sign/signed-files.ts";
 import { attempt, type Comparison } from "./comparison.ts";
 

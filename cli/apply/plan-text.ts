@@ -1,7 +1,7 @@
 /** This file writes a plan for a terminal, and as a comment for a pull request. */
 
-import { formatCount } from "../../hub/common/texts/labels.ts";
 import { plainText } from "../../shared/plain-text.ts";
+import { formatCount } from "../../shared/texts/labels.ts";
 import { PLAN_MARKER } from "../init/pipeline-steps.ts";
 import { type Notice, type Step } from "./comparison.ts";
 

@@ -2,19 +2,19 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
-import { formatCount } from "../../hub/common/texts/labels.ts";
 import { type Rollout } from "../../shared/documents/rollout.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
+import { formatCount } from "../../shared/texts/labels.ts";
 import { ErrorList } from "../build/error-list.ts";
+import { rolloutRule } from "../checkout/half-signed.ts";
+import { missingSigners } from "../checkout/own-keys.ts";
+import { namedVersions, rolloutsOf } from "../checkout/rollout-files.ts";
 import { allVersions, type BundleHistory, readHistory, readNewestManifests } from "../git/bundle-history.ts";
 import { findBlobs } from "../git/repository.ts";
 import { findVersion } from "../inspect/versions.ts";
-import { rolloutRule } from "../release/half-signed.ts";
-import { missingSigners } from "../release/own-keys.ts";
-import { namedVersions, rolloutsOf } from "../release/rollout-files.ts";
-import { stepBackWarnings } from "../release/step-back.ts";
+import { stepBackWarnings } from "../release/versions/step-back.ts";
 import { readSignedDocument, writeUnsigned } from "../sign/signed-files.ts";
 import { draftAuthorization } from "../sign/write-rollout-authorization.ts";
 import { attempt, type Comparison, keysOfRule, type Step, someOf } from "./comparison.ts";

@@ -1,13 +1,13 @@
 /** This file publishes the roots and site records that key holders have signed on a branch. */
 
 import { join } from "node:path";
-import { formatCount } from "../../hub/common/texts/labels.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { type SiteRecord } from "../../shared/documents/site-record.ts";
 import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { differences } from "../../shared/kubernetes/json-differences.ts";
 import { type JsonObject } from "../../shared/kubernetes/kube-object.ts";
+import { formatCount } from "../../shared/texts/labels.ts";
 import { rootPath } from "../../shared/verify/root.ts";
 import { withDetails } from "../error-details.ts";
 import { commitsOf } from "../git/document-history.ts";
@@ -16,7 +16,7 @@ import { formatDifference } from "../inspect/diff-bundles.ts";
 import { draftOf } from "../join/site-drafts.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
-import { readSites, type SignedSite } from "../release/change-records.ts";
+import { readSites, type SignedSite } from "../records/change-records.ts";
 import { variableOf } from "../secrets/values-file.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { TRUST_BRANCH } from "../sign/newer-in-history.ts";

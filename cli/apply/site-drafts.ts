@@ -1,7 +1,6 @@
 /** This file signs what people have edited in `sites/ID.yaml`. */
 
 import { join } from "node:path";
-import { formatCount } from "../../hub/common/texts/labels.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { NETWORK_BUNDLE } from "../../shared/documents/network-settings.ts";
 import { DETAILS_KEY, withDescription } from "../../shared/documents/site-details.ts";
@@ -9,12 +8,13 @@ import { SITE_NAMESPACE, type SiteRecord } from "../../shared/documents/site-rec
 import { SECRETS_KEY, secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { formatCount } from "../../shared/texts/labels.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import { withDetails } from "../error-details.ts";
 import { draftOf } from "../join/site-drafts.ts";
-import { nameSites, publishRecords, type RecordChange, readSites } from "../release/change-records.ts";
-import { labelEffects } from "../release/label-effects.ts";
-import { valueCheck } from "../release/refused-values.ts";
+import { nameSites, publishRecords, type RecordChange, readSites } from "../records/change-records.ts";
+import { labelEffects } from "../records/label-effects.ts";
+import { valueCheck } from "../release/checks/refused-values.ts";
 import { readValuesFile, siteRule } from "../secrets/read-values-file.ts";
 import { ownKeys, readerOf } from "../secrets/reader-key.ts";
 import { sealerOf } from "../secrets/seal-records.ts";

@@ -1,11 +1,11 @@
 import { Command } from "commander";
-import { type AuditHead, findBreak } from "../../hub/common/audit/chain.ts";
-import { type AuditRow, auditRow } from "../../hub/common/audit/entry.ts";
-import { auditChanges } from "../../hub/common/texts/audit-text.ts";
-import { formatLogTime } from "../../hub/common/texts/time-text.ts";
+import { type AuditHead, findBreak } from "../../shared/audit/chain.ts";
+import { type AuditRow, auditRow } from "../../shared/audit/entry.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError } from "../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../shared/output/option.ts";
+import { auditChanges } from "../../shared/texts/audit-text.ts";
+import { formatLogTime } from "../../shared/texts/time-text.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { readText } from "../sign/signed-files.ts";

@@ -1,7 +1,7 @@
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Command } from "commander";
-import type { DriveContent, VisitAnswer } from "../../hub/common/contract/drives.ts";
+import type { DriveContent, VisitAnswer } from "../../shared/api/drives.ts";
 import { joinFile as joinFileSchema } from "../../shared/documents/join-file.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { AppError, formatError, messageOf } from "../../shared/errors.ts";

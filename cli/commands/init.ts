@@ -6,6 +6,8 @@ import { readTextFile } from "../../shared/files/read-text-file.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { parseSshAddress, readDeployKey } from "../../shared/source/ssh-access.ts";
 import { chartCommands } from "../chart-commands.ts";
+import { pinRoot } from "../checkout/pinned-root.ts";
+import { openSigningContext } from "../checkout/signing-context.ts";
 import type { CliContext } from "../context.ts";
 import { withDetails } from "../error-details.ts";
 import { commitFiles } from "../git/commit-files.ts";
@@ -28,8 +30,6 @@ import { PIPELINES, type PipelineKind, writePipeline } from "../init/pipeline.ts
 import { accessIn, printAccess, sshAccess } from "../init/ssh-settings.ts";
 import { FLEET_FILES, type FleetFolders, writeFleet } from "../init/write-fleet.ts";
 import { fleetFolder } from "../private-folder.ts";
-import { pinRoot } from "../release/pinned-root.ts";
-import { openSigningContext } from "../release/signing-context.ts";
 import { localKeys } from "../sign/local-keys.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readTextOrEmpty } from "../sign/signed-files.ts";

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import * as z from "zod/mini";
-import { bundleList } from "../../hub/common/contract/bundle.ts";
-import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../hub/common/contract/joins.ts";
+import { bundleList } from "../../shared/api/bundle.ts";
+import { type JoinBatchView, type NewJoinBatch, TRIES_PER_SITE } from "../../shared/api/joins.ts";
 import { partialAgentConfig } from "../../shared/config/agent-config.ts";
 import { joinToken, joinTokenHash } from "../../shared/crypto/join-secret.ts";
 import { NONE } from "../../shared/documents/network-settings.ts";
@@ -18,7 +18,7 @@ import { listWarnings, refuseMisspelledBundles } from "../join/check-list.ts";
 import { createJoinFiles, type JoinBatch, type PlannedBatch } from "../join/join-files.ts";
 import { hubForJoins, upgradeProblem } from "../join/root-for-joins.ts";
 import { readSiteList } from "../join/site-list.ts";
-import { requireAcceptedValues } from "../release/refused-values.ts";
+import { requireAcceptedValues } from "../release/checks/refused-values.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { readText } from "../sign/signed-files.ts";

@@ -1,6 +1,5 @@
 import { Command } from "commander";
-import type { SiteView } from "../../hub/common/contract/fleet.ts";
-import { settingsText } from "../../hub/common/texts/network-text.ts";
+import type { SiteView } from "../../shared/api/fleet.ts";
 import {
   AS_INSTALLED,
   describeSettings,
@@ -14,10 +13,11 @@ import { SINCE } from "../../shared/features.ts";
 import { type NetworkOptions, readNetworkOptions, withNetworkOptions } from "../../shared/http/network-options.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../shared/output/option.ts";
+import { settingsText } from "../../shared/texts/network-text.ts";
+import { type CommitOptions, openSigningContext } from "../checkout/signing-context.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
-import { type CommitOptions, openSigningContext } from "../release/signing-context.ts";
 import { NAMED_SITES } from "../secrets/values-file.ts";
 import { withHubOptions } from "./options.ts";
 import { withCommitOptions } from "./release.ts";

@@ -4,11 +4,11 @@ import { AppError } from "../../shared/errors.ts";
 import { compareFleet } from "../apply/compare-fleet.ts";
 import { type Comparison, type Notice, type Receiver, type Step, touches } from "../apply/comparison.ts";
 import { planLines, planMarkdown } from "../apply/plan-text.ts";
+import { Checkout } from "../checkout/checkout.ts";
+import { openSigningContext } from "../checkout/signing-context.ts";
 import { type CliContext } from "../context.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import { type HubOptions } from "../hub-client.ts";
-import { Checkout } from "../release/checkout.ts";
-import { openSigningContext } from "../release/signing-context.ts";
 import { withHub, withHubAddress } from "./options.ts";
 
 interface PlanOptions extends HubOptions {

@@ -1,5 +1,6 @@
 import { Argument, Command } from "commander";
-import { type PeopleList, peopleList } from "../../hub/common/contract/people.ts";
+import { type PeopleList, peopleList } from "../../shared/api/people.ts";
+import type { Labels } from "../../shared/documents/schema-types.ts";
 import {
   coversBundle,
   coversLabels,
@@ -7,8 +8,7 @@ import {
   type Grant,
   grantsFor,
   isLimited,
-} from "../../hub/common/grants/grant.ts";
-import type { Labels } from "../../shared/documents/schema-types.ts";
+} from "../../shared/grants/grant.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { SITE_VERBS, VERBS } from "../../shared/run-verbs.ts";
 import type { Permission } from "../../shared/user-roles.ts";

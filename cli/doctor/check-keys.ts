@@ -6,10 +6,10 @@ import { formatPublicKey, parsePublicKey } from "../../shared/crypto/ssh-public-
 import type { RootDocument } from "../../shared/documents/root.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { bad, type Finding, note, ok } from "../../shared/finding.ts";
+import { signsFirstBundle } from "../checkout/extend-root.ts";
+import { publicKeyOf } from "../checkout/own-keys.ts";
 import type { CliContext } from "../context.ts";
 import { fleetFolder } from "../private-folder.ts";
-import { signsFirstBundle } from "../release/extend-root.ts";
-import { publicKeyOf } from "../release/own-keys.ts";
 import { runProcess } from "../run-process.ts";
 import { localKeys } from "../sign/local-keys.ts";
 import { AGENT_FIX } from "../sign/sign-file.ts";

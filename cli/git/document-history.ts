@@ -1,6 +1,7 @@
 /** This file reads signed documents from the commits of the fleet repository. */
-import { signedDocuments } from "../../hub/common/repository/document-files.ts";
+
 import type { SignedDocument } from "../../shared/ports.ts";
+import { signedDocuments } from "../../shared/repository/document-files.ts";
 import { readObjects } from "./git-session.ts";
 import { filesAt, findBlobs, readFiles } from "./repository.ts";
 import { gitText, nullIfGitFailed, startGit } from "./run-git.ts";

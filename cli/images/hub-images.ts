@@ -1,4 +1,4 @@
-import { imageFileList, imageFileQuery, UPLOAD_PART_BYTES, uploadAnswer } from "../../hub/common/contract/images.ts";
+import { imageFileList, imageFileQuery, UPLOAD_PART_BYTES, uploadAnswer } from "../../shared/api/images.ts";
 import { withFile } from "../../shared/files/with-file.ts";
 import { digestOfFile } from "../../shared/images/file-digest.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";

@@ -1,13 +1,13 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { ImageFile } from "../../hub/common/contract/images.ts";
-import { listImageFiles } from "../../hub/common/mirror/image-files.ts";
-import type { MirrorFolder } from "../../hub/common/mirror/mirror-folder.ts";
+import type { ImageFile } from "../../shared/api/images.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { type BundleManifest, bundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { AppError } from "../../shared/errors.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { DOCUMENT_MAX_BYTES, type PlatformImage, resolveImage } from "../../shared/images/oci.ts";
+import { listImageFiles } from "../../shared/mirror/image-files.ts";
+import type { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
 import { fileChunks } from "../../shared/source/directory.ts";
 import { readAll } from "../../shared/source/mirror-files.ts";
 import {

@@ -1,6 +1,6 @@
-import type { ImageFile } from "../../hub/common/contract/images.ts";
-import { imageParts, isUnusedImageFile } from "../../hub/common/mirror/image-parts.ts";
+import type { ImageFile } from "../../shared/api/images.ts";
 import { AppError } from "../../shared/errors.ts";
+import { imageParts, isUnusedImageFile } from "../../shared/mirror/image-parts.ts";
 import { INDEX_MAX_BYTES, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
 import { type ImageMirror, imagesOfVersion, readDocument, readFileOf, versionsIn } from "./image-mirror.ts";
 

@@ -1,7 +1,6 @@
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DELTA_MAX_SHARE, makeLayerDelta } from "../../hub/common/mirror/make-layer-delta.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
@@ -9,6 +8,7 @@ import { AppError, formatError, isRefusal } from "../../shared/errors.ts";
 import { digestOfFile } from "../../shared/images/file-digest.ts";
 import { deltaBase, hexOf, imagePath, repositoryOf } from "../../shared/images/image-layout.ts";
 import { type Descriptor, DOCUMENT_MAX_BYTES, type PlatformImage, resolveImage } from "../../shared/images/oci.ts";
+import { DELTA_MAX_SHARE, makeLayerDelta } from "../../shared/mirror/make-layer-delta.ts";
 import { readAll } from "../../shared/source/mirror-files.ts";
 import type { RegistryClient } from "../build/images/registry-client.ts";
 import { findImage, type ImageMirror, imagesOfVersion, readDocument, versionsIn } from "./image-mirror.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { withMirrorLock } from "../../hub/common/mirror/mirror-folder.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { withMirrorLock } from "../../shared/mirror/mirror-folder.ts";
 import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
 import { RegistryClient } from "../build/images/registry-client.ts";
 import type { CliContext } from "../context.ts";

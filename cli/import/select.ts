@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { combineErrors } from "../build/error-list.ts";
-import { AGENT_BUNDLE } from "../release/extend-root.ts";
+import { AGENT_BUNDLE } from "../checkout/extend-root.ts";
 import { type Application, dnsName, takeName } from "./application.ts";
 import { finding } from "./findings.ts";
 

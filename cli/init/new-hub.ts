@@ -9,11 +9,11 @@ import { ROOT_NAMESPACE, type RootDocument, webAddressOf } from "../../shared/do
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { parseRoot } from "../../shared/verify/root.ts";
+import { editYaml } from "../checkout/edit-yaml.ts";
+import { missingSigners, waitsForSigner } from "../checkout/own-keys.ts";
+import type { SigningContext } from "../checkout/signing-context.ts";
 import { sharesHub } from "../inspect/root-effects.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
-import { editYaml } from "../release/edit-yaml.ts";
-import { missingSigners, waitsForSigner } from "../release/own-keys.ts";
-import type { SigningContext } from "../release/signing-context.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { readSignedDocument, readTextOrEmpty, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { type FleetSetup, fleetSetup, hubUrl, type SetupOptions } from "./fleet-setup.ts";

@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { formatEd25519, generateEd25519, parsePrivateKey } from "../../shared/crypto/ssh-private-key.ts";
 import { formatPublicKey } from "../../shared/crypto/ssh-public-key.ts";
 import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { certificatesIn } from "../../shared/http/pinned-certificate.ts";
 import type { Journal } from "../../shared/ports.ts";
+import { selfSigned } from "../../shared/tls/certificate.ts";
 import { bundleSource } from "../build/bundle-source.ts";
 import { LINE_ENDING_RULE } from "../build/checks/work-tree.ts";
 import type { CliContext } from "../context.ts";

@@ -1,9 +1,9 @@
-import { compareVersions, type ObjectChange, type VersionContent } from "../../hub/common/mirror/compare-versions.ts";
 import { shortenDigestsIn } from "../../shared/documents/short-digests.ts";
 import { jsonPointer } from "../../shared/documents/validate.ts";
 import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
 import { type Difference, formatValue } from "../../shared/kubernetes/json-differences.ts";
 import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import { compareVersions, type ObjectChange, type VersionContent } from "../../shared/mirror/compare-versions.ts";
 import type { NumberedVersion } from "../../shared/version-order.ts";
 
 export type BundleVersion = VersionContent;

@@ -1,4 +1,4 @@
-import type { PreviewView, RunView } from "../../hub/common/contract/fleet.ts";
+import type { PreviewView, RunView } from "../../shared/api/fleet.ts";
 import { AppError } from "../../shared/errors.ts";
 import { diffLines, diff as diffSchema } from "../../shared/messages/diff.ts";
 import type { HubClient } from "../hub-client.ts";

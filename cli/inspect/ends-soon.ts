@@ -1,7 +1,7 @@
-import type { FindingView } from "../../hub/common/contract/finding.ts";
-import type { JoinBatchView } from "../../hub/common/contract/joins.ts";
-import type { Finding } from "../../hub/common/findings/causes.ts";
-import { endingCertificate, SOON_MS } from "../../hub/common/findings/fleet-findings.ts";
+import type { FindingView } from "../../shared/api/finding.ts";
+import type { JoinBatchView } from "../../shared/api/joins.ts";
+import type { Finding } from "../../shared/findings/causes.ts";
+import { endingCertificate, SOON_MS } from "../../shared/findings/fleet-findings.ts";
 
 export const RENEW = "renew it; a pinned one needs a new root first";
 const BACK_UP = "run `skerry-hub backup` every day";

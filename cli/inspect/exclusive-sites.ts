@@ -1,10 +1,10 @@
 import { basename, dirname, join } from "node:path";
-import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
-import type { PlanSite } from "../../hub/common/waves/plan.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
+import type { PlanSite } from "../../shared/waves/plan.ts";
 import { readBytes } from "../sign/signed-files.ts";
 
 /**

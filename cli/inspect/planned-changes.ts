@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { FleetExport } from "../../hub/common/contract/fleet-export.ts";
+import type { FleetExport } from "../../shared/api/fleet-export.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readBundleSource } from "../build/bundle-source.ts";

@@ -1,4 +1,4 @@
-import type { EventView } from "../../hub/common/contract/fleet.ts";
+import type { EventView } from "../../shared/api/fleet.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { HubClient } from "../hub-client.ts";
 

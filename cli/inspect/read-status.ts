@@ -1,7 +1,7 @@
-import type { FleetView } from "../../hub/common/contract/fleet.ts";
-import { type StatusView, statusView } from "../../hub/common/contract/status.ts";
-import { statusOf } from "../../hub/common/findings/status/fleet-status.ts";
+import type { FleetView } from "../../shared/api/fleet.ts";
+import { type StatusView, statusView } from "../../shared/api/status.ts";
 import { AppError } from "../../shared/errors.ts";
+import { statusOf } from "../../shared/findings/status/fleet-status.ts";
 import type { HubClient } from "../hub-client.ts";
 import { fleetWithFindings } from "../old-releases/older-hub.ts";
 

@@ -1,8 +1,8 @@
-import { type SiteRow, siteList } from "../../hub/common/contract/site.ts";
-import { matchesFilter, type SiteFilter } from "../../hub/common/findings/site-filter.ts";
+import { type SiteRow, siteList } from "../../shared/api/site.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { AppError } from "../../shared/errors.ts";
+import { matchesFilter, type SiteFilter } from "../../shared/findings/site-filter.ts";
 import type { HubClient } from "../hub-client.ts";
 import { withFindings } from "../old-releases/older-hub.ts";
 

@@ -1,10 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { siteDetails } from "../../hub/common/contract/site.ts";
-import { siteOfPath } from "../../hub/common/repository/document-files.ts";
+import { siteDetails } from "../../shared/api/site.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { parseCanonicalJson } from "../../shared/documents/canonical-json.ts";
 import { SITE_MAX_BYTES, type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
+import { siteOfPath } from "../../shared/repository/document-files.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import type { CliContext } from "../context.ts";
 import { branchHead, findBlobs, openRepository } from "../git/repository.ts";

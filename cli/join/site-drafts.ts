@@ -1,4 +1,4 @@
-import type { FleetExport } from "../../hub/common/contract/fleet-export.ts";
+import type { FleetExport } from "../../shared/api/fleet-export.ts";
 import { compareVersionOrder, type VersionOrder } from "../../shared/documents/schema-types.ts";
 import { descriptionOf, withDescription } from "../../shared/documents/site-details.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";

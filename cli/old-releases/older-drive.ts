@@ -1,9 +1,9 @@
-import { imageParts, readImageDocument } from "../../hub/common/mirror/image-parts.ts";
-import { packedNames } from "../../hub/common/mirror/mirror-documents.ts";
-import type { MirrorFolder } from "../../hub/common/mirror/mirror-folder.ts";
-import { findManifest, listVersions } from "../../hub/common/mirror/mirror-version.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { DRIVE_PATHS, driveAssignmentPath } from "../../shared/messages/drive.ts";
+import { imageParts, readImageDocument } from "../../shared/mirror/image-parts.ts";
+import { packedNames } from "../../shared/mirror/mirror-documents.ts";
+import type { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
+import { findManifest, listVersions } from "../../shared/mirror/mirror-version.ts";
 import { humanReadablePath, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
 
 const VERSION_FILE = /^(?:bundle\.json(?:\.[^.]+\.sig)?|(?:bundle|all|from-[0-9a-f]+)\.zst)$/;

@@ -1,10 +1,10 @@
 /** Hubs before 0.8.0 send no findings. This file makes them from what these hubs do send. */
-import type { FleetView, SiteView } from "../../hub/common/contract/fleet.ts";
-import type { AnyFinding, Cause } from "../../hub/common/findings/causes.ts";
-import { fleetFindings, upkeepFindings } from "../../hub/common/findings/fleet-findings.ts";
-import { stateOf } from "../../hub/common/findings/site-state.ts";
-import { hasWantedFailed } from "../../hub/common/texts/labels.ts";
+import type { FleetView, SiteView } from "../../shared/api/fleet.ts";
+import type { AnyFinding, Cause } from "../../shared/findings/causes.ts";
+import { fleetFindings, upkeepFindings } from "../../shared/findings/fleet-findings.ts";
+import { stateOf } from "../../shared/findings/site-state.ts";
 import { ownValue } from "../../shared/own-value.ts";
+import { hasWantedFailed } from "../../shared/texts/labels.ts";
 
 /** `metrics` is the hub's Prometheus output, or empty if it has none. */
 export function fleetWithFindings(fleet: FleetView, metrics: string): FleetView {

@@ -1,6 +1,6 @@
-import type { EventView } from "../../hub/common/contract/fleet.ts";
-import { eventKindOf, eventText, releaseName } from "../../hub/common/texts/labels.ts";
-import { formatLogTime } from "../../hub/common/texts/time-text.ts";
+import type { EventView } from "../../shared/api/fleet.ts";
+import { eventKindOf, eventText, releaseName } from "../../shared/texts/labels.ts";
+import { formatLogTime } from "../../shared/texts/time-text.ts";
 import type { Cell } from "./table.ts";
 
 /** The kind has a fixed width, so that events that are printed later line up too. */

@@ -1,6 +1,6 @@
-import type { FactsView } from "../../hub/common/contract/facts.ts";
-import type { SiteRow } from "../../hub/common/contract/site.ts";
-import { NODE_TRAITS } from "../../hub/common/texts/facts-text.ts";
+import type { FactsView } from "../../shared/api/facts.ts";
+import type { SiteRow } from "../../shared/api/site.ts";
+import { NODE_TRAITS } from "../../shared/texts/facts-text.ts";
 
 export type FactColumn = readonly [title: string, cell: (facts: FactsView) => string];
 

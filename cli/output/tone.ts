@@ -1,4 +1,4 @@
-import type { Tone as PageTone } from "../../hub/common/texts/labels.ts";
+import type { Tone as PageTone } from "../../shared/texts/labels.ts";
 import type { Cell, Tone } from "./table.ts";
 
 const TONES: Readonly<Partial<Record<PageTone, Tone>>> = {

@@ -1,9 +1,9 @@
 /** This file runs the policies of the fleet repository on a version, before it is signed. */
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { type KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
 import type { Repository } from "../git/repository.ts";

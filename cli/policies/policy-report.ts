@@ -1,8 +1,9 @@
 /** This file decides which findings stop a release, and puts all of them into words. */
-import { formatCount } from "../../hub/common/texts/labels.ts";
+
 import { AppError } from "../../shared/errors.ts";
 import { formatRef, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import { formatCount } from "../../shared/texts/labels.ts";
 import type { BuiltBundle } from "../build/build-bundle.ts";
 import { locationIn } from "../build/content/manifests.ts";
 import { inOneLine } from "../run-process.ts";

@@ -1,6 +1,6 @@
-import { documentFiles } from "../../hub/common/mirror/document-files.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
+import { documentFiles } from "../../shared/mirror/document-files.ts";
 import { render } from "../../shared/render/render.ts";
 import { withSampleDefaults } from "../../shared/render/sample-values.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";

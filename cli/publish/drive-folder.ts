@@ -1,11 +1,11 @@
 import { rmdir } from "node:fs/promises";
 import { join, posix } from "node:path";
-import type { MirrorFolder } from "../../hub/common/mirror/mirror-folder.ts";
 import { AppError } from "../../shared/errors.ts";
 import { openRegularFile } from "../../shared/files/regular-file.ts";
 import { unfinishedPath } from "../../shared/files/unfinished-path.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { DRIVE_PATHS } from "../../shared/messages/drive.ts";
+import type { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
 import { mirrorPath } from "../../shared/source/mirror-layout.ts";
 import { folderImages, type ImageMirror } from "../images/image-mirror.ts";
 import { filesOfOlderDrive } from "../old-releases/older-drive.ts";

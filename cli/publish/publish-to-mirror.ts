@@ -1,11 +1,11 @@
-import type { TrustDocument } from "../../hub/common/mirror/document-files.ts";
-import { packedNames, packedPath, writeDocuments, writeIndex } from "../../hub/common/mirror/mirror-documents.ts";
-import { type MirrorFolder, withMirrorLock } from "../../hub/common/mirror/mirror-folder.ts";
-import { listVersions, writeVersion } from "../../hub/common/mirror/mirror-version.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import type { TrustDocument } from "../../shared/mirror/document-files.ts";
+import { packedNames, packedPath, writeDocuments, writeIndex } from "../../shared/mirror/mirror-documents.ts";
+import { type MirrorFolder, withMirrorLock } from "../../shared/mirror/mirror-folder.ts";
+import { listVersions, writeVersion } from "../../shared/mirror/mirror-version.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { type MirrorIndex, mirrorPath, readIndex, unpackSignedDocument } from "../../shared/source/mirror-layout.ts";
 import { packDocument } from "../../shared/source/packed-document.ts";

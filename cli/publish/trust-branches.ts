@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { documentFiles, type TrustDocument } from "../../hub/common/mirror/document-files.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import { documentFiles, type TrustDocument } from "../../shared/mirror/document-files.ts";
 import { idOf } from "../../shared/source/git-object.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { rootPath } from "../../shared/verify/root.ts";

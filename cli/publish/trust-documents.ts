@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import type { TrustDocument } from "../../hub/common/mirror/document-files.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
+import type { TrustDocument } from "../../shared/mirror/document-files.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import { unverifiedNumber } from "../git/document-history.ts";

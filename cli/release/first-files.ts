@@ -2,7 +2,7 @@
 
 import { SINCE } from "../../shared/features.ts";
 import { nameInYaml } from "../build/yaml-text.ts";
-import { versionInYaml } from "./edit-yaml.ts";
+import { versionInYaml } from "../checkout/edit-yaml.ts";
 
 /** In a smaller fleet, people try things out and do not want to wait. */
 const SOAK_FROM_SITES = 10;

@@ -5,6 +5,7 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { refuseFutureEpoch } from "../../shared/verify/bundle.ts";
+import { repairLines } from "../agents/repair-keys.ts";
 import { type BuildResult, type BuiltBundle, readBundle, tryBuild } from "../build/build-bundle.ts";
 import { type BundleSource, gitSourcesOf, readBundleSource } from "../build/bundle-source.ts";
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
@@ -12,27 +13,32 @@ import { workTreeWarnings } from "../build/checks/work-tree.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { positionInHistory, requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
+import type { Checkout } from "../checkout/checkout.ts";
+import { type Draft, openDraft, withFile } from "../checkout/draft.ts";
+import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
+import {
+  AGENT_BUNDLE,
+  agentDelegation,
+  firstDelegation,
+  namespacesOf,
+  withDelegation,
+} from "../checkout/extend-root.ts";
+import { isHalfSigned } from "../checkout/half-signed.ts";
+import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "../checkout/rollout-files.ts";
+import { readSecondKey, withSecondKey } from "../checkout/second-key.ts";
 import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory, type SignedHistory } from "../git/bundle-history.ts";
 import { type Repository, readCommittedText } from "../git/repository.ts";
 import { findVersion, readSigners, type VersionContent } from "../inspect/versions.ts";
+import { withBundleYaml } from "../lock/first-bundle-yaml.ts";
+import { setChartVersions } from "../lock/update-charts.ts";
+import { fixedTagWarnings, updateImages } from "../lock/update-images.ts";
+import { lockSources } from "../lock/update-lock.ts";
+import { lockRepositories, setRefs } from "../lock/update-repositories.ts";
 import type { RootChain } from "../sign/root-chain.ts";
-import type { Checkout } from "./checkout.ts";
-import { chooseVersion } from "./choose-version.ts";
-import { type Draft, openDraft, withFile } from "./draft.ts";
-import { editYaml, withVersion } from "./edit-yaml.ts";
-import { AGENT_BUNDLE, agentDelegation, firstDelegation, namespacesOf, withDelegation } from "./extend-root.ts";
-import { withBundleYaml } from "./first-bundle-yaml.ts";
-import { isHalfSigned } from "./half-signed.ts";
-import { refuseLostVersions } from "./lost-versions.ts";
-import { openPartialRemoval } from "./partial-removal.ts";
-import { repairLines } from "./repair-keys.ts";
-import { hasNamed, type RolloutOfBundle, rolloutsToRelease } from "./rollout-files.ts";
-import { readSecondKey, withSecondKey } from "./second-key.ts";
-import { setChartVersions } from "./update-charts.ts";
-import { fixedTagWarnings, updateImages } from "./update-images.ts";
-import { lockSources } from "./update-lock.ts";
-import { lockRepositories, setRefs } from "./update-repositories.ts";
+import { openPartialRemoval } from "./checks/partial-removal.ts";
+import { chooseVersion } from "./versions/choose-version.ts";
+import { refuseLostVersions } from "./versions/lost-versions.ts";
 
 export interface ReleaseRequest {
   /** Names the bundle's folder in `bundles/`. */

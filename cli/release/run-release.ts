@@ -5,26 +5,30 @@ import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { buildBundle } from "../build/build-bundle.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
+import type { Checkout } from "../checkout/checkout.ts";
+import { saveDraft } from "../checkout/draft.ts";
+import { signNextRoot } from "../checkout/extend-root.ts";
+import { halfSigned, rolloutRule, signaturesPath } from "../checkout/half-signed.ts";
+import { type MissingSigners, missingSigners, waitsForSigner } from "../checkout/own-keys.ts";
+import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
+import { keyPath } from "../checkout/second-key.ts";
+import type { SigningContext } from "../checkout/signing-context.ts";
+import { warnOfEarlyDocuments } from "../checkout/signing-context.ts";
 import { readSignedHistory } from "../git/bundle-history.ts";
 import { lastChange, type Repository } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
 import { type MirrorOptions, publishImagesOf } from "../images/version-images.ts";
 import { findVersion } from "../inspect/versions.ts";
+import { movedTagNotes } from "../lock/update-lock.ts";
+import { mayFetch } from "../lock/update-repositories.ts";
 import { verifyStaged } from "../publish/bundle-branch.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { publishToMirror } from "../publish/publish-to-mirror.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
-import type { Checkout } from "./checkout.ts";
-import { requireReviewedContent, requireUnchangedFiles } from "./committed-content.ts";
-import { saveDraft } from "./draft.ts";
-import { signNextRoot } from "./extend-root.ts";
 import { type FleetOfNewRollout } from "./first-files.ts";
-import { halfSigned, rolloutRule, signaturesPath } from "./half-signed.ts";
 import { type CompareValues, confirmMoves } from "./moves/review-moves.ts";
-import { buildToSign, collectSignatures } from "./next-signer.ts";
-import { type MissingSigners, missingSigners, waitsForSigner } from "./own-keys.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import {
   bundleRule,
@@ -35,13 +39,9 @@ import {
   reviewRelease,
   rootFilesOf,
 } from "./review-release.ts";
-import type { RolloutOfBundle } from "./rollout-files.ts";
-import { keyPath } from "./second-key.ts";
-import type { SigningContext } from "./signing-context.ts";
-import { warnOfEarlyDocuments } from "./signing-context.ts";
-import { movedTagNotes } from "./update-lock.ts";
-import { mayFetch } from "./update-repositories.ts";
-import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./waiting-version.ts";
+import { buildToSign, collectSignatures } from "./signatures/next-signer.ts";
+import { readWaitingVersion, requireCommitted, writeWaitingVersion } from "./signatures/waiting-version.ts";
+import { requireReviewedContent, requireUnchangedFiles } from "./versions/committed-content.ts";
 
 /**
  * Commits, builds, signs and publishes a bundle, and then changes its rollout files. Each step is

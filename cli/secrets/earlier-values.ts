@@ -3,11 +3,11 @@ import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.
 import { sealedValuesOf } from "../../shared/documents/site-secrets.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import { missingSigners } from "../checkout/own-keys.ts";
 import type { CliContext } from "../context.ts";
 import { documentAt, documentChanges, writtenContents } from "../git/document-history.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
-import { missingSigners } from "../release/own-keys.ts";
 import { recordsByNumber } from "../sign/lost-documents.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { siteRule } from "./read-values-file.ts";

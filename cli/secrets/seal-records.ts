@@ -7,11 +7,11 @@ import { SITE_NAMESPACE, type SiteRecord, siteRecord } from "../../shared/docume
 import { NO_SECRETS, SECRETS_KEY, secretsOf, withSecrets } from "../../shared/documents/site-secrets.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { requirePinnedRoot } from "../checkout/pinned-root.ts";
+import type { SigningContext } from "../checkout/signing-context.ts";
 import type { CliContext } from "../context.ts";
 import { documentAt } from "../git/document-history.ts";
-import { pendingChanges, type RecordChange, type SignedSite } from "../release/change-records.ts";
-import { requirePinnedRoot } from "../release/pinned-root.ts";
-import type { SigningContext } from "../release/signing-context.ts";
+import { pendingChanges, type RecordChange, type SignedSite } from "../records/change-records.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { readBytesOrNull, readSignedDocument } from "../sign/signed-files.ts";
 import { readSiteRecord, type SecretsOfDraft } from "../sign/write-site-records.ts";

@@ -1,8 +1,9 @@
 /** This file finds roots and site records that were signed but are missing from the checkout. */
-import { siteOfPath } from "../../hub/common/repository/document-files.ts";
+
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { siteOfPath } from "../../shared/repository/document-files.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { recordBranch } from "../../shared/source/source.ts";
 import { rootPath, type TrustedRoot, verifyNextRoot } from "../../shared/verify/root.ts";

@@ -1,6 +1,6 @@
 import { userInfo } from "node:os";
+import type { AuditEntry } from "../../shared/audit/entry.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { AuditEntry } from "../common/audit/entry.ts";
 
 type Change = Pick<AuditEntry, "action" | "target" | "before" | "after">;
 

@@ -8,7 +8,7 @@ import { bad, type Finding, findingLines } from "../../shared/finding.ts";
 import { OUTPUT_FORMATS } from "../../shared/output/formats.ts";
 import { type OutputOption, outputOption, printAnswer } from "../../shared/output/option.ts";
 import { checkClock, checkDisk } from "../../shared/process/check-machine.ts";
-import { dependencyFinding, isTried, usedDependencies } from "../common/texts/dependency-text.ts";
+import { dependencyFinding, isTried, usedDependencies } from "../../shared/texts/dependency-text.ts";
 import { type HubConfig, readConfig } from "../config.ts";
 import type { FleetSource } from "../repository/repository-state.ts";
 import {

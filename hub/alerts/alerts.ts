@@ -1,8 +1,8 @@
+import type { HealthCounts } from "../../shared/api/fleet.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
-import type { HealthCounts } from "../common/contract/fleet.ts";
 import { type Deliveries, RetryingSender } from "../sending/retrying-sender.ts";
 import type { Alert, AlertState } from "../store/alert-state.ts";
 import type { Writer } from "../store/store.ts";

@@ -1,5 +1,5 @@
+import { SITE_ROWS } from "../../shared/findings/causes.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import { SITE_ROWS } from "../common/findings/causes.ts";
 import {
   ALERT_KINDS,
   type Alert,

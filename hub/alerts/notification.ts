@@ -1,11 +1,11 @@
+import type { DependencyName } from "../../shared/api/dependencies.ts";
+import type { HealthCounts } from "../../shared/api/fleet.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { OWN_ALERTS, SITE_ROWS } from "../../shared/findings/causes.ts";
 import { listFirst } from "../../shared/list-first.ts";
-import type { DependencyName } from "../common/contract/dependencies.ts";
-import type { HealthCounts } from "../common/contract/fleet.ts";
-import { OWN_ALERTS, SITE_ROWS } from "../common/findings/causes.ts";
-import { DEPENDENCY_TEXT, type DependencyText } from "../common/texts/dependency-text.ts";
-import { RESTORED_ADVICE, RESTORED_TITLE } from "../common/texts/freeze-text.ts";
-import { describeHealth } from "../common/texts/site-health.ts";
+import { DEPENDENCY_TEXT, type DependencyText } from "../../shared/texts/dependency-text.ts";
+import { RESTORED_ADVICE, RESTORED_TITLE } from "../../shared/texts/freeze-text.ts";
+import { describeHealth } from "../../shared/texts/site-health.ts";
 import type { Alert, AlertKind, AlertPhase, SharedKind } from "../store/alert-state.ts";
 import { phaseOf } from "./next-alerts.ts";
 

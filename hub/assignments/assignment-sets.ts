@@ -1,9 +1,9 @@
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
 import type { Assigned, FleetMember } from "../fleet/site.ts";
+import { type SetContent, withDesired } from "../rollout/set-items.ts";
 import type { Step } from "../rollout/step.ts";
 import type { SiteAssignment } from "../store/store.ts";
-import { type SetContent, withDesired } from "./set-items.ts";
 
 export interface AssignmentInput {
   /** Holds the stored sets, by site. */

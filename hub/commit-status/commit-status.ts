@@ -1,16 +1,16 @@
 import { assertNever } from "../../shared/errors.ts";
-import { releaseName } from "../common/texts/labels.ts";
-import { describeHealth, NONE_UNHEALTHY } from "../common/texts/site-health.ts";
-import { isFailing, judgeRun } from "../common/texts/verdict.ts";
-import { releasedReason } from "../old-releases/released-names.ts";
+import { releaseName } from "../../shared/texts/labels.ts";
+import { describeHealth, NONE_UNHEALTHY } from "../../shared/texts/site-health.ts";
+import { isFailing, judgeRun } from "../../shared/texts/verdict.ts";
 import { isPausing } from "../rollout/facts/blockers.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
+import { apiReason } from "../rollout/status/api-status.ts";
 import { describePause, describeRevert } from "../rollout/status/pause-text.ts";
 import { joinSentences } from "../rollout/status/sentences.ts";
 import type { CommitStatus } from "../store/store.ts";
-import { type FleetFacts, fleetFacts, nextStep, runHealth, unhealthyByBundle } from "../views/run-summary.ts";
+import { type FleetFacts, fleetFacts, nextStep, runHealth, unhealthyByBundle } from "../views/runs/run-summary.ts";
+import { whyNoRunOfFile } from "../views/runs/standing-view.ts";
 import type { RunSnapshot, Snapshot } from "../views/snapshot.ts";
-import { whyNoRunOfFile } from "../views/standing-view.ts";
 
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 
@@ -93,7 +93,7 @@ function describeRun({ run, blockers = [] }: RunSnapshot): string {
     }
     case "paused": {
       const failing = blockers.filter(isPausing).find(isFailing);
-      const because = failing ? releasedReason(failing) : phase.because;
+      const because = failing ? apiReason(failing) : phase.because;
       return `Paused ${describePause(because, { partial: true })}`;
     }
     case "completed":

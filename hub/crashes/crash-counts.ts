@@ -1,5 +1,5 @@
+import type { CrashCounts } from "../../shared/api/crashes.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import type { CrashCounts } from "../common/contract/crashes.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { mostCommon } from "./blame.ts";
 import { type CountingSite, comparedSites, type SitesOfVersion, sitesByVersion } from "./counting-sites.ts";

@@ -1,5 +1,5 @@
+import type { CrashVerdict } from "../../shared/api/crashes.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
-import type { CrashVerdict } from "../common/contract/crashes.ts";
 
 /** The hub stores these entries for each bundle in which a version has crashed more than before. */
 export interface BundleCrashes {

@@ -1,6 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { haveSameTotals } from "../../shared/messages/crashes.ts";
-import { crashSentences, crashTitle } from "../common/texts/crash-text.ts";
+import { crashSentences, crashTitle } from "../../shared/texts/crash-text.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { factsOfBundle, type HubFacts } from "../rollout/facts/bundle-facts.ts";

@@ -1,3 +1,4 @@
+import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../../shared/audit/entry.ts";
 import { ROOT_NAMESPACE } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { SITE_NAMESPACE } from "../../shared/documents/site-record.ts";
@@ -6,11 +7,10 @@ import { roleSigners } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
 import { requireThreshold } from "../../shared/verify/threshold.ts";
 import { recordEntry, rootEntry } from "../audit/document-entries.ts";
-import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../common/audit/entry.ts";
 import type { LogCommand, OperationCommand } from "../people/commands.ts";
 import type { AcceptedRecord } from "../repository/repository-state.ts";
 import type { Run } from "../rollout/model/run.ts";
-import type { RolloutChange } from "./rollout-changes.ts";
+import type { RolloutChange } from "../rollout/requests/apply-file.ts";
 
 /** Describes what a person asked the hub to do. */
 export interface AuditedCommand {

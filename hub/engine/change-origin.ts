@@ -1,7 +1,7 @@
+import type { ChangeOrigin, OriginKind } from "../../shared/api/change-origin.ts";
 import { compareVersionOrder, shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { SiteEvent } from "../../shared/messages/event.ts";
 import { ownValue } from "../../shared/own-value.ts";
-import type { ChangeOrigin, OriginKind } from "../common/contract/change-origin.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { AnyRun } from "../rollout/model/archived-run.ts";
 import { describeRevert } from "../rollout/status/pause-text.ts";

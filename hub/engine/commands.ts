@@ -4,7 +4,6 @@ import { acceptEntry, entriesToAccept } from "../crashes/accept-crashes.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import { isSameVersion } from "../fleet/commits.ts";
 import { isRecent, isRepeated, type PastRequest, withRequest } from "../fleet/requests.ts";
-import { upgradeWaits, withoutUpgradeWaits } from "../old-releases/stores/upgrade-waits.ts";
 import type { RunCommand } from "../people/commands.ts";
 import { resumeCatchUp } from "../rollout/desired/catch-up.ts";
 import { isStop } from "../rollout/facts/blockers.ts";
@@ -14,6 +13,7 @@ import { hasPause, isUnrevertedReturn, type Run } from "../rollout/model/run.ts"
 import { applyVerb, supersededBy } from "../rollout/requests/apply-verb.ts";
 import { withEndOfRollout } from "../rollout/requests/deleted-files.ts";
 import { startRunOfRecords } from "../rollout/requests/start-run.ts";
+import { upgradeWaits, withoutUpgradeWaits } from "../rollout/requests/upgrade-waits.ts";
 import { hasSteppedBackText, refusalReason, whyNotNow } from "../rollout/requests/verb-rules.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";

@@ -1,6 +1,6 @@
+import type { AuditEntry } from "../../shared/audit/entry.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
-import type { AuditEntry } from "../common/audit/entry.ts";
 import type { BundleCrashes, CrashEntry } from "../crashes/crash-entry.ts";
 import { type CrashSchedule, followCrashes } from "../crashes/follow-crashes.ts";
 import type { FleetMember } from "../fleet/site.ts";
@@ -12,6 +12,7 @@ import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import { untouchedBundles } from "../rollout/progress/settled-sites.ts";
+import type { RolloutChange } from "../rollout/requests/apply-file.ts";
 import { runsToArchive } from "../rollout/retention/runs-to-archive.ts";
 import { noticesOf } from "../rollout/status/notices.ts";
 import { type PreviousStep, type RunState, type Step, step } from "../rollout/step.ts";
@@ -19,7 +20,6 @@ import { notice } from "../store/notice.ts";
 import type { Notice, SiteAssignment } from "../store/store.ts";
 import { applyChanges } from "./apply-changes.ts";
 import { type AuditedCommand, auditEntries } from "./audit-entries.ts";
-import type { RolloutChange } from "./rollout-changes.ts";
 
 export interface FleetState extends HubFacts {
   fleetName: string;

@@ -4,8 +4,7 @@ import { NETWORK_BUNDLE, settingsId } from "../../shared/documents/network-setti
 import { DETAILS_KEY, descriptionOf } from "../../shared/documents/site-details.ts";
 import { SECRETS_KEY, secretsOf } from "../../shared/documents/site-secrets.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
-import { preparationsOf } from "../assignments/set-items.ts";
-import type { Target } from "../common/waves/plan.ts";
+import type { Target } from "../../shared/waves/plan.ts";
 import { entriesToAccept } from "../crashes/accept-crashes.ts";
 import type { CrashEntry } from "../crashes/crash-entry.ts";
 import { newSite } from "../fleet/apply-message.ts";
@@ -24,6 +23,7 @@ import { changesToStore, runFromStore, type StoredRun } from "../rollout/model/s
 import type { VersionObjects } from "../rollout/requests/orphaned-objects.ts";
 import { type RollbackPreview, rollbackPreview } from "../rollout/requests/record-revert.ts";
 import { availableVerbs } from "../rollout/requests/verb-rules.ts";
+import { preparationsOf } from "../rollout/set-items.ts";
 import { finalStatus } from "../rollout/status/phase.ts";
 import type { Standing } from "../rollout/status/standing.ts";
 import type { RunState } from "../rollout/step.ts";

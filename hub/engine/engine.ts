@@ -1,10 +1,10 @@
+import type { DriveContent } from "../../shared/api/drives.ts";
 import type { PrivateKey } from "../../shared/crypto/ssh-public-key.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Clock, Journal, Log, Random } from "../../shared/ports.ts";
 import { BUILT_AT } from "../../shared/process/built-at.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
-import type { DriveContent } from "../common/contract/drives.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
 import type { Site } from "../fleet/site.ts";

@@ -1,12 +1,12 @@
+import type { SiteChange } from "../../shared/api/verb.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { SiteChange } from "../common/contract/verb.ts";
 import { entryOf, type Freeze, isInEffect, isSameEntry, type PauseEntry } from "../fleet/pause-entry.ts";
 import { isRepeated, withRequest } from "../fleet/requests.ts";
-import { upgradeWaits, withoutUpgradeWaits } from "../old-releases/stores/upgrade-waits.ts";
 import type { FleetCommand, FleetCommandResult } from "../people/commands.ts";
 import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
 import { isPausedByRestore, type Run } from "../rollout/model/run.ts";
 import { withoutRestorePause } from "../rollout/requests/start-run.ts";
+import { upgradeWaits, withoutUpgradeWaits } from "../rollout/requests/upgrade-waits.ts";
 import { describePause } from "../rollout/status/pause-text.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, Meta } from "../store/store.ts";

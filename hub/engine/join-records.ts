@@ -1,5 +1,5 @@
+import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../../shared/audit/entry.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { type AuditEntry, type Origin, UNKNOWN_ORIGIN } from "../common/audit/entry.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch } from "../store/store.ts";
 

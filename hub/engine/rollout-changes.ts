@@ -3,38 +3,18 @@ import type { Rollout } from "../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
+import { withLocation } from "../../shared/repository/open-rollout-file.ts";
 import { type AuthorizedContent, refuseOlderAuthorization } from "../../shared/verify/rollout-authorization.ts";
 import { compareVersions } from "../../shared/version-order.ts";
-import { withLocation } from "../common/repository/open-rollout-file.ts";
-import { checkHubValues } from "../common/waves/hub-values.ts";
-import type { Target } from "../common/waves/plan.ts";
+import { checkHubValues } from "../../shared/waves/hub-values.ts";
+import type { Target } from "../../shared/waves/plan.ts";
 import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
 import { comesAfter } from "../rollout/facts/lineage.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
+import { type RolloutChange, refusedChange } from "../rollout/requests/apply-file.ts";
 import type { Person } from "../store/store.ts";
-
-/**
- * Says what a changed rollout file means for its runs. `seen` is what the hub must remember about
- * the file.
- */
-export type RolloutChange =
-  | {
-      kind: "start";
-      seen: SeenRollout;
-      target: Target;
-      /** `reason` is set if a person starts a run from an unchanged file. */
-      order: Pick<Run, "spec" | "startedBy" | "author" | "committedAt" | "reason">;
-      /** Is true if the file named a lower version before, whether or not that started a run. */
-      wentUp: boolean;
-      /** Returns the file and line of a JSON pointer. */
-      where(pointer: string): string;
-    }
-  /** The file was broken or deleted, and matches its last run again. */
-  | { kind: "restored"; seen: SeenRollout }
-  /** The file is deleted or refused, so its runs pause. `code` is null for a deletion. */
-  | { kind: "stopped"; seen: SeenRollout; message: string; code: AppError["code"] | null };
 
 export interface ProcessedRollouts {
   seen: ReadonlyMap<string, SeenRollout>;
@@ -103,11 +83,6 @@ interface RestartState {
   /** This is null until the files have been read after the hub's start. */
   rolloutFiles: RepositoryState["rollouts"];
   bundles: RepositoryState["bundles"];
-}
-
-export function refusedChange(seen: SeenRollout, error: AppError): RolloutChange {
-  const message = formatError(error);
-  return { kind: "stopped", seen: { ...seen, refused: message }, message, code: error.code };
 }
 
 interface FileContext {

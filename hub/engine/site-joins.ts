@@ -1,3 +1,5 @@
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../../shared/api/joins.ts";
+import type { Origin } from "../../shared/audit/entry.ts";
 import { joinTokenHash, parseStatement } from "../../shared/crypto/join-secret.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { canonicalJson, equalJson } from "../../shared/documents/canonical-json.ts";
@@ -8,8 +10,6 @@ import type { Clock, Log } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
-import type { Origin } from "../common/audit/entry.ts";
-import type { JoinBatchView, JoinList, NewJoinBatch } from "../common/contract/joins.ts";
 import type { JoinBatch, JoinToken, StoredJoinRequest } from "../joins/join-batch.ts";
 import { type JoiningMachine, joinBatchView, joinList } from "../joins/join-list.ts";
 import type { JoinCall, JoinPort, JoinResult } from "../joins/join-port.ts";

@@ -1,6 +1,6 @@
 import type { SiteDescription } from "../../shared/documents/site-details.ts";
 import type { Report } from "../../shared/messages/report.ts";
-import type { PlanSite, Target } from "../common/waves/plan.ts";
+import type { PlanSite, Target } from "../../shared/waves/plan.ts";
 import type { PastRequest } from "./requests.ts";
 
 /**

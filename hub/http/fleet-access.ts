@@ -1,7 +1,7 @@
+import type { FleetView } from "../../shared/api/fleet.ts";
+import type { StatusWithMap } from "../../shared/api/status.ts";
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
-import type { FleetView } from "../common/contract/fleet.ts";
-import type { StatusWithMap } from "../common/contract/status.ts";
-import { covers, type Grant, isLimited } from "../common/grants/grant.ts";
+import { covers, type Grant, isLimited } from "../../shared/grants/grant.ts";
 import { limitedHub, limitedJoins } from "../views/limited/limited-hub.ts";
 import type { ApiOptions } from "./options.ts";
 import type { FleetStream } from "./stream/fleet-stream.ts";

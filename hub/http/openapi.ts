@@ -1,8 +1,8 @@
 import * as z from "zod/mini";
+import { eventView, fleetView, rolloutView, runView, siteView } from "../../shared/api/fleet.ts";
+import { problem } from "../../shared/api/verb.ts";
 import { isPermitted, USER_ROLES } from "../../shared/user-roles.ts";
 import { VERSION } from "../../shared/version.ts";
-import { eventView, fleetView, rolloutView, runView, siteView } from "../common/contract/fleet.ts";
-import { problem } from "../common/contract/verb.ts";
 import type { ApiRoute } from "./route-table.ts";
 
 /** Several answers share these schemas. The keys are their names in the document. */

@@ -1,14 +1,14 @@
 import type { Duplex } from "node:stream";
+import type { AuditEntry } from "../../shared/audit/entry.ts";
 import { type Credential } from "../../shared/files/follow-files.ts";
+import type { Grant } from "../../shared/grants/grant.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import type { BrokerQuestions } from "../broker/bus.ts";
-import type { AuditEntry } from "../common/audit/entry.ts";
-import type { Grant } from "../common/grants/grant.ts";
 import type { IdentityProvider } from "../people/identity-provider.ts";
 import type { Sessions } from "../people/sessions.ts";
 import type { Store } from "../store/store.ts";
 import type { ServerCertificate } from "../tls/server-certificate.ts";
-import type { ViewSources } from "../views/fleet-view.ts";
+import type { ViewSources } from "../views/fleet/fleet-view.ts";
 import type { SiteLogin } from "./auth/site-login.ts";
 
 /**

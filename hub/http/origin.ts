@@ -1,6 +1,6 @@
 import { getConnInfo } from "@hono/node-server/conninfo";
 import type { Context } from "hono";
-import type { Origin } from "../common/audit/entry.ts";
+import type { Origin } from "../../shared/audit/entry.ts";
 
 const MAX_LENGTH = 200;
 

@@ -1,5 +1,5 @@
+import type { Problem, ProblemCode } from "../../shared/api/verb.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { Problem, ProblemCode } from "../common/contract/verb.ts";
 import type { JoinRefusal } from "../joins/join-refusal.ts";
 
 const STATUS = {

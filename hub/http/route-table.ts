@@ -1,18 +1,15 @@
 import * as z from "zod/mini";
-import { diff } from "../../shared/messages/diff.ts";
-import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
-import type { Permission } from "../../shared/user-roles.ts";
-import { actionAnswer, actionResultRequest, actionRunRequest } from "../common/contract/actions.ts";
-import { agentList } from "../common/contract/agents.ts";
-import { driveContent, visitAnswer, visitRequest } from "../common/contract/drives.ts";
-import { fleetView, revertView } from "../common/contract/fleet.ts";
-import { fleetExport } from "../common/contract/fleet-export.ts";
-import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../common/contract/images.ts";
-import { joinBatchView, joinList, newJoinBatch } from "../common/contract/joins.ts";
-import { logList, logRequest } from "../common/contract/logs.ts";
-import { auditList, peopleList } from "../common/contract/people.ts";
-import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../common/contract/repair.ts";
-import { statusView } from "../common/contract/status.ts";
+import { actionAnswer, actionResultRequest, actionRunRequest } from "../../shared/api/actions.ts";
+import { agentList } from "../../shared/api/agents.ts";
+import { driveContent, visitAnswer, visitRequest } from "../../shared/api/drives.ts";
+import { fleetView, revertView } from "../../shared/api/fleet.ts";
+import { fleetExport } from "../../shared/api/fleet-export.ts";
+import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../../shared/api/images.ts";
+import { joinBatchView, joinList, newJoinBatch } from "../../shared/api/joins.ts";
+import { logList, logRequest } from "../../shared/api/logs.ts";
+import { auditList, peopleList } from "../../shared/api/people.ts";
+import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../shared/api/repair.ts";
+import { statusView } from "../../shared/api/status.ts";
 import {
   fleetVerbAnswer,
   fleetVerbRequest,
@@ -23,7 +20,10 @@ import {
   statedNameSchema,
   verbAnswer,
   verbRequest,
-} from "../common/contract/verb.ts";
+} from "../../shared/api/verb.ts";
+import { diff } from "../../shared/messages/diff.ts";
+import { FLEET_VERBS, SITE_VERBS, VERBS, type Verb } from "../../shared/run-verbs.ts";
+import type { Permission } from "../../shared/user-roles.ts";
 import type { ReadRoute } from "./api-route.ts";
 import { BUNDLE_ROUTES } from "./routes/bundle-routes.ts";
 import { EVENT_ROUTES } from "./routes/event-routes.ts";

@@ -1,7 +1,7 @@
+import type { JoinBatchView, JoinList, NewJoinBatch } from "../../shared/api/joins.ts";
+import type { Origin } from "../../shared/audit/entry.ts";
 import type { JoinAnswer, JoinRequest } from "../../shared/messages/join.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
-import type { Origin } from "../common/audit/entry.ts";
-import type { JoinBatchView, JoinList, NewJoinBatch } from "../common/contract/joins.ts";
 import type { JoinRefusal } from "./join-refusal.ts";
 
 export interface JoinCall {

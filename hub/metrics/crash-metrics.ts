@@ -1,6 +1,6 @@
+import type { CrashesView } from "../../shared/api/crashes.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
-import type { CrashesView } from "../common/contract/crashes.ts";
-import { crashViews } from "../views/crash-views.ts";
+import { crashViews } from "../views/failures/crash-views.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 
 const metric = metricsOf("skerry_hub");

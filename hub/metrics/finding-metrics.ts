@@ -1,14 +1,14 @@
+import { MACHINE_WARNINGS } from "../../shared/api/facts.ts";
+import { SITE_STATES } from "../../shared/api/finding.ts";
+import { CONDITIONS, SITE_CAUSES } from "../../shared/api/fleet.ts";
+import { type Cause, FLEET_ROWS, SITE_ROWS } from "../../shared/findings/causes.ts";
+import { CRASH_CAUSES } from "../../shared/findings/site-filter.ts";
 import { metricsOf, type Sample } from "../../shared/prometheus-text.ts";
-import { MACHINE_WARNINGS } from "../common/contract/facts.ts";
-import { SITE_STATES } from "../common/contract/finding.ts";
-import { CONDITIONS, SITE_CAUSES } from "../common/contract/fleet.ts";
-import { type Cause, FLEET_ROWS, SITE_ROWS } from "../common/findings/causes.ts";
-import { CRASH_CAUSES } from "../common/findings/site-filter.ts";
 import { machineWarningOf, releasedCauses } from "../old-releases/released-fields.ts";
 import { fleetContext } from "../views/findings/detector.ts";
 import { hubFindings } from "../views/findings/hub-findings.ts";
 import { type SiteFindings, siteFindings } from "../views/findings/site-findings.ts";
-import { rolloutViews } from "../views/fleet-view.ts";
+import { rolloutViews } from "../views/fleet/fleet-view.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import { increment } from "./increment.ts";
 

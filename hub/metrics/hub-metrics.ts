@@ -1,11 +1,11 @@
-import { histogramText, type Sample } from "../../shared/prometheus-text.ts";
-import { VERSION } from "../../shared/version.ts";
 import {
   DEPENDENCIES,
   DEPENDENCY_STATES,
   type DependencyName,
   type DependencyState,
-} from "../common/contract/dependencies.ts";
+} from "../../shared/api/dependencies.ts";
+import { histogramText, type Sample } from "../../shared/prometheus-text.ts";
+import { VERSION } from "../../shared/version.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 import type { HubCounters } from "./counters.ts";
 import { deliveryMetrics } from "./delivery-metrics.ts";

@@ -1,12 +1,12 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { formatError } from "../../shared/errors.ts";
+import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
+import { listVersions } from "../../shared/mirror/mirror-version.ts";
 import { type Clock, type Log, noJournal } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
 import { mirrorPath } from "../../shared/source/mirror-layout.ts";
-import { findDamage, isLayer, partOf, versionOf } from "../common/mirror/find-damage.ts";
-import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
-import { listVersions } from "../common/mirror/mirror-version.ts";
+import { findDamage, isLayer, partOf, versionOf } from "./find-damage.ts";
 
 /** A part that sites keep requesting is checked again after this time. */
 const RECHECK_MS = 60_000;

@@ -2,13 +2,13 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
+import { imageParts, readImageDocument } from "../../shared/mirror/image-parts.ts";
+import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
+import { findManifest, listVersions } from "../../shared/mirror/mirror-version.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import { mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
-import { imageParts, readImageDocument } from "../common/mirror/image-parts.ts";
-import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
-import { findManifest, listVersions } from "../common/mirror/mirror-version.ts";
-import type { Target } from "../common/waves/plan.ts";
+import type { Target } from "../../shared/waves/plan.ts";
 
 export type WantedVersion = Pick<Target, "bundle" | "version" | "digest">;
 

@@ -1,13 +1,13 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { MAX_DELTAS } from "../../shared/mirror/deltas.ts";
+import { listImageFiles } from "../../shared/mirror/image-files.ts";
+import { imageParts, isUnusedImageFile, readImageDocument } from "../../shared/mirror/image-parts.ts";
+import { packedNames } from "../../shared/mirror/mirror-documents.ts";
+import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
+import { findManifest, listVersions } from "../../shared/mirror/mirror-version.ts";
 import { noJournal } from "../../shared/ports.ts";
 import { mirrorPath, type VersionList } from "../../shared/source/mirror-layout.ts";
-import { MAX_DELTAS } from "../common/mirror/deltas.ts";
-import { listImageFiles } from "../common/mirror/image-files.ts";
-import { imageParts, isUnusedImageFile, readImageDocument } from "../common/mirror/image-parts.ts";
-import { packedNames } from "../common/mirror/mirror-documents.ts";
-import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
-import { findManifest, listVersions } from "../common/mirror/mirror-version.ts";
 import {
   type AcceptedVersion,
   type BundleVersion,

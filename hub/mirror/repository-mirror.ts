@@ -1,19 +1,19 @@
 import { AppError, formatError, messageOf } from "../../shared/errors.ts";
-import { type Log, noJournal, type SignedDocument } from "../../shared/ports.ts";
-import { SerialQueue } from "../../shared/process/serial-queue.ts";
-import { type MirrorIndex, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
-import type { Source, VersionRef } from "../../shared/source/source.ts";
-import type { CompleteVersion } from "../common/mirror/deltas.ts";
-import type { TrustDocument } from "../common/mirror/document-files.ts";
+import type { CompleteVersion } from "../../shared/mirror/deltas.ts";
+import type { TrustDocument } from "../../shared/mirror/document-files.ts";
 import {
   mirroredRecords,
   recordGroup,
   writeDocuments,
   writeIndex,
   writePacked,
-} from "../common/mirror/mirror-documents.ts";
-import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
-import { fetchVersion, listVersions, writeVersion } from "../common/mirror/mirror-version.ts";
+} from "../../shared/mirror/mirror-documents.ts";
+import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
+import { fetchVersion, listVersions, writeVersion } from "../../shared/mirror/mirror-version.ts";
+import { type Log, noJournal, type SignedDocument } from "../../shared/ports.ts";
+import { SerialQueue } from "../../shared/process/serial-queue.ts";
+import { type MirrorIndex, mirrorPath, readIndex } from "../../shared/source/mirror-layout.ts";
+import type { Source, VersionRef } from "../../shared/source/source.ts";
 import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import type { AcceptedVersion, RepositoryState } from "../repository/repository-state.ts";

@@ -1,7 +1,7 @@
 /** Released fields of the API and released metrics are projections of the findings. */
-import type { MachineWarning } from "../common/contract/facts.ts";
-import type { SiteCause } from "../common/contract/fleet.ts";
-import { detailOf, type Finding, siteRowOf } from "../common/findings/causes.ts";
+import type { MachineWarning } from "../../shared/api/facts.ts";
+import type { SiteCause } from "../../shared/api/fleet.ts";
+import { detailOf, type Finding, siteRowOf } from "../../shared/findings/causes.ts";
 import { isSilence } from "../views/findings/state-detectors.ts";
 
 /** The list ends with the site's silence, because an old report says nothing about the present. */

@@ -2,10 +2,10 @@
  * The row of a run has the flat fields that released hubs wrote, and leaves out what is empty. This
  * file translates between that row and the model of `hub/rollout`.
  */
-import type { FinishedJob, PauseReason } from "../common/contract/run-status.ts";
+import type { FinishedJob, PauseReason } from "../../shared/api/run-status.ts";
 import { type Purpose, type Repeats, repeatsFor, withRepeats } from "../rollout/model/purpose.ts";
 import { type LateSites, type Pause, type Run, type SiteRules, UNTOUCHED } from "../rollout/model/run.ts";
-import { isForCrashes, NO_SUCCESSOR, releasedReason } from "./released-names.ts";
+import { apiReason, isForCrashes, NO_SUCCESSOR } from "../rollout/status/api-status.ts";
 
 /** A live run and the summary of an archived run both have these facts. */
 type RunFacts = Omit<Run, "spec" | "plan" | "sites">;
@@ -45,11 +45,11 @@ export function runToRow(run: RunFacts): object {
     place: place === run.startedAt ? null : place,
     isRenamed: renamed && true,
     stoppedAs: renamed?.stoppedAs,
-    pauses: pauses.map((pause) => ({ kind: pause.kind, because: releasedReason(pause) })),
+    pauses: pauses.map((pause) => ({ kind: pause.kind, because: apiReason(pause) })),
     passed: alsoReverted,
     superseded: superseded && { by: superseded.by ?? NO_SUCCESSOR, at: superseded.at },
     catchUp: lateSites.rules,
-    catchUpPause: lateSites.pause && releasedReason(lateSites.pause),
+    catchUpPause: lateSites.pause && apiReason(lateSites.pause),
     catchUpResumedAt: lateSites.resumedAt,
     given: slotsTakenAt,
   };

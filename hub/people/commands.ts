@@ -1,8 +1,8 @@
+import type { SiteChange } from "../../shared/api/verb.ts";
+import type { Origin } from "../../shared/audit/entry.ts";
 import type { LogQuery } from "../../shared/messages/site-logs.ts";
 import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
-import type { Origin } from "../common/audit/entry.ts";
-import type { SiteChange } from "../common/contract/verb.ts";
 import type { Freeze } from "../fleet/pause-entry.ts";
 
 /** What people can ask the hub to do, and the answers that they get. */

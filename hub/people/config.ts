@@ -1,6 +1,6 @@
 import * as z from "zod/mini";
+import { grant } from "../../shared/grants/grant.ts";
 import { webAddress } from "../../shared/http/credential-files.ts";
-import { grant } from "../common/grants/grant.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
 
 const text = z.string().check(z.minLength(1));

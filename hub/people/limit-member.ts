@@ -1,5 +1,5 @@
 import { matchesPattern } from "../../shared/documents/schema-types.ts";
-import { coversLabels, type Grant } from "../common/grants/grant.ts";
+import { coversLabels, type Grant } from "../../shared/grants/grant.ts";
 import type { FleetMember } from "../fleet/site.ts";
 
 /**

@@ -1,6 +1,6 @@
+import type { RunStatus } from "../../shared/api/run-status.ts";
+import { covers, coversLabels, type Grant, grantsFor, isLimited } from "../../shared/grants/grant.ts";
 import type { Verb } from "../../shared/run-verbs.ts";
-import type { RunStatus } from "../common/contract/run-status.ts";
-import { covers, coversLabels, type Grant, grantsFor, isLimited } from "../common/grants/grant.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import { type Preview, previewOf } from "../preview/preview.ts";
 import { SiteGroups } from "../preview/site-groups.ts";

@@ -1,5 +1,3 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import {
   type Failure,
   type NotCounted,
@@ -7,12 +5,14 @@ import {
   type PauseReason,
   type RunStatus,
   type SiteSample,
-} from "../common/contract/run-status.ts";
-import { releasedReason } from "../old-releases/released-names.ts";
+} from "../../shared/api/run-status.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { type Blocker, isPausing, isStop } from "../rollout/facts/blockers.ts";
 import { UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
 import type { Run } from "../rollout/model/run.ts";
 import { FAILURES, NEVER_COUNTED, type SiteProgress } from "../rollout/model/site-progress.ts";
+import { apiReason } from "../rollout/status/api-status.ts";
 
 const SAMPLE_SIZE = 10;
 /** Replaces the name of a rollout, run or site that the person may not see. */
@@ -137,7 +137,7 @@ function limitCounts(status: RunStatus, limits: StatusLimits): RunStatus {
  * failed sites. Both are hidden from a person who may not see the bundle at all sites.
  */
 export function withoutOtherRollouts(status: RunStatus, blockers: readonly Blocker[]): RunStatus {
-  const stops = blockers.filter(isPausing).filter(isStop).map(releasedReason);
+  const stops = blockers.filter(isPausing).filter(isStop).map(apiReason);
   const limit = (why: PauseReason): PauseReason =>
     stops.some((stop) => equalJson(stop, why))
       ? { kind: "person", who: "another run", reason: "it has stopped this version" }

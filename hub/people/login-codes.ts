@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
+import type { Origin } from "../../shared/audit/entry.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import type { Clock } from "../../shared/ports.ts";
-import type { Origin } from "../common/audit/entry.ts";
 
 /** People may have to type the code, so no two of these characters look alike. */
 const CHARACTERS = "23456789abcdefghjkmnpqrstuvwxyz";

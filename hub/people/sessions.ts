@@ -1,10 +1,10 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
+import type { AuditEntry, Origin } from "../../shared/audit/entry.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import type { Grant } from "../../shared/grants/grant.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import type { AuditEntry, Origin } from "../common/audit/entry.ts";
-import type { Grant } from "../common/grants/grant.ts";
 import type { IdentityProvider } from "./identity-provider.ts";
 import type { ProviderUser } from "./provider-claims.ts";
 import { isRefreshDue, latestEnd, type ProviderProof, type Session, sessionEnd } from "./session.ts";

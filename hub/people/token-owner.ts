@@ -1,6 +1,6 @@
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import type { Grant } from "../../shared/grants/grant.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
-import type { Grant } from "../common/grants/grant.ts";
 
 /** A person with a token of their own. */
 export interface TokenOwner {

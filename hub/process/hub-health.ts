@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { durationMs } from "../../shared/documents/schema-types.ts";
+import type { Upkeep } from "../../shared/findings/fleet-findings.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
-import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import { databaseFile, type HubConfig } from "../config.ts";
 import type { MetricsSources } from "../metrics/hub-metrics.ts";
 import type { Store } from "../store/store.ts";

@@ -28,7 +28,7 @@ import { acquireLease, openStore } from "../store/leader-lease.ts";
 import { notice } from "../store/notice.ts";
 import { PinWatch } from "../tls/pin-watch.ts";
 import { isPrivateHost } from "../tls/private-host.ts";
-import { type DependencyFacts, dependencyStates } from "../views/dependency-states.ts";
+import { type DependencyFacts, dependencyStates } from "../views/dependencies/dependency-states.ts";
 import type { HubEnvironment } from "./environment.ts";
 import { hubHealth, watchDatabaseFile } from "./hub-health.ts";
 import { STANDBY_LOGIN } from "./leader-mirror.ts";

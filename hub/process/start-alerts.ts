@@ -1,13 +1,13 @@
 import { durationMs } from "../../shared/documents/schema-types.ts";
+import { countHealth } from "../../shared/texts/site-health.ts";
 import { Alerts } from "../alerts/alerts.ts";
 import type { AlertsConfig } from "../alerts/config.ts";
 import { problemsOf } from "../alerts/problems.ts";
 import { receiversOf } from "../alerts/receivers.ts";
-import { countHealth } from "../common/texts/site-health.ts";
 import type { MetricsSources } from "../metrics/hub-metrics.ts";
 import type { AlertState } from "../store/alert-state.ts";
 import type { Writer } from "../store/store.ts";
-import { fleetFacts } from "../views/run-summary.ts";
+import { fleetFacts } from "../views/runs/run-summary.ts";
 import type { HubEnvironment } from "./environment.ts";
 
 interface AlertParts {

@@ -1,10 +1,10 @@
 import { delegationFor } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
+import { signedDocuments, siteOfPath } from "../../shared/repository/document-files.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import type { AcceptedRoot } from "../../shared/verify/root-chain.ts";
-import { signedDocuments, siteOfPath } from "../common/repository/document-files.ts";
 import { checkFiles, readVersions } from "./bundle-versions.ts";
 import { type PollResult, pollResult } from "./poll-result.ts";
 import type {

@@ -1,10 +1,10 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { signedDocuments } from "../../shared/repository/document-files.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { type AuthorizedContent, verifyRolloutAuthorization } from "../../shared/verify/rollout-authorization.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
-import { signedDocuments } from "../common/repository/document-files.ts";
-import { openRolloutFile } from "../common/repository/open-rollout-file.ts";
 import type { FileCommit, RolloutFile } from "./repository-state.ts";
 
 /** The length is limited because runs have names like `<rollout>-12`, which must be DNS labels. */

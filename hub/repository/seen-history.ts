@@ -6,7 +6,7 @@ import { formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { lostHistoryText } from "../common/texts/lost-history-text.ts";
+import { lostHistoryText } from "../../shared/texts/lost-history-text.ts";
 import type { BundleVersion, RepositoryState } from "./repository-state.ts";
 
 const lostHistory = z.object({

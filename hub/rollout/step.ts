@@ -1,6 +1,5 @@
-import type { RunStatus } from "../common/contract/run-status.ts";
+import type { RunStatus } from "../../shared/api/run-status.ts";
 import type { Fleet } from "../fleet/site.ts";
-import { releasedStatus } from "../old-releases/released-names.ts";
 import { followFile, followSteps, judgeLateSites, rolloutWithStable } from "./desired/catch-up.ts";
 import type { Desired } from "./desired/desired-version.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
@@ -15,6 +14,7 @@ import { pendingProgress, type SiteProgress, UPDATING } from "./model/site-progr
 import { standingsOf } from "./progress/behind.ts";
 import { statusAfterEnd, withEndOfRollout } from "./requests/deleted-files.ts";
 import { SiteEvaluator, type Tallies } from "./site-evaluator.ts";
+import { apiStatus } from "./status/api-status.ts";
 import { finalStatus, withPhase } from "./status/phase.ts";
 import type { Standing } from "./status/standing.ts";
 
@@ -116,7 +116,7 @@ function nextChange(context: GateContext, evaluator: SiteEvaluator): { run: Run 
     if ("run" in found) return found;
     states.push({
       run: withPhase(seen.run, found.status, facts.now),
-      status: releasedStatus(found.status),
+      status: apiStatus(found.status),
       blockers: seen.blockers,
     });
   }

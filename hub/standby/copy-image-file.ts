@@ -1,7 +1,7 @@
 import { basename } from "node:path";
 import { AppError } from "../../shared/errors.ts";
+import { receivePart } from "../../shared/mirror/image-files.ts";
 import type { Source } from "../../shared/source/source.ts";
-import { receivePart } from "../common/mirror/image-files.ts";
 
 /** Stores a file of another mirror like an upload, so an interrupted copy continues later. */
 export async function copyImageFile(

@@ -1,10 +1,10 @@
 import * as z from "zod/mini";
+import { imageFileQuery } from "../../shared/api/images.ts";
 import { count, dnsLabel, sha256, version } from "../../shared/documents/schema-types.ts";
+import { listImageFiles } from "../../shared/mirror/image-files.ts";
+import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
+import { listVersions } from "../../shared/mirror/mirror-version.ts";
 import { noJournal } from "../../shared/ports.ts";
-import { imageFileQuery } from "../common/contract/images.ts";
-import { listImageFiles } from "../common/mirror/image-files.ts";
-import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
-import { listVersions } from "../common/mirror/mirror-version.ts";
 
 /** Lists what sites can download from a mirror. The versions of a bundle begin with the oldest. */
 export const inventory = z.object({

@@ -1,8 +1,8 @@
 import { imagePath } from "../../shared/images/image-layout.ts";
+import { imageParts, readImageDocument } from "../../shared/mirror/image-parts.ts";
+import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
+import { readDeltaBase } from "../../shared/mirror/mirror-version.ts";
 import { noJournal } from "../../shared/ports.ts";
-import { imageParts, readImageDocument } from "../common/mirror/image-parts.ts";
-import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
-import { readDeltaBase } from "../common/mirror/mirror-version.ts";
 import type { Inventory } from "./inventory.ts";
 
 /** Only this many versions of each bundle are read for the names of their images. */

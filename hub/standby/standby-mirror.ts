@@ -1,8 +1,8 @@
 import type { RootDocument } from "../../shared/documents/root.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
 import { type Clock, type Log, noJournal } from "../../shared/ports.ts";
 import type { Source } from "../../shared/source/source.ts";
-import { MirrorFolder } from "../common/mirror/mirror-folder.ts";
 import { RepositoryMirror } from "../mirror/repository-mirror.ts";
 import { RepositoryReader } from "../repository/repository-reader.ts";
 import type { FleetSource, RepositoryState } from "../repository/repository-state.ts";

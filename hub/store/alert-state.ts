@@ -1,5 +1,5 @@
-import { DEPENDENCIES } from "../common/contract/dependencies.ts";
-import { type Cause, OWN_ALERTS } from "../common/findings/causes.ts";
+import { DEPENDENCIES } from "../../shared/api/dependencies.ts";
+import { type Cause, OWN_ALERTS } from "../../shared/findings/causes.ts";
 
 const SHARED_KINDS = [
   "paused",

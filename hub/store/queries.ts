@@ -1,8 +1,8 @@
+import type { AuditHead } from "../../shared/audit/chain.ts";
+import type { AuditEntry } from "../../shared/audit/entry.ts";
 import { bytesOf, type SignedDocumentRow, signedDocumentOf } from "../../shared/database/rows.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
-import type { AuditHead } from "../common/audit/chain.ts";
-import type { AuditEntry } from "../common/audit/entry.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";

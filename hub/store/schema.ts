@@ -228,7 +228,7 @@ CREATE TABLE IF NOT EXISTS crashes (
 
 /**
  * From this schema on, a run can inherit from a deleted file, and a rollout can end. Earlier hubs
- * would misread both. See `hub/old-releases/stores/upgrade-deleted-files.ts`.
+ * would misread both. See `hub/old-releases/upgrade-deleted-files.ts`.
  */
 const DELETED_FILES = "UPDATE meta SET unconverted = 2 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
 

@@ -1,9 +1,9 @@
 import { dirname } from "node:path";
+import { type AuditHead, NO_ROWS } from "../../shared/audit/chain.ts";
 import { openDatabase } from "../../shared/database/open-database.ts";
 import type { Database } from "../../shared/database/sqlite.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { type ProcessIdentity, processIdentity as thisMachine } from "../../shared/process/process-identity.ts";
-import { type AuditHead, NO_ROWS } from "../common/audit/chain.ts";
 import { readUsableLease, refuseFenced, releaseLease, renewLease, takeLease } from "./lease.ts";
 import { newestBackupAt } from "./newest-backup.ts";
 import { LAST_AUDIT, LAST_NOTICE, RUN_ID, readsOver } from "./queries.ts";

@@ -1,3 +1,5 @@
+import type { ChangeOrigin } from "../../shared/api/change-origin.ts";
+import type { AuditEntry, AuditRow } from "../../shared/audit/entry.ts";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { AssignmentSet } from "../../shared/messages/assignment.ts";
@@ -5,8 +7,6 @@ import type { Diff } from "../../shared/messages/diff.ts";
 import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { UserRole } from "../../shared/user-roles.ts";
-import type { AuditEntry, AuditRow } from "../common/audit/entry.ts";
-import type { ChangeOrigin } from "../common/contract/change-origin.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";

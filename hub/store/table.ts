@@ -1,4 +1,4 @@
-import type { AuditHead } from "../common/audit/chain.ts";
+import type { AuditHead } from "../../shared/audit/chain.ts";
 import type { Batch, Person } from "./store.ts";
 
 export type Value = string | number | Uint8Array | null;

@@ -1,6 +1,6 @@
+import { chainRows } from "../../shared/audit/chain.ts";
 import { signedDocumentColumns } from "../../shared/database/rows.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
-import { chainRows } from "../common/audit/chain.ts";
 import { runToRow } from "../old-releases/run-row.ts";
 import { assignedToRow, progressToRow } from "../old-releases/stored-names.ts";
 import { STORED_BEFORE } from "./schema.ts";

@@ -1,4 +1,4 @@
-import { type AuditHead, NO_ROWS } from "../common/audit/chain.ts";
+import { type AuditHead, NO_ROWS } from "../../shared/audit/chain.ts";
 import type { PostgresQuery } from "./postgres-connection.ts";
 import { LAST_AUDIT, LAST_NOTICE, RUN_ID } from "./queries.ts";
 import { expiry, insertRows, keptSince, quoted } from "./statements.ts";

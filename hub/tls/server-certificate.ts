@@ -5,7 +5,7 @@ import { createSecureContext, type Server } from "node:tls";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { writeDurably } from "../../shared/files/write-durably.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { type KeyAndCertificate, selfSigned } from "../common/tls/certificate.ts";
+import { type KeyAndCertificate, selfSigned } from "../../shared/tls/certificate.ts";
 
 interface CertificateFiles {
   certFile: string;

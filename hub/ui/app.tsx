@@ -1,6 +1,6 @@
 import { effect } from "@preact/signals";
 import { render } from "preact";
-import type { FleetView } from "../common/contract/fleet.ts";
+import type { FleetView } from "../../shared/api/fleet.ts";
 import { BundlePage } from "./bundles/bundle-page.tsx";
 import { BundlesPage } from "./bundles/bundles-page.tsx";
 import { AuditPage } from "./events/audit-page.tsx";

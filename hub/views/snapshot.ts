@@ -1,12 +1,12 @@
+import type { DriveContent } from "../../shared/api/drives.ts";
+import type { RunStatus } from "../../shared/api/run-status.ts";
 import type { RootDocument } from "../../shared/documents/root.ts";
+import type { Upkeep } from "../../shared/findings/fleet-findings.ts";
 import type { Diff } from "../../shared/messages/diff.ts";
 import type { Visit } from "../../shared/messages/drive.ts";
 import type { SiteLogs } from "../../shared/messages/site-logs.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import type { SiteVerb } from "../../shared/run-verbs.ts";
-import type { DriveContent } from "../common/contract/drives.ts";
-import type { RunStatus } from "../common/contract/run-status.ts";
-import type { Upkeep } from "../common/findings/fleet-findings.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
@@ -33,7 +33,7 @@ import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
 import type { AvailableVerbs } from "../rollout/requests/verb-rules.ts";
 import type { Standing } from "../rollout/status/standing.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
-import type { Dependency } from "./dependency.ts";
+import type { Dependency } from "./dependencies/dependency.ts";
 
 /**
  * Holds the hub's state as of its last write to the store. It is shared, and must not be changed.

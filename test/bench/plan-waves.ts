@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
-import { createPlan } from "../../hub/common/waves/create-plan.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
+import { createPlan } from "../../shared/waves/create-plan.ts";
 import { memberOf, specOf, targetOf } from "../hub/rollout/samples.ts";
 import { type BenchResult, figureOf, machine } from "./figures.ts";
 

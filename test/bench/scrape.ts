@@ -1,5 +1,5 @@
 import { fleetMetrics } from "../../hub/metrics/fleet-metrics.ts";
-import { fleetView } from "../../hub/views/fleet-view.ts";
+import { fleetView } from "../../hub/views/fleet/fleet-view.ts";
 import { ALL_COUNTED, sampleOf } from "../hub/rollout/samples.ts";
 import { runOf, seen, siteOf, snapshotOf } from "../hub/views/sample.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";

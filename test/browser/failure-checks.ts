@@ -1,8 +1,8 @@
 import { strict as assert } from "node:assert";
 import type { Page } from "playwright-core";
-import type { RunChanges } from "../../hub/common/contract/rollout.ts";
-import type { SiteDetails } from "../../hub/common/contract/site.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
+import type { RunChanges } from "../../shared/api/rollout.ts";
+import type { SiteDetails } from "../../shared/api/site.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { axeViolations } from "./axe.ts";
 import { type Check, counts } from "./check.ts";

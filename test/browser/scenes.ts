@@ -1,10 +1,10 @@
-import type { RunStatus } from "../../hub/common/contract/run-status.ts";
 import type { FleetMember } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
 import { type Run, UNTOUCHED } from "../../hub/rollout/model/run.ts";
 import type { SiteProgress } from "../../hub/rollout/model/site-progress.ts";
 import type { StoredEvent } from "../../hub/store/store.ts";
 import type { RunSnapshot, Snapshot } from "../../hub/views/snapshot.ts";
+import type { RunStatus } from "../../shared/api/run-status.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import type { Diff } from "../../shared/messages/diff.ts";

@@ -6,7 +6,7 @@ import { runSkerry } from "../../cli/program.ts";
 import { Sessions } from "../../hub/people/sessions.ts";
 import { notice } from "../../hub/store/notice.ts";
 import type { Person } from "../../hub/store/store.ts";
-import { dependencyStates } from "../../hub/views/dependency-states.ts";
+import { dependencyStates } from "../../hub/views/dependencies/dependency-states.ts";
 import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import type { SiteObjects } from "../../shared/messages/site-objects.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";

@@ -10,8 +10,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
 import type { CliContext } from "../../cli/context.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";
-import { siteVerbRequest } from "../../hub/common/contract/verb.ts";
 import { problemFromError } from "../../hub/http/problem-response.ts";
+import { siteVerbRequest } from "../../shared/api/verb.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { openRolloutFile } from "../../hub/common/repository/open-rollout-file.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { VERSION } from "../../shared/version.ts";
 import { blockOf } from "../support/page-blocks.ts";
 import { dailyFleet } from "./daily-fleet.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { endingOf, endsSeenByClient } from "../../cli/inspect/ends-soon.ts";
 import { fleetWithFindings } from "../../cli/old-releases/older-hub.ts";
-import type { JoinBatchView } from "../../hub/common/contract/joins.ts";
+import type { JoinBatchView } from "../../shared/api/joins.ts";
 
 const NOW = Date.parse("2026-11-02T08:00:00Z");
 const DAY = 86_400_000;

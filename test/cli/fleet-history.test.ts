@@ -1,7 +1,7 @@
 /** These commands are used on a fleet with stages and with a past. */
 import { expect, onTestFinished, test } from "vitest";
-import { statusOf } from "../../hub/common/findings/status/fleet-status.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { statusOf } from "../../shared/findings/status/fleet-status.ts";
 import { DAY_MS } from "../hub/crashes/crash-diary.ts";
 import { ShopLab } from "../hub/views/shop-lab.ts";
 import { statusAtHub } from "../hub/views/shown.ts";

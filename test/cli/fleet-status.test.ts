@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../cli/commands/fleet/status-text.ts";
 import { fleetWithFindings } from "../../cli/old-releases/older-hub.ts";
-import type { FleetView, RunView } from "../../hub/common/contract/fleet.ts";
-import { statusOf } from "../../hub/common/findings/status/fleet-status.ts";
-import { runHeadline } from "../../hub/common/texts/run-headline.ts";
+import type { FleetView, RunView } from "../../shared/api/fleet.ts";
+import { statusOf } from "../../shared/findings/status/fleet-status.ts";
+import { runHeadline } from "../../shared/texts/run-headline.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../hub/views/shop-lab.ts";
 import { show } from "../promises/terminal.ts";
 

@@ -10,7 +10,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { findTool } from "../../cli/build/content/run-tool.ts";
 import { findRegistryLogin } from "../../cli/build/images/registry-login.ts";
 import { relativePath } from "../../cli/relative-path.ts";
-import { selfSigned } from "../../hub/common/tls/certificate.ts";
+import { selfSigned } from "../../shared/tls/certificate.ts";
 import { ISOLATED_ENV } from "../support/isolate-git.ts";
 import { skipUnless } from "../support/skip-unless.ts";
 import { temporaryFile } from "../support/temporary-file.ts";

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
-import type { FleetExport } from "../../hub/common/contract/fleet-export.ts";
-import { exportFleet } from "../../hub/views/fleet-export.ts";
+import { exportFleet } from "../../hub/views/fleet/fleet-export.ts";
+import type { FleetExport } from "../../shared/api/fleet-export.ts";
 import { HubLab } from "../hub/engine/hub-lab.ts";
 import { siteOf, snapshotOf } from "../hub/views/sample.ts";
 

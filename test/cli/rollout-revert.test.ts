@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { revertWarnings } from "../../hub/common/texts/verb-effect.ts";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
+import { revertWarnings } from "../../shared/texts/verb-effect.ts";
 import { type DailyFleet, dailyFleet, deploy } from "./daily-fleet.ts";
 
 const REVERT = ["rollout", "revert", "pos", "--reason", "wrong prices", "--who", "ada"];

@@ -5,8 +5,8 @@ import { getRequestListener } from "@hono/node-server";
 import { Hono } from "hono";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod/mini";
-import { verbRequest } from "../../hub/common/contract/verb.ts";
 import { problemFromError } from "../../hub/http/problem-response.ts";
+import { verbRequest } from "../../shared/api/verb.ts";
 import { validate } from "../../shared/documents/validate.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { fleetView } from "../../hub/views/fleet-view.ts";
+import { fleetView } from "../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../hub/views/limited/limit-snapshot.ts";
 import { type DailyFleet, dailyFleet, deploy } from "./daily-fleet.ts";
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { bundleList } from "../../hub/views/bundle-details.ts";
+import { bundleList } from "../../hub/views/bundles/bundle-details.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { withDescription } from "../../shared/documents/site-details.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";

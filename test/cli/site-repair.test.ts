@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { UNKNOWN_ORIGIN } from "../../hub/common/audit/entry.ts";
-import type { Grant } from "../../hub/common/grants/grant.ts";
 import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
+import { UNKNOWN_ORIGIN } from "../../shared/audit/entry.ts";
+import type { Grant } from "../../shared/grants/grant.ts";
 import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { CliContext } from "../../cli/context.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";
-import { siteRows } from "../../hub/views/site-list.ts";
+import { siteRows } from "../../hub/views/sites/site-list.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../hub/views/sample.ts";
 
 test("a copied disk is named once, although it also holds the site's update", () => {

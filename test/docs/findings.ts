@@ -1,5 +1,5 @@
 import * as z from "zod/mini";
-import { FLEET_ROWS, SITE_ROWS } from "../../hub/common/findings/causes.ts";
+import { FLEET_ROWS, SITE_ROWS } from "../../shared/findings/causes.ts";
 import { markdown, readTexts, table } from "./reference.ts";
 
 const findingTexts = z.strictObject({

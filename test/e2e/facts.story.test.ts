@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
-import type { SiteDetails } from "../../hub/common/contract/site.ts";
-import { selfSigned } from "../../hub/common/tls/certificate.ts";
+import type { SiteDetails } from "../../shared/api/site.ts";
+import { selfSigned } from "../../shared/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { waitFor } from "../support/wait.ts";

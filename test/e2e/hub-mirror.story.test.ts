@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import { connect, createServer } from "node:tls";
 import { afterEach, expect, test } from "vitest";
 import { statusText } from "../../agent/status/text.ts";
-import { type KeyAndCertificate, selfSigned } from "../../hub/common/tls/certificate.ts";
+import { type KeyAndCertificate, selfSigned } from "../../shared/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { createAuthority } from "../lab/git/certificates.ts";
 import { openLine } from "../lab/git/line.ts";

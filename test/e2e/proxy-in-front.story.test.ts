@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { type KeyAndCertificate, selfSigned } from "../../hub/common/tls/certificate.ts";
+import { type KeyAndCertificate, selfSigned } from "../../shared/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { type TlsFleet, tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { freePort } from "../support/free-port.ts";

@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { readMachine } from "../../agent/join/machine.ts";
-import type { EventList, EventView, FleetView } from "../../hub/common/contract/fleet.ts";
+import type { EventList, EventView, FleetView } from "../../shared/api/fleet.ts";
 import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { Undo } from "../lab/demo/undo.ts";

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import type { FleetView } from "../../hub/common/contract/fleet.ts";
+import type { FleetView } from "../../shared/api/fleet.ts";
 import { NEEDS_POSTGRES, PostgresServer } from "../contract/store/postgres-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { eventually, FleetStory } from "../lab/released/fleet-story.ts";

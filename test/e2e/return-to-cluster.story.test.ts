@@ -7,7 +7,7 @@ import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
 import { expect, test } from "vitest";
 import { findHub } from "../../cli/login/find-hub.ts";
-import { type KeyAndCertificate, selfSigned } from "../../hub/common/tls/certificate.ts";
+import { type KeyAndCertificate, selfSigned } from "../../shared/tls/certificate.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { tlsFleet } from "../lab/solo/tls-fleet.ts";
 import { freePort } from "../support/free-port.ts";

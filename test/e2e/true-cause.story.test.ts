@@ -9,11 +9,11 @@ import { connect as connectTls, createServer as createTlsServer } from "node:tls
 import { afterEach, expect, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { alertsConfig } from "../../hub/alerts/config.ts";
-import { dependencyList } from "../../hub/common/contract/dependencies.ts";
-import { selfSigned } from "../../hub/common/tls/certificate.ts";
+import { dependencyList } from "../../shared/api/dependencies.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../shared/crypto/ssh-private-key.ts";
 import { recordBranch } from "../../shared/source/source.ts";
+import { selfSigned } from "../../shared/tls/certificate.ts";
 import { recordingServer } from "../hub/alerts/recording-server.ts";
 import { Undo } from "../lab/demo/undo.ts";
 import { commitFiles, type Files } from "../lab/git/repository.ts";

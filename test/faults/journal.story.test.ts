@@ -86,7 +86,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/build/content/helm.ts": "temporary files",
   "cli/build/content/files-above.ts": "temporary files",
   "cli/repositories/remote-repositories.ts": "temporary files",
-  "cli/release/pull-chart.ts": "temporary files",
+  "cli/lock/pull-chart.ts": "temporary files",
   "cli/import/old/charts.ts": "temporary files",
   "cli/import/old/files.ts": "temporary files",
   "cli/import/flux/flux-build.ts": "temporary files",
@@ -99,8 +99,8 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/images/hub-images.ts": "an upload, which goes on where the hub's copy ends",
   "cli/images/publish-images.ts": "temporary files",
   "hub/http/routes/image-routes.ts": "deletes one file that no kept version needs",
-  "hub/common/mirror/image-files.ts": "an upload gets its name when it is whole and has its hash",
-  "hub/common/mirror/make-layer-delta.ts": "temporary files",
+  "shared/mirror/image-files.ts": "an upload gets its name when it is whole and has its hash",
+  "shared/mirror/make-layer-delta.ts": "temporary files",
   "hub/store/fill-store.ts": "a new file, which is made again; its transactions have the journal of the database",
   "hub/store/move-store.ts": "test/hub/store/move-store.test.ts kills it around the mark of the old store",
   "hub/store/postgres-copy.ts": "passes a copy to fill-store.ts",
@@ -120,7 +120,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
 };
 
 /** Files whose journal calls are more than `NEAR` lines away from the effects. */
-const IN_HELPERS = ["hub/common/mirror/mirror-folder.ts", "hub/assignments/outbox.ts"];
+const IN_HELPERS = ["shared/mirror/mirror-folder.ts", "hub/assignments/outbox.ts"];
 const NEAR = 4;
 
 const JOURNAL = /[jJ]ournal(?:ed)?\(/;

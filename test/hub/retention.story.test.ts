@@ -2,7 +2,7 @@ import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import Sqlite from "better-sqlite3";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { allParts, findDamage } from "../../hub/common/mirror/find-damage.ts";
+import { allParts, findDamage } from "../../hub/mirror/find-damage.ts";
 import { EMPTY_INVENTORY, type Inventory, readInventory } from "../../hub/standby/inventory.ts";
 import { StandbyMirror } from "../../hub/standby/standby-mirror.ts";
 import { postgresStore } from "../../hub/store/postgres.ts";

@@ -3,8 +3,8 @@ import { existsSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { selfSigned } from "../../hub/common/tls/certificate.ts";
 import { HttpClient, readBody } from "../../shared/http/http-client.ts";
+import { selfSigned } from "../../shared/tls/certificate.ts";
 import { freePort } from "../support/free-port.ts";
 
 const run = promisify(execFile);

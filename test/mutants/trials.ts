@@ -15,7 +15,7 @@ const GOAL_PERCENT = 90;
 const NO_TIMEOUT = 0;
 
 const filters: string[] = JSON.parse(process.env["SKERRY_MUTANTS"] ?? "[]");
-const sources = [...FOLDERS.map((folder) => `${folder}/**/*.ts`), "hub/old-releases/released-names.ts"];
+const sources = FOLDERS.map((folder) => `${folder}/**/*.ts`);
 const mutants = instrumentOnImport(globSync(sources).toSorted()).filter(
   ({ file }) => filters.length === 0 || filters.some((filter) => file.includes(filter)),
 );

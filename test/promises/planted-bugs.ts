@@ -15,7 +15,7 @@ import type * as startOf from "../../hub/rollout/requests/start-run.ts";
 import type * as successionOf from "../../hub/rollout/requests/succession.ts";
 import type * as verbOf from "../../hub/rollout/requests/verb-rules.ts";
 import type * as findingsOf from "../../hub/views/findings/site-findings.ts";
-import type * as fleetViewOf from "../../hub/views/fleet-view.ts";
+import type * as fleetViewOf from "../../hub/views/fleet/fleet-view.ts";
 import type * as suspensionOf from "../../shared/messages/suspension.ts";
 import type * as orderOf from "../../shared/version-order.ts";
 import type { PROPERTIES } from "./oracle/properties.ts";
@@ -239,11 +239,17 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "the page shows a site that has rolled back as healthy",
     promise: 6,
     sequence: "failed, pause: wait",
-    functions: replacing<typeof fleetViewOf.fleetView>("hub/views/fleet-view.ts fleetView", (real) => (...args) => {
-      const fleet = real(...args);
-      const sites = fleet.sites.map((site) => (site.state === "rolled-back" ? { ...site, state: "healthy" } : site));
-      return { ...fleet, sites };
-    }),
+    functions: replacing<typeof fleetViewOf.fleetView>(
+      "hub/views/fleet/fleet-view.ts fleetView",
+      (real) =>
+        (...args) => {
+          const fleet = real(...args);
+          const sites = fleet.sites.map((site) =>
+            site.state === "rolled-back" ? { ...site, state: "healthy" } : site,
+          );
+          return { ...fleet, sites };
+        },
+    ),
   },
   {
     name: "a site that has moved belongs to no rollout",

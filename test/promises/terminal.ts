@@ -4,13 +4,13 @@ import type { CliContext } from "../../cli/context.ts";
 import { HubClient } from "../../cli/hub-client.ts";
 import { printSites } from "../../cli/inspect/site-table.ts";
 import { formatDetails, formatTable } from "../../cli/output/table.ts";
-import type { RunView } from "../../hub/common/contract/fleet.ts";
-import type { StatusView } from "../../hub/common/contract/status.ts";
-import { STATE_LABELS, shownState } from "../../hub/common/findings/site-state.ts";
 import { findingMetrics } from "../../hub/metrics/finding-metrics.ts";
-import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet-view.ts";
-import { siteList } from "../../hub/views/site-list.ts";
+import { fleetView, rolloutList, rolloutViews } from "../../hub/views/fleet/fleet-view.ts";
+import { siteList } from "../../hub/views/sites/site-list.ts";
 import type { HubPort, Snapshot } from "../../hub/views/snapshot.ts";
+import type { RunView } from "../../shared/api/fleet.ts";
+import type { StatusView } from "../../shared/api/status.ts";
+import { STATE_LABELS, shownState } from "../../shared/findings/site-state.ts";
 import { statusAtHub } from "../hub/views/shown.ts";
 import type { Shown } from "./oracle/facts.ts";
 

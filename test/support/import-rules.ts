@@ -1,3 +1,7 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { load } from "js-yaml";
+
 /** The import rules, as a function over source texts. `WHY` has the reason for each rule. */
 export interface Source {
   /** From the root of the tree, forward slashes. */
@@ -14,7 +18,10 @@ export interface Breach {
 export const WHY = {
   "two-programs": "the agent shares only protocols with the others; common code is in shared/",
   "hub-never-signs": "cli/ holds the signer, and the hub cannot author content",
-  "common-only": "cli/ and hub/common/ know nothing of the hub but hub/common/",
+  "cli-without-hub": "skerry talks to a hub of any release, so it knows only the API; common code is in shared/",
+  "agent-is-light": "these modules of shared/ are about the whole fleet, and an agent knows only its site",
+  "public-files": "a module can change the files that modules.yaml does not list without a look at other modules",
+  "convert-at-the-edge": "old formats are converted where they enter or leave, so decisions know only today's",
   "shared-alone": "shared/ is used by both programs and depends on neither",
   "browser-safe": "the web page bundles these files of shared/",
   layers: "a module imports only modules before it, so that it can be read without the later ones",
@@ -27,30 +34,28 @@ export const WHY = {
   "no-cycles": "files in a cycle cannot be read one after the other",
 } as const;
 
+/** The public files of each module of each program, as the program's `modules.yaml` lists them. */
+const MODULES = ["shared", "agent", "hub", "cli"].map((program) => {
+  const text = readFileSync(join(import.meta.dirname, "../..", program, "modules.yaml"), "utf8");
+  return [program, load(text) as Record<string, string[]>] as const;
+});
+
 /**
  * The modules of each program. A module imports only modules before it, types included. A single
  * file that is listed counts as a module.
  */
-export const LAYERS: Readonly<Record<string, readonly string[]>> = {
-  shared:
-    "files documents process output database yaml kubernetes messages http config crypto verify source images render".split(
-      " ",
-    ),
-  agent: (
-    "kube rights secrets store adopt observe checks logs crashes network images sources plan hold identity apply target " +
-    "dry-run hub-link status join operations repair actions reconcile process failover upgrade install cli"
-  ).split(" "),
-  "hub/common": "audit grants contract texts findings repository waves tls mirror".split(" "),
-  cli: (
-    "bundle-version.ts chart-commands.ts error-details.ts relative-path.ts system-authorities.ts help run-process.ts output context.ts private-folder.ts " +
-    "old-releases git sign login hub-client.ts build sops policies repositories images inspect publish join release doctor init " +
-    "secrets apply import completion commands command-list.ts program.ts"
-  ).split(" "),
-  hub: (
-    "tls broker fleet joins preview rollout crashes audit people store sending repository " +
-    "mirror standby assignments views admin commit-status messages metrics engine alerts http process ui"
-  ).split(" "),
-};
+export const LAYERS: Readonly<Record<string, readonly string[]>> = Object.fromEntries(
+  MODULES.map(([program, modules]) => [program, Object.keys(modules)]),
+);
+
+const PUBLIC_FILES = new Set(
+  MODULES.flatMap(([program, modules]) =>
+    Object.entries(modules).flatMap(([module, files]) => files.map((file) => `${program}/${module}/${file}`)),
+  ),
+);
+
+/** The modules of `shared/` from `audit` on serve only the hub and `skerry`. */
+const FLEET_MODULES = LAYERS.shared?.slice(LAYERS.shared.indexOf("audit")) ?? [];
 
 /** The folders of `hub/rollout` are layers too. The files directly in it come last. */
 const ROLLOUT_LAYERS = "model status facts desired progress requests gates retention".split(" ");
@@ -61,12 +66,17 @@ const ROLLOUT_LAYERS = "model status facts desired progress requests gates reten
  */
 const CONVERTS_FOR: Readonly<Record<string, string>> = {
   "old-agents.ts": "hub/fleet",
-  "released-names.ts": "hub/rollout/status",
+  "upgrade-waits.ts": "hub/rollout",
+  "upgrade-deleted-files.ts": "hub/rollout",
   "run-row.ts": "hub/store",
   "stored-names.ts": "hub/store",
   "released-fields.ts": "hub/views/findings",
   stores: "hub/engine",
 };
+
+/** Messages of sites, rows of the store and answers of the API enter or leave the hub here. */
+const USES_CONVERTERS =
+  /^hub\/(?:old-releases\/|fleet\/apply-message\.ts|store\/|engine\/archive-reader\.ts|process\/run-hub\.ts|views\/sites\/site-(?:list|view)\.ts|metrics\/finding-metrics\.ts)/;
 
 /** Adapters of the ports: database, API server, broker, Git. */
 const ADAPTER =
@@ -80,7 +90,7 @@ const BROWSER_SAFE = /^shared\/(?:[^/]+\.ts$|documents\/|messages\/|kubernetes\/
 
 /** Files whose functions depend on their arguments only. */
 const PURE =
-  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/lease-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|store|downloader)|download-image|serve-images|site-mirror|registry-probe|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|cron-runs|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|crashes|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|hub\/common\/(?!mirror\/|tls\/)|hub\/views\/(?:limited\/(?!limited-hub\.ts)|findings\/|dependency-states|fleet-view|site-view|run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|finding|delivery|crash)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
+  /^(?:shared\/[^/]+\.ts$|shared\/(?:documents|messages|kubernetes|verify|render)\/|agent\/(?:target|plan)\/|agent\/failover\/lease-rules\.ts|agent\/checks\/[a-z]+-result\.ts|agent\/reconcile\/(?:progress|bundle-view|evaluate|transition|check-health)\.ts|agent\/logs\/select-logs\.ts|agent\/images\/(?!(?:image-(?:keeper|loop|store|downloader)|download-image|serve-images|site-mirror|registry-probe|transfer-limit)\.ts)|agent\/observe\/(?!(?:live-state|live-pods|cron-runs|read-cause|kind-watch)\.ts)|agent\/hub-link\/(?:report|describe-jobs|irreversible-effects|waiting-on)\.ts|hub\/(?:fleet|rollout|crashes|preview)\/|hub\/audit\/|hub\/people\/(?:limit-|session\.ts|provider-claims)|hub\/assignments\/(?!outbox\.ts)|shared\/(?:audit|grants|api|texts|findings|repository|waves)\/|hub\/views\/(?:limited\/(?!limited-hub\.ts)|findings\/|dependencies\/dependency-states|fleet\/fleet-view|sites\/site-view|runs\/run-view|snapshot)|hub\/commit-status\/commit-status\.ts|hub\/alerts\/(?:next-alerts|notification|problems)\.ts|hub\/metrics\/(?:fleet|finding|delivery|crash)-metrics\.ts|hub\/engine\/(?:decide|rollout-changes|process-messages)\.ts)/;
 
 /** These files convert for old releases, or have a table or a format with their numbers. */
 const NAMES_RELEASES =
@@ -117,9 +127,11 @@ function breachesOf({ path: file, text }: Source, imports: readonly string[]): B
     if (program !== other.program && [program, other.program].includes("agent") && other.program !== "shared")
       say("two-programs", to);
     if (other.program === "cli" && program !== "cli") say("hub-never-signs", to);
-    if ((program === "cli" || program === "hub/common") && other.program === "hub") say("common-only", to);
+    if (program === "cli" && other.program === "hub") say("cli-without-hub", to);
+    if (program === "agent" && other.program === "shared" && FLEET_MODULES.includes(other.module))
+      say("agent-is-light", to);
     if (BROWSER_SAFE.test(path) && !BROWSER_SAFE.test(to)) say("browser-safe", to);
-    if ((module === "ui" || /^hub\/common\/(?:findings|texts)\//.test(path)) && !isForPage(to)) say("ui-is-light", to);
+    if ((module === "ui" || /^shared\/(?:findings|texts)\//.test(path)) && !isForPage(to)) say("ui-is-light", to);
     if (ADAPTER.test(to) && !WIRING.test(path) && folderOf(path) !== folderOf(to)) say("adapters-at-the-edge", to);
     if (module === "rollout" && other.module === module && rolloutLayerOf(to) > rolloutLayerOf(path))
       say("layers", `${to}: it comes later in ROLLOUT_LAYERS`);
@@ -127,6 +139,10 @@ function breachesOf({ path: file, text }: Source, imports: readonly string[]): B
       if (other.module === "" ? to.endsWith("/main.ts") : layers.indexOf(other.module) > layers.indexOf(module))
         say("layers", `${to}: ${module} comes before ${other.module || "main.ts"}`);
     }
+  }
+  for (const to of imports) {
+    if (isConverter(to) && !USES_CONVERTERS.test(file)) say("convert-at-the-edge", to);
+    if (entersModule(file, to) && !PUBLIC_FILES.has(to)) say("public-files", to);
   }
   const isTopFile = program === "shared" || /\/(?:start|main|config)\.ts$/.test(path);
   if (module === "" ? !isTopFile : !layers.includes(module)) say("layers", "in no module of LAYERS");
@@ -141,13 +157,28 @@ function breachesOf({ path: file, text }: Source, imports: readonly string[]): B
   return found;
 }
 
+/** Returns the files that a `modules.yaml` lists although no other module imports them. */
+export function unusedPublicFiles(sources: readonly Source[]): string[] {
+  const used = new Set(sources.flatMap((source) => importsOf(source).filter((to) => entersModule(source.path, to))));
+  return [...PUBLIC_FILES].filter((file) => !used.has(file));
+}
+
+function entersModule(file: string, to: string): boolean {
+  const [folder] = /^[^/:]+\/[^/]+\//.exec(to) ?? [];
+  return folder !== undefined && !isConverter(to) && !pathForRules(file).startsWith(folder);
+}
+
+function isConverter(path: string): boolean {
+  return path.startsWith("hub/old-releases/");
+}
+
 function pathForRules(path: string): string {
   return path.replace(/^hub\/old-releases(?=\/([^/]+))/, (folder, name: string) => CONVERTS_FOR[name] ?? folder);
 }
 
 /** The module is empty for a file directly in the folder of its program, unless it is listed. */
 function placeOf(path: string): { program: string; module: string } {
-  const [, program = "", module = "", slash] = /^(hub\/common|[^/]+)\/([^/]+)(\/)?/.exec(path) ?? [];
+  const [, program = "", module = "", slash] = /^([^/]+)\/([^/]+)(\/)?/.exec(path) ?? [];
   return { program, module: slash !== undefined || LAYERS[program]?.includes(module) ? module : "" };
 }
 
@@ -157,7 +188,7 @@ function rolloutLayerOf(path: string): number {
 }
 
 function isForPage(to: string): boolean {
-  return /^hub\/(?:ui|common\/(?:contract|findings|texts))\//.test(to) || BROWSER_SAFE.test(to);
+  return /^(?:hub\/ui|shared\/(?:api|findings|texts))\//.test(to) || BROWSER_SAFE.test(to);
 }
 
 function folderOf(path: string): string {

@@ -2,10 +2,10 @@ import { createCipheriv, createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { DELTA_MAX_SHARE, makeLayerDelta } from "../../hub/common/mirror/make-layer-delta.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
 import { type Descriptor, OCI_MANIFEST } from "../../shared/images/oci.ts";
+import { DELTA_MAX_SHARE, makeLayerDelta } from "../../shared/mirror/make-layer-delta.ts";
 import { readAll } from "../../shared/source/mirror-files.ts";
 
 export interface TestImage {

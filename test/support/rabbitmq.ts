@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import type { KeyAndCertificate } from "../../hub/common/tls/certificate.ts";
+import type { KeyAndCertificate } from "../../shared/tls/certificate.ts";
 import { freePort } from "./free-port.ts";
 import { waitFor } from "./wait.ts";
 

@@ -10,17 +10,7 @@ import { shellLine } from "../../../shared/shell-line.ts";
 import { readBundle } from "../../build/build-bundle.ts";
 import { checkPlainSecrets } from "../../build/checks/plain-secrets.ts";
 import { combineErrors, ErrorList } from "../../build/error-list.ts";
-import type { CliContext } from "../../context.ts";
-import { type ListedSite, readSiteList } from "../../join/site-list.ts";
-import { withSiteValues } from "../../join/value-cells.ts";
-import {
-  nameSites,
-  pendingChanges,
-  publishRecords,
-  readSignedSites,
-  requireNoDraftEdits,
-} from "../../release/change-records.ts";
-import { type Draft, saveDraft } from "../../release/draft.ts";
+import { type Draft, saveDraft } from "../../checkout/draft.ts";
 import {
   delegationToAdd,
   namespacesOf,
@@ -28,13 +18,23 @@ import {
   ROOT_PATHS,
   signNextRoot,
   withDelegation,
-} from "../../release/extend-root.ts";
+} from "../../checkout/extend-root.ts";
+import { printCommit } from "../../checkout/print-commit.ts";
+import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
+import type { CliContext } from "../../context.ts";
+import { type ListedSite, readSiteList } from "../../join/site-list.ts";
+import { withSiteValues } from "../../join/value-cells.ts";
+import { lockSources } from "../../lock/update-lock.ts";
+import {
+  nameSites,
+  pendingChanges,
+  publishRecords,
+  readSignedSites,
+  requireNoDraftEdits,
+} from "../../records/change-records.ts";
+import { describeLabelChange } from "../../records/relabel.ts";
+import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
 import { openBundle } from "../../release/plan-release.ts";
-import { printCommit } from "../../release/print-commit.ts";
-import { requireAcceptedValues } from "../../release/refused-values.ts";
-import { describeLabelChange } from "../../release/relabel.ts";
-import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
-import { lockSources } from "../../release/update-lock.ts";
 import { withCurrentValues } from "../../secrets/seal-records.ts";
 import { readRootChain } from "../../sign/root-chain.ts";
 import { readText } from "../../sign/signed-files.ts";

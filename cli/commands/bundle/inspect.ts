@@ -1,12 +1,13 @@
 import type { Command } from "commander";
-import { bundleDetails } from "../../../hub/common/contract/bundle.ts";
-import { formatLogTime } from "../../../hub/common/texts/time-text.ts";
+import { bundleDetails } from "../../../shared/api/bundle.ts";
 import { canonicalJson } from "../../../shared/documents/canonical-json.ts";
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import { plainJson } from "../../../shared/plain-text.ts";
+import { formatLogTime } from "../../../shared/texts/time-text.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import type { NumberedVersion } from "../../../shared/version-order.ts";
+import { askHub } from "../../agents/ask-hub.ts";
 import { parseVersion } from "../../bundle-version.ts";
 import type { CliContext } from "../../context.ts";
 import { withoutUnreadable } from "../../error-details.ts";
@@ -14,7 +15,6 @@ import { allVersions, listBundles, readHistory, versionOrder } from "../../git/b
 import { openRepository, type Repository } from "../../git/repository.ts";
 import { changesBetween, diffBundles } from "../../inspect/diff-bundles.ts";
 import { findVersion, listVersions, readSigners, type VersionContent } from "../../inspect/versions.ts";
-import { askHub } from "../../release/ask-hub.ts";
 import { openFleet } from "../signing.ts";
 
 /** These commands read the local repository, and do not fetch. */

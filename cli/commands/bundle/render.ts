@@ -11,8 +11,8 @@ import { parseVersion } from "../../bundle-version.ts";
 import type { CliContext } from "../../context.ts";
 import { renderForSite } from "../../inspect/render-for-site.ts";
 import { findVersion, type VersionContent } from "../../inspect/versions.ts";
-import { buildWorkTree } from "../../release/build-work-tree.ts";
-import { applyLabels, parseLabelArguments } from "../../release/relabel.ts";
+import { buildWorkTree } from "../../lock/build-work-tree.ts";
+import { applyLabels, parseLabelArguments } from "../../records/relabel.ts";
 import { openFleet } from "../signing.ts";
 import { historyReader, pathInRepository } from "./open-folder.ts";
 

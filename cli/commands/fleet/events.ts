@@ -1,10 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
-import type { EventView } from "../../../hub/common/contract/fleet.ts";
-import { incompleteText } from "../../../hub/common/texts/time-text.ts";
+import type { EventView } from "../../../shared/api/fleet.ts";
 import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
+import { incompleteText } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { readEvents } from "../../inspect/read-events.ts";

@@ -6,16 +6,16 @@ import type {
   HealthCounts,
   RolloutView,
   RunView,
-} from "../../../hub/common/contract/fleet.ts";
-import { allFindings, type Card, cardOf, cardsOf, detailLines } from "../../../hub/common/findings/cards.ts";
-import { needsPerson } from "../../../hub/common/findings/cause.ts";
-import { countStates, fleetHealth } from "../../../hub/common/findings/site-state.ts";
-import { orderedEntries } from "../../../hub/common/findings/status/arrange.ts";
-import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
-import { headline } from "../../../hub/common/findings/status/headline.ts";
-import { type BehindGroup, behindGroups } from "../../../hub/common/texts/behind-groups.ts";
-import { pauseText } from "../../../hub/common/texts/freeze-text.ts";
-import { type KeptGroup, keptGroups } from "../../../hub/common/texts/kept-objects.ts";
+} from "../../../shared/api/fleet.ts";
+import { allFindings, type Card, cardOf, cardsOf, detailLines } from "../../../shared/findings/cards.ts";
+import { needsPerson } from "../../../shared/findings/cause.ts";
+import { countStates, fleetHealth } from "../../../shared/findings/site-state.ts";
+import { orderedEntries } from "../../../shared/findings/status/arrange.ts";
+import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
+import { headline } from "../../../shared/findings/status/headline.ts";
+import { type BehindGroup, behindGroups } from "../../../shared/texts/behind-groups.ts";
+import { pauseText } from "../../../shared/texts/freeze-text.ts";
+import { type KeptGroup, keptGroups } from "../../../shared/texts/kept-objects.ts";
 import { endingOf } from "../../inspect/ends-soon.ts";
 
 export function statusData(fleet: FleetView): object {

@@ -1,12 +1,12 @@
 /** This file writes `skerry fleet status` for people. */
 
-import type { FindingView } from "../../../hub/common/contract/finding.ts";
-import type { BundleStages, Stage, Statement, StatusEntry, StatusView } from "../../../hub/common/contract/status.ts";
-import { MAX_NAMES } from "../../../hub/common/findings/cards.ts";
-import type { Severity } from "../../../hub/common/findings/cause.ts";
-import { orderedEntries, splitOlder } from "../../../hub/common/findings/status/arrange.ts";
-import { ageText } from "../../../hub/common/findings/status/entry.ts";
-import { headline, lowerFirst, stateCountsText } from "../../../hub/common/findings/status/headline.ts";
+import type { FindingView } from "../../../shared/api/finding.ts";
+import type { BundleStages, Stage, Statement, StatusEntry, StatusView } from "../../../shared/api/status.ts";
+import { MAX_NAMES } from "../../../shared/findings/cards.ts";
+import type { Severity } from "../../../shared/findings/cause.ts";
+import { orderedEntries, splitOlder } from "../../../shared/findings/status/arrange.ts";
+import { ageText } from "../../../shared/findings/status/entry.ts";
+import { headline, lowerFirst, stateCountsText } from "../../../shared/findings/status/headline.ts";
 import {
   leadingStage,
   nextText,
@@ -14,10 +14,10 @@ import {
   splitUpToDate,
   stageLabel,
   stageName,
-} from "../../../hub/common/findings/status/stage-text.ts";
-import { needsPerson, usedDependencies } from "../../../hub/common/texts/dependency-text.ts";
-import { withLocalTimes } from "../../../hub/common/texts/time-text.ts";
+} from "../../../shared/findings/status/stage-text.ts";
 import { listFirst } from "../../../shared/list-first.ts";
+import { needsPerson, usedDependencies } from "../../../shared/texts/dependency-text.ts";
+import { withLocalTimes } from "../../../shared/texts/time-text.ts";
 import { type Cell, formatDetails, formatParagraph, type Terminal, type Tone } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
 

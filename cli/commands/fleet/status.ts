@@ -1,10 +1,10 @@
 import { Command } from "commander";
-import type { FindingView } from "../../../hub/common/contract/finding.ts";
-import type { JoinList } from "../../../hub/common/contract/joins.ts";
-import { joinFindings } from "../../../hub/common/findings/fleet-findings.ts";
-import { waitingMachines } from "../../../hub/common/texts/waiting-machines.ts";
+import type { FindingView } from "../../../shared/api/finding.ts";
+import type { JoinList } from "../../../shared/api/joins.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { joinFindings } from "../../../shared/findings/fleet-findings.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
+import { waitingMachines } from "../../../shared/texts/waiting-machines.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { endsSeenByClient } from "../../inspect/ends-soon.ts";

@@ -1,11 +1,11 @@
 import { Command } from "commander";
-import type { EventView } from "../../../hub/common/contract/fleet.ts";
-import { type RolloutDetails, rolloutDetails } from "../../../hub/common/contract/rollout.ts";
-import { PHASE, runVersion } from "../../../hub/common/texts/labels.ts";
-import { formatTime, incompleteText } from "../../../hub/common/texts/time-text.ts";
+import type { EventView } from "../../../shared/api/fleet.ts";
+import { type RolloutDetails, rolloutDetails } from "../../../shared/api/rollout.ts";
 import { positiveInteger } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
+import { PHASE, runVersion } from "../../../shared/texts/labels.ts";
+import { formatTime, incompleteText } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { readEvents } from "../../inspect/read-events.ts";

@@ -1,15 +1,15 @@
-import type { CrashesView } from "../../../hub/common/contract/crashes.ts";
-import type { RevertView, RolloutView, RunView, WaveView } from "../../../hub/common/contract/fleet.ts";
-import { crashDetails } from "../../../hub/common/texts/crash-text.ts";
-import { forecastClause, forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
-import { waveState } from "../../../hub/common/texts/gate-text.ts";
-import { formatCount, runVersion, standingText } from "../../../hub/common/texts/labels.ts";
-import { otherTrouble, runHeadline } from "../../../hub/common/texts/run-headline.ts";
-import { atTime, formatTime, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
-import { revertEffect, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import type { CrashesView } from "../../../shared/api/crashes.ts";
+import type { RevertView, RolloutView, RunView, WaveView } from "../../../shared/api/fleet.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { describeSuspension } from "../../../shared/messages/suspension.ts";
+import { crashDetails } from "../../../shared/texts/crash-text.ts";
+import { forecastClause, forecastSentence } from "../../../shared/texts/forecast-text.ts";
+import { waveState } from "../../../shared/texts/gate-text.ts";
+import { formatCount, runVersion, standingText } from "../../../shared/texts/labels.ts";
+import { otherTrouble, runHeadline } from "../../../shared/texts/run-headline.ts";
+import { atTime, formatTime, withLocalTimes } from "../../../shared/texts/time-text.ts";
+import { revertEffect, revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { formatTable } from "../../output/table.ts";
 
 /** At most this many sites are named for each reason. */

@@ -1,12 +1,12 @@
 /** `rollout revert` says first what it would do, and can include other rollouts of the version. */
 
-import type { RunView } from "../../../hub/common/contract/fleet.ts";
-import { statusView } from "../../../hub/common/contract/status.ts";
-import { command } from "../../../hub/common/texts/behind-reasons.ts";
-import { releaseName } from "../../../hub/common/texts/labels.ts";
-import { keptVersionWarnings, otherRolloutsText, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import type { RunView } from "../../../shared/api/fleet.ts";
+import { statusView } from "../../../shared/api/status.ts";
 import { messageOf } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
+import { command } from "../../../shared/texts/behind-reasons.ts";
+import { releaseName } from "../../../shared/texts/labels.ts";
+import { keptVersionWarnings, otherRolloutsText, revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import type { CliContext } from "../../context.ts";
 import type { HubClient } from "../../hub-client.ts";
 import { confirm } from "../../output/confirm.ts";

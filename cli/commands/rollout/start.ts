@@ -1,4 +1,4 @@
-import type { RunView } from "../../../hub/common/contract/fleet.ts";
+import type { RunView } from "../../../shared/api/fleet.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { CliContext } from "../../context.ts";
 import type { HubClient } from "../../hub-client.ts";

@@ -1,13 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
-import type { RolloutList, RunView } from "../../../hub/common/contract/fleet.ts";
-import { lacksReason, REASON_WAIT_MS } from "../../../hub/common/findings/late-reason.ts";
-import { failedFirst, runVersion } from "../../../hub/common/texts/labels.ts";
-import { withLocalTimes } from "../../../hub/common/texts/time-text.ts";
+import type { RolloutList, RunView } from "../../../shared/api/fleet.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { lacksReason, REASON_WAIT_MS } from "../../../shared/findings/late-reason.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { RunPhase } from "../../../shared/run-verbs.ts";
+import { failedFirst, runVersion } from "../../../shared/texts/labels.ts";
+import { withLocalTimes } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";

@@ -1,8 +1,8 @@
 import { Command } from "commander";
-import type { VerbAnswer } from "../../../hub/common/contract/verb.ts";
-import { REPEATED_REQUEST } from "../../../hub/common/texts/verb-effect.ts";
+import type { VerbAnswer } from "../../../shared/api/verb.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
+import { REPEATED_REQUEST } from "../../../shared/texts/verb-effect.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";

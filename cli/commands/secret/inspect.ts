@@ -4,7 +4,7 @@ import { AppError, formatError } from "../../../shared/errors.ts";
 import { type OutputOption, outputOption, wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import type { HubOptions } from "../../hub-client.ts";
-import { readSites } from "../../release/change-records.ts";
+import { readSites } from "../../records/change-records.ts";
 import { earlierFiles, earlierRecords, runningEntries } from "../../secrets/earlier-values.ts";
 import { valueAt } from "../../secrets/entry-content.ts";
 import { entriesInRecords, exposureOf, sitesByEntry } from "../../secrets/exposure.ts";

@@ -1,9 +1,9 @@
 import { Command } from "commander";
 import { AppError } from "../../../shared/errors.ts";
+import { signersOf } from "../../checkout/own-keys.ts";
+import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
-import { readSignedSites } from "../../release/change-records.ts";
-import { signersOf } from "../../release/own-keys.ts";
-import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
+import { readSignedSites } from "../../records/change-records.ts";
 import { nextDocument, publishValues } from "../../secrets/change-values.ts";
 import { readPartlySigned, readValuesFile, siteRule } from "../../secrets/read-values-file.ts";
 import { changedRecords, sealerOf } from "../../secrets/seal-records.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Command } from "commander";
-import type { JoinList } from "../../../hub/common/contract/joins.ts";
+import type { JoinList } from "../../../shared/api/joins.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { secretsOf } from "../../../shared/documents/site-secrets.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -8,6 +8,7 @@ import { listFirst } from "../../../shared/list-first.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { combineErrors } from "../../build/error-list.ts";
+import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { type AcceptPlan, describeMachine, exitCodeOf, mergePlans, planAccept } from "../../join/accept-plan.ts";
@@ -23,9 +24,8 @@ import {
   publishDrafts,
   readSites,
   requireNoDraftEdits,
-} from "../../release/change-records.ts";
-import { requireAcceptedValues } from "../../release/refused-values.ts";
-import { type CommitOptions, openSigningContext, type SigningContext } from "../../release/signing-context.ts";
+} from "../../records/change-records.ts";
+import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
 import { type JoiningSecrets, joiningSecrets } from "../../secrets/joining-sites.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../sign/group-keys.ts";
 import { type RootChain, readRootChain } from "../../sign/root-chain.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../../../hub/common/contract/actions.ts";
+import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../../../shared/api/actions.ts";
 import { AppError, type ErrorCode } from "../../../shared/errors.ts";
 import type { ActionRun } from "../../../shared/messages/action-run.ts";
 import type { HubClient } from "../../hub-client.ts";

@@ -1,11 +1,11 @@
 import { Command } from "commander";
-import { bundleList } from "../../../hub/common/contract/bundle.ts";
-import { SITE_STATES } from "../../../hub/common/contract/finding.ts";
-import { CAUSE_WORDS, STATE_WORDS } from "../../../hub/common/findings/site-filter.ts";
-import { MAX_LISTED_BUNDLES, type UsualVersions } from "../../../hub/common/findings/status/unusual-bundles.ts";
+import { bundleList } from "../../../shared/api/bundle.ts";
+import { SITE_STATES } from "../../../shared/api/finding.ts";
 import { closestMatch } from "../../../shared/closest-match.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { CAUSE_WORDS, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
+import { MAX_LISTED_BUNDLES, type UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { type OutputOption, outputOption } from "../../../shared/output/option.ts";
 import { parseBundleVersion } from "../../bundle-version.ts";

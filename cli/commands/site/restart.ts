@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, Option } from "commander";
-import { siteObjectList } from "../../../hub/common/contract/site.ts";
+import { siteObjectList } from "../../../shared/api/site.ts";
 import { AppError, formatError } from "../../../shared/errors.ts";
 import type { RestartedWorkload } from "../../../shared/messages/site-operation.ts";
 import { wantsData } from "../../../shared/output/option.ts";

@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { Command, Option } from "commander";
-import type { ActionRunRequest } from "../../../hub/common/contract/actions.ts";
-import { formatCount } from "../../../hub/common/texts/labels.ts";
+import type { ActionRunRequest } from "../../../shared/api/actions.ts";
 import { type ActionParameters, PARAMETER_RULE, PARAMETER_VALUE } from "../../../shared/documents/action.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { wantsData } from "../../../shared/output/option.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { type PersonOptions, type VerbOptions, withPersonOptions, withVerbOptions } from "../options.ts";

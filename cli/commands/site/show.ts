@@ -1,6 +1,6 @@
 import { Command } from "commander";
-import type { Crash } from "../../../hub/common/contract/crashes.ts";
-import type { EventView } from "../../../hub/common/contract/fleet.ts";
+import type { Crash } from "../../../shared/api/crashes.ts";
+import type { EventView } from "../../../shared/api/fleet.ts";
 import {
   type ActionView,
   type SiteChangeView,
@@ -9,14 +9,19 @@ import {
   type SiteRow,
   siteDetails,
   siteObjectList,
-} from "../../../hub/common/contract/site.ts";
-import { cardOf } from "../../../hub/common/findings/cards.ts";
-import type { Severity } from "../../../hub/common/findings/cause.ts";
-import { detailOf, siteRowOf } from "../../../hub/common/findings/causes.ts";
-import { worstFirst } from "../../../hub/common/findings/site-state.ts";
-import { changeDetails, changeText } from "../../../hub/common/texts/change-text.ts";
-import { crashingLabel, crashText, recentCrash } from "../../../hub/common/texts/crash-text.ts";
-import { diskText, nodeState, siteFactRows } from "../../../hub/common/texts/facts-text.ts";
+} from "../../../shared/api/site.ts";
+import { closestMatch } from "../../../shared/closest-match.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { cardOf } from "../../../shared/findings/cards.ts";
+import type { Severity } from "../../../shared/findings/cause.ts";
+import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
+import { worstFirst } from "../../../shared/findings/site-state.ts";
+import { describeImages } from "../../../shared/messages/report.ts";
+import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
+import { shellLine } from "../../../shared/shell-line.ts";
+import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";
+import { crashingLabel, crashText, recentCrash } from "../../../shared/texts/crash-text.ts";
+import { diskText, nodeState, siteFactRows } from "../../../shared/texts/facts-text.ts";
 import {
   CONNECTION,
   flagText,
@@ -25,14 +30,9 @@ import {
   STATE,
   targetName,
   versionName,
-} from "../../../hub/common/texts/labels.ts";
-import { networkRows } from "../../../hub/common/texts/network-text.ts";
-import { atTime, formatTime, incompleteText, withLocalTimes } from "../../../hub/common/texts/time-text.ts";
-import { closestMatch } from "../../../shared/closest-match.ts";
-import { AppError } from "../../../shared/errors.ts";
-import { describeImages } from "../../../shared/messages/report.ts";
-import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
-import { shellLine } from "../../../shared/shell-line.ts";
+} from "../../../shared/texts/labels.ts";
+import { networkRows } from "../../../shared/texts/network-text.ts";
+import { atTime, formatTime, incompleteText, withLocalTimes } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { querySites } from "../../inspect/site-query.ts";

@@ -6,7 +6,7 @@ import { SITE_NAMESPACE } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { listFolder } from "../../../shared/files/list-folder.ts";
 import type { CliContext } from "../../context.ts";
-import { requireAcceptedValues } from "../../release/refused-values.ts";
+import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
 import { keptSecrets, noteOfMissingValues } from "../../secrets/seal-records.ts";
 import { checkDrafted } from "../../sign/check-drafts.ts";
 import { editorSchema } from "../../sign/editor-schemas.ts";

@@ -1,5 +1,5 @@
 /** This file says what the comparison of one application has shown, and what it could not show. */
-import { formatCount } from "../../../hub/common/texts/labels.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import type { Application } from "../application.ts";
 import { gapsIn } from "../findings.ts";
 import type { Comparison } from "./compare.ts";

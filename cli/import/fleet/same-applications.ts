@@ -1,7 +1,7 @@
 /** This file finds the applications of different clusters that become one bundle. */
 import { posix } from "node:path";
 import { podTemplatesOf } from "../../../shared/render/pod-template.ts";
-import { AGENT_BUNDLE } from "../../release/extend-root.ts";
+import { AGENT_BUNDLE } from "../../checkout/extend-root.ts";
 import { type Application, dnsName, takeName } from "../application.ts";
 import { cached } from "../cached.ts";
 

@@ -2,10 +2,10 @@
 import { type Labels, matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { ErrorList } from "../../build/error-list.ts";
+import { AGENT_BUNDLE } from "../../checkout/extend-root.ts";
 import type { Column } from "../../join/list-columns.ts";
 import { readListCells, readSiteList } from "../../join/site-list.ts";
 import { formatValueCell } from "../../join/value-cells.ts";
-import { AGENT_BUNDLE } from "../../release/extend-root.ts";
 import { cached } from "../cached.ts";
 import type { Draft } from "../convert/draft.ts";
 import { labelOf } from "./variants.ts";

@@ -26,7 +26,7 @@ import { splitDocuments } from "../../build/content/tool-output.ts";
 import type { LockedChart } from "../../build/images/lock-file.ts";
 import type { CliContext } from "../../context.ts";
 import { withDetails } from "../../error-details.ts";
-import { pullChart } from "../../release/pull-chart.ts";
+import { pullChart } from "../../lock/pull-chart.ts";
 import { CommitTree } from "../../repositories/commit-tree.ts";
 import { selectChart } from "../../repositories/select-chart.ts";
 import { Selection } from "../../repositories/selection.ts";

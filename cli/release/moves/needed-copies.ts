@@ -1,4 +1,4 @@
-import type { SiteView } from "../../../hub/common/contract/fleet.ts";
+import type { SiteView } from "../../../shared/api/fleet.ts";
 import { identityOf, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { readHistory } from "../../git/bundle-history.ts";

@@ -1,5 +1,5 @@
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { FLEET_ROWS, OWN_ALERTS, SITE_ROWS } from "../../common/findings/causes.ts";
+import { FLEET_ROWS, OWN_ALERTS, SITE_ROWS } from "../../../shared/findings/causes.ts";
 import type { Notification } from "../notification.ts";
 
 /**

@@ -1,10 +1,10 @@
 import type { Context } from "hono";
+import type { MeView } from "../../../shared/api/verb.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { type Credential, currentValue } from "../../../shared/files/follow-files.ts";
+import type { Grant } from "../../../shared/grants/grant.ts";
 import { isPermitted, type Permission, type UserRole } from "../../../shared/user-roles.ts";
-import type { MeView } from "../../common/contract/verb.ts";
-import type { Grant } from "../../common/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
 import type { HubPort } from "../../views/snapshot.ts";
 import type { SeenFleet } from "../fleet-access.ts";

@@ -1,9 +1,9 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
+import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../../shared/api/bundle.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import { bundleDetails as detailsSchema, bundleList as listSchema } from "../../common/contract/bundle.ts";
-import { bundleDetails, bundleList } from "../../views/bundle-details.ts";
-import { VersionLog } from "../../views/bundle-history.ts";
+import { bundleDetails, bundleList } from "../../views/bundles/bundle-details.ts";
+import { VersionLog } from "../../views/bundles/bundle-history.ts";
 import type { HubPort } from "../../views/snapshot.ts";
 import { addReadRoute, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";

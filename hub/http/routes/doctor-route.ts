@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { DOCTOR_PATH } from "../../admin/local-hub.ts";
-import { dependencyViews } from "../../views/fleet-view.ts";
+import { dependencyViews } from "../../views/fleet/fleet-view.ts";
 import { json } from "../api-route.ts";
 import type { ApiOptions } from "../options.ts";
 import { hasToken } from "../request-guard.ts";

@@ -1,9 +1,9 @@
 import type { Hono } from "hono";
+import { type VisitAnswer, visitRequest } from "../../../shared/api/drives.ts";
 import { parseStatement } from "../../../shared/crypto/join-secret.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { formatError, isRefusal } from "../../../shared/errors.ts";
 import { VISIT_MAX_BYTES, type Visit } from "../../../shared/messages/drive.ts";
-import { type VisitAnswer, visitRequest } from "../../common/contract/drives.ts";
 import { json } from "../api-route.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { SeenFleet } from "../fleet-access.ts";

@@ -1,11 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 import type { Hono } from "hono";
 import * as z from "zod/mini";
+import { eventList } from "../../../shared/api/fleet.ts";
 import { formatTimestamp, siteId, timestamp } from "../../../shared/documents/schema-types.ts";
-import { eventList } from "../../common/contract/fleet.ts";
 import type { StoredEvent } from "../../store/store.ts";
-import { eventView } from "../../views/fleet-view.ts";
-import { versionsAndRemovals } from "../../views/known-versions.ts";
+import { versionsAndRemovals } from "../../views/bundles/known-versions.ts";
+import { eventView } from "../../views/fleet/fleet-view.ts";
 import type { HubPort } from "../../views/snapshot.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 

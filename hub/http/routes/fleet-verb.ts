@@ -1,10 +1,10 @@
 import type { Context } from "hono";
+import { type FleetVerbAnswer, fleetVerbRequest } from "../../../shared/api/verb.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { FLEET_VERBS } from "../../../shared/run-verbs.ts";
-import { type FleetVerbAnswer, fleetVerbRequest } from "../../common/contract/verb.ts";
-import { fleetPauseView, withTimestamps } from "../../views/fleet-pause.ts";
+import { fleetPauseView, withTimestamps } from "../../views/fleet/fleet-pause.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";

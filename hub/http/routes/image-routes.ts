@@ -1,12 +1,12 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Context, Hono } from "hono";
+import { imageFileQuery, UPLOAD_PART_BYTES, uploadQuery } from "../../../shared/api/images.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { imageFileQuery, UPLOAD_PART_BYTES, uploadQuery } from "../../common/contract/images.ts";
-import { grantsFor, isLimited } from "../../common/grants/grant.ts";
-import { listImageFiles, receivePart } from "../../common/mirror/image-files.ts";
+import { grantsFor, isLimited } from "../../../shared/grants/grant.ts";
+import { listImageFiles, receivePart } from "../../../shared/mirror/image-files.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";

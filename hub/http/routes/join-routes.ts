@@ -1,10 +1,10 @@
 import type { Context, Hono } from "hono";
+import { newJoinBatch } from "../../../shared/api/joins.ts";
+import { statedNameSchema } from "../../../shared/api/verb.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { joinRequest } from "../../../shared/messages/join.ts";
 import { type TrustMessage, toRelay } from "../../../shared/messages/relayed-documents.ts";
-import { newJoinBatch } from "../../common/contract/joins.ts";
-import { statedNameSchema } from "../../common/contract/verb.ts";
 import { json } from "../api-route.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";

@@ -1,8 +1,8 @@
 import type { Context, Hono } from "hono";
 import * as z from "zod/mini";
+import type { AuditList, PeopleList } from "../../../shared/api/people.ts";
 import { textPattern } from "../../../shared/documents/schema-types.ts";
-import type { AuditList, PeopleList } from "../../common/contract/people.ts";
-import { isLimited } from "../../common/grants/grant.ts";
+import { isLimited } from "../../../shared/grants/grant.ts";
 import { grantsOf } from "../../people/token-owner.ts";
 import { json } from "../api-route.ts";
 import { rolesOf, signedInCaller } from "../auth/auth.ts";

@@ -1,10 +1,10 @@
 import type { Context } from "hono";
+import type { RunView } from "../../../shared/api/fleet.ts";
+import { type VerbAnswer, verbRequest } from "../../../shared/api/verb.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { isVerbAllowed, VERBS, type Verb } from "../../../shared/run-verbs.ts";
-import type { RunView } from "../../common/contract/fleet.ts";
-import { type VerbAnswer, verbRequest } from "../../common/contract/verb.ts";
-import { runViews } from "../../views/fleet-view.ts";
+import { runViews } from "../../views/fleet/fleet-view.ts";
 import type { HubPort } from "../../views/snapshot.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";

@@ -1,6 +1,6 @@
 import type { Context } from "hono";
+import { type LogList, logRequest } from "../../../shared/api/logs.ts";
 import { validate } from "../../../shared/documents/validate.ts";
-import { type LogList, logRequest } from "../../common/contract/logs.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import { originOf } from "../origin.ts";
 import { problemResponse } from "../problem-response.ts";

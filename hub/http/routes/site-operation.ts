@@ -1,8 +1,8 @@
 import type { Context } from "hono";
+import { actionResultRequest, actionRunRequest } from "../../../shared/api/actions.ts";
+import { type RepairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../../shared/api/repair.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { MAX_NOTE_LENGTH, type OperationRequest } from "../../../shared/messages/site-operation.ts";
-import { actionResultRequest, actionRunRequest } from "../../common/contract/actions.ts";
-import { type RepairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../common/contract/repair.ts";
 import { VERB_OF_OPERATION } from "../../people/commands.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import { originOf } from "../origin.ts";

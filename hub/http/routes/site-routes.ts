@@ -1,5 +1,10 @@
 import type { Hono } from "hono";
 import * as z from "zod/mini";
+import {
+  siteDetails as detailsSchema,
+  siteList as listSchema,
+  siteObjectList as objectsSchema,
+} from "../../../shared/api/site.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
 import {
   dnsLabel,
@@ -12,18 +17,13 @@ import {
   version,
 } from "../../../shared/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
+import { CAUSE_WORDS, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
-import {
-  siteDetails as detailsSchema,
-  siteList as listSchema,
-  siteObjectList as objectsSchema,
-} from "../../common/contract/site.ts";
-import { CAUSE_WORDS, STATE_WORDS } from "../../common/findings/site-filter.ts";
 import { isFinal } from "../../rollout/model/run.ts";
-import { knownVersions } from "../../views/known-versions.ts";
-import { siteDetails } from "../../views/site-details.ts";
-import { siteList, siteRows } from "../../views/site-list.ts";
-import { siteObjectList } from "../../views/site-objects.ts";
+import { knownVersions } from "../../views/bundles/known-versions.ts";
+import { siteDetails } from "../../views/sites/site-details.ts";
+import { siteList, siteRows } from "../../views/sites/site-list.ts";
+import { siteObjectList } from "../../views/sites/site-objects.ts";
 import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 

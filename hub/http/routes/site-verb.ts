@@ -1,8 +1,8 @@
 import type { Context } from "hono";
+import { type SiteVerbAnswer, siteRevertRequest, siteVerbRequest } from "../../../shared/api/verb.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
-import { type SiteVerbAnswer, siteRevertRequest, siteVerbRequest } from "../../common/contract/verb.ts";
 import { authorize, seenBy, signedInCaller } from "../auth/auth.ts";
 import type { ApiOptions } from "../options.ts";
 import { originOf } from "../origin.ts";

@@ -3,9 +3,9 @@
  * decisions read, so that no decision depends on which release stored a run.
  */
 
+import type { FinishedJob, PauseReason } from "../../../shared/api/run-status.ts";
 import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
-import type { FinishedJob, PauseReason } from "../../common/contract/run-status.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned, Site } from "../../fleet/site.ts";
 import { pausesOfFleet } from "../../rollout/facts/blockers.ts";

@@ -1,5 +1,5 @@
 import type { Clock, Log } from "../../../shared/ports.ts";
-import { upgradeWaitLines } from "../../common/texts/upgrade-text.ts";
+import { upgradeWaitLines } from "../../../shared/texts/upgrade-text.ts";
 import { EngineState } from "../../engine/engine-state.ts";
 import { pausesAt } from "../../engine/freezes.ts";
 import { versionKey } from "../../fleet/commits.ts";
@@ -10,11 +10,12 @@ import type { Revert, Run } from "../../rollout/model/run.ts";
 import { rolloutOf, runNumber } from "../../rollout/model/run-id.ts";
 import type { SeenRollout } from "../../rollout/model/seen-rollout.ts";
 import { runFromStore, type StoredRun } from "../../rollout/model/stored-run.ts";
+import { upgradeWaits } from "../../rollout/requests/upgrade-waits.ts";
 import { notice } from "../../store/notice.ts";
 import type { Store, StoredState, Writer } from "../../store/store.ts";
+import { runsAfterDeletions } from "../upgrade-deleted-files.ts";
+import { withUpgradeWaits, withWaitsForDeletions } from "../upgrade-waits.ts";
 import { convertState, withSummary } from "./earlier-releases.ts";
-import { runsAfterDeletions } from "./upgrade-deleted-files.ts";
-import { upgradeWaits, withUpgradeWaits, withWaitsForDeletions } from "./upgrade-waits.ts";
 
 interface UpgradeOptions {
   store: Store;

@@ -6,7 +6,7 @@
 
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { isSettled } from "../../../shared/messages/report.ts";
-import { exceeds, tolerableUnhealthy } from "../../common/waves/percent.ts";
+import { exceeds, tolerableUnhealthy } from "../../../shared/waves/percent.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import { type BundleFacts, lastRunOf, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valuesSince } from "../facts/evidence.ts";

@@ -1,5 +1,5 @@
 import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../../shared/verify/requirements.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { contentOf, type HubFacts } from "../facts/bundle-facts.ts";

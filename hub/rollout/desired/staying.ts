@@ -1,7 +1,7 @@
 /** This file says what the hub assigns to a site that gets no other version. */
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
-import { ineligibleReason } from "../../common/waves/eligibility.ts";
+import { ineligibleReason } from "../../../shared/waves/eligibility.ts";
 import { commitsOf, isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Commit } from "../../fleet/site.ts";
 import { isOfFleet } from "../facts/blockers.ts";

@@ -2,8 +2,8 @@ import { compareVersionOrder, shortenDigest } from "../../../shared/documents/sc
 import { isSettled } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
-import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { DriveEntry, FleetMember } from "../../fleet/site.ts";
 import { type BundleFacts, contentOf, targetOf } from "../facts/bundle-facts.ts";

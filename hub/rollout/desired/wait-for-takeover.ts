@@ -4,7 +4,7 @@
  */
 import { UNAPPROVED } from "../../../shared/documents/rollout.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { UNAPPROVED_TEXT } from "../../common/texts/code-text.ts";
+import { UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { dryRunOf } from "../facts/dry-run.ts";
 import type { SiteState } from "../facts/evidence.ts";

@@ -1,5 +1,5 @@
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
 import type { Assigned, Fleet } from "../../fleet/site.ts";

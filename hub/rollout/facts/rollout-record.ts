@@ -1,6 +1,6 @@
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";

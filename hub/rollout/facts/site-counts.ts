@@ -1,6 +1,6 @@
+import type { Failure, SiteSample } from "../../../shared/api/run-status.ts";
 import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
-import type { PlannedWave } from "../../common/waves/plan.ts";
+import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { ProgressMap } from "../model/progress-map.ts";
 import type { Run } from "../model/run.ts";

@@ -1,6 +1,6 @@
 /** This file says which versions a run has stopped. `history.ts` says which stops still hold. */
 
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isAboutRecords } from "../model/purpose.ts";

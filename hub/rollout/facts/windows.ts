@@ -1,8 +1,8 @@
 import { lastOccurrence } from "../../../shared/cron.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
 import { durationMs, type Labels } from "../../../shared/documents/schema-types.ts";
-import { validCron } from "../../common/waves/start-times.ts";
-import { timeZoneOf, ZONE_LABEL } from "../../common/waves/time-zone.ts";
+import { validCron } from "../../../shared/waves/start-times.ts";
+import { timeZoneOf, ZONE_LABEL } from "../../../shared/waves/time-zone.ts";
 
 /** Says which windows are open at one moment. */
 export interface WindowStates {

@@ -1,6 +1,6 @@
+import { namesExcusedSites, type PauseReason } from "../../../shared/api/run-status.ts";
 import { awaitsApproval, SITE_OUTCOMES } from "../../../shared/documents/rollout.ts";
-import { namesExcusedSites, type PauseReason } from "../../common/contract/run-status.ts";
-import { exceeds } from "../../common/waves/percent.ts";
+import { exceeds } from "../../../shared/waves/percent.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { guardsTakeovers } from "../desired/wait-for-takeover.ts";

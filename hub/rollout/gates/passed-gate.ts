@@ -1,5 +1,5 @@
-import { minCount } from "../../common/waves/percent.ts";
-import type { PlannedWave } from "../../common/waves/plan.ts";
+import { minCount } from "../../../shared/waves/percent.ts";
+import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { SAMPLE_SIZE, type SiteCounts } from "../facts/site-counts.ts";
 import { hasSafeguard } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";

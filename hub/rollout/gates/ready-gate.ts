@@ -1,6 +1,6 @@
+import type { PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { PauseReason, RunStatus } from "../../common/contract/run-status.ts";
-import { minCount, quorumSize } from "../../common/waves/percent.ts";
+import { minCount, quorumSize } from "../../../shared/waves/percent.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import type { Run } from "../model/run.ts";
 import { NEVER_COUNTED } from "../model/site-progress.ts";

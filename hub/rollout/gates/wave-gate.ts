@@ -1,7 +1,7 @@
+import type { NotCounted, PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { NotCounted, PauseReason, RunStatus } from "../../common/contract/run-status.ts";
-import { exceeds, minCount, quorumSize } from "../../common/waves/percent.ts";
-import type { PlannedWave } from "../../common/waves/plan.ts";
+import { exceeds, minCount, quorumSize } from "../../../shared/waves/percent.ts";
+import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { isProvenWave } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";

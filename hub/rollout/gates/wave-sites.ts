@@ -1,6 +1,6 @@
+import type { Failure, SiteSample } from "../../../shared/api/run-status.ts";
 import { SITE_OUTCOMES, type SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { Failure, SiteSample } from "../../common/contract/run-status.ts";
-import { tolerableUnhealthy } from "../../common/waves/percent.ts";
+import { tolerableUnhealthy } from "../../../shared/waves/percent.ts";
 import { type MarkedSite, SAMPLE_SIZE, type SiteCounts } from "../facts/site-counts.ts";
 import { awaitsRetry, CONFLICT, NEVER_COUNTED } from "../model/site-progress.ts";
 

@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
-import type { PlannedWave } from "../../common/waves/plan.ts";
+import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import type { Phase, Run } from "./run.ts";
 import { runNumber } from "./run-id.ts";
 

@@ -1,4 +1,4 @@
-import type { RunStatus } from "../../common/contract/run-status.ts";
+import type { RunStatus } from "../../../shared/api/run-status.ts";
 import type { PauseCause } from "./run.ts";
 
 type Status<Kind> = Extract<RunStatus, { kind: Kind }>;

@@ -1,4 +1,4 @@
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 
 /** A revision is a version together with a site record, as the hub gives it to one site. */
 export interface Revision {

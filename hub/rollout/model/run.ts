@@ -1,6 +1,6 @@
+import type { FinishedJob, PauseReason } from "../../../shared/api/run-status.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
-import type { FinishedJob, PauseReason } from "../../common/contract/run-status.ts";
-import type { Plan, Target } from "../../common/waves/plan.ts";
+import type { Plan, Target } from "../../../shared/waves/plan.ts";
 import type { PastRequest } from "../../fleet/requests.ts";
 import type { ProgressMap } from "./progress-map.ts";
 import { isReturn, type Purpose, repeatsFor } from "./purpose.ts";

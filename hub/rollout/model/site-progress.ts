@@ -1,6 +1,6 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 
 /** Describes one site within a run, in the form that the database stores. */
 export interface SiteProgress {

@@ -1,4 +1,4 @@
-import { isAllowedByRecord, isOutOfScope } from "../../common/waves/eligibility.ts";
+import { isAllowedByRecord, isOutOfScope } from "../../../shared/waves/eligibility.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Desired } from "../desired/desired-version.ts";
 import { asServedByDrive } from "../desired/drive-outcome.ts";

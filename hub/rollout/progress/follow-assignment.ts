@@ -2,7 +2,7 @@ import { DOWNLOADING, type SiteOutcome } from "../../../shared/documents/rollout
 import type { ErrorCode } from "../../../shared/errors.ts";
 import { isHealthy, isReportOf, isSettled, type ReportItem } from "../../../shared/messages/report.ts";
 import { describeScaled } from "../../../shared/messages/scaled-workloads.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import {

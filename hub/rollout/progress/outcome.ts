@@ -5,7 +5,6 @@
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
-import { verdictOfWait } from "../../old-releases/released-names.ts";
 import type { Desired } from "../desired/desired-version.ts";
 import type { RollbackPlan } from "../desired/revert-destination.ts";
 import { preparesFirst } from "../facts/dry-run.ts";
@@ -193,4 +192,26 @@ function hasMissedStep({ event, site: { member, sent }, context: { facts, timeou
   if (sent === undefined || sent.run !== event.waits?.step || hasAcknowledged(member.site, sent)) return false;
   const assignedAt = facts.runs.get(sent.run)?.run.sites.get(member.id)?.assignedAt ?? now;
   return now >= offlineWithoutAnswerAt(member.site, assignedAt, timeouts.offlineAfter);
+}
+
+/** Returns the outcome that a site shows while it waits for this reason. */
+function verdictOfWait({ reason, code, why }: Wait): SiteVerdict {
+  switch (reason) {
+    case "pinned":
+      return { outcome: "ineligible", code: "rollback" };
+    case "upgrade":
+      return { outcome: "deferred", code: "assignment", why: "it has waited since the upgrade of the hub" };
+    case "step":
+      return { outcome: "deferred", code: "busy", why };
+    case "no-step":
+      return { outcome: "deferred", code: "requires", why };
+    case "ineligible":
+    case "ahead":
+    case "held":
+    case "deferred":
+    case "offline":
+      return { outcome: reason, code: code ?? null, why };
+    default:
+      return PENDING;
+  }
 }

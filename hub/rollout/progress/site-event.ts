@@ -4,7 +4,7 @@
  * table that says what each event does to the site's outcome.
  */
 import { isReportOf, isSettled } from "../../../shared/messages/report.ts";
-import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
+import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import { type Desired, isCatchingUp } from "../desired/desired-version.ts";

@@ -1,5 +1,5 @@
 import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
-import { unhealthyObjects } from "../../common/waves/plan.ts";
+import { unhealthyObjects } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import { causeOfFailure, unhealthyObjectOf } from "../../fleet/unhealthy-object.ts";

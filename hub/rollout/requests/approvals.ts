@@ -1,5 +1,5 @@
-import type { RunStatus } from "../../common/contract/run-status.ts";
-import { approvalsAfter } from "../../common/waves/approvals.ts";
+import type { RunStatus } from "../../../shared/api/run-status.ts";
+import { approvalsAfter } from "../../../shared/waves/approvals.ts";
 import { isProvenWave } from "../model/purpose.ts";
 import { type Approval, openWave, type Run } from "../model/run.ts";
 

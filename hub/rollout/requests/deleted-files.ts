@@ -1,9 +1,9 @@
 /** This file says how long a rollout goes on after its file was deleted. */
-import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
+import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import { claims, runsRemoval } from "../desired/membership.ts";
 import { type BundleFacts, newestOfFile, type RunFacts } from "../facts/bundle-facts.ts";
 import type { SiteState } from "../facts/evidence.ts";
-import { type GateStatus } from "../model/gate-status.ts";
+import type { GateStatus } from "../model/gate-status.ts";
 import { hasEnded, isStopped, type Run } from "../model/run.ts";
 import { supersededBy } from "./apply-verb.ts";
 

@@ -1,6 +1,6 @@
 import { parseBundleVersion } from "../../../shared/semver.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
-import type { Target } from "../../common/waves/plan.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { selects } from "../desired/membership.ts";

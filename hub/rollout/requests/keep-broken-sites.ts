@@ -1,4 +1,4 @@
-import type { Plan } from "../../common/waves/plan.ts";
+import type { Plan } from "../../../shared/waves/plan.ts";
 import type { Run } from "../model/run.ts";
 
 /**

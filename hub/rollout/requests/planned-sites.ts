@@ -1,6 +1,6 @@
 import { AppError } from "../../../shared/errors.ts";
-import { createPlan } from "../../common/waves/create-plan.ts";
-import type { Plan } from "../../common/waves/plan.ts";
+import { createPlan } from "../../../shared/waves/create-plan.ts";
+import type { Plan } from "../../../shared/waves/plan.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { type BundleFacts, isExclusive } from "../facts/bundle-facts.ts";

@@ -1,8 +1,8 @@
+import type { RevertView } from "../../../shared/api/fleet.ts";
+import type { FinishedJob, PauseReason } from "../../../shared/api/run-status.ts";
 import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
-import type { RevertView } from "../../common/contract/fleet.ts";
-import type { FinishedJob, PauseReason } from "../../common/contract/run-status.ts";
-import { finishedJobsAt } from "../../common/waves/finished-jobs.ts";
-import type { ExcludedSite } from "../../common/waves/plan.ts";
+import { finishedJobsAt } from "../../../shared/waves/finished-jobs.ts";
+import type { ExcludedSite } from "../../../shared/waves/plan.ts";
 import type { Fleet, FleetMember } from "../../fleet/site.ts";
 import { desiredVersion } from "../desired/desired-version.ts";
 import { asServedByDrive } from "../desired/drive-outcome.ts";

@@ -1,5 +1,5 @@
 import { supports } from "../../../shared/features.ts";
-import { mayFailToGoBack } from "../../common/waves/undo-recreate.ts";
+import { mayFailToGoBack } from "../../../shared/waves/undo-recreate.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { VersionObjects } from "./orphaned-objects.ts";

@@ -1,11 +1,10 @@
 import { AppError } from "../../../shared/errors.ts";
 import { isReportOf } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { recreateWarning } from "../../common/texts/verb-effect.ts";
+import { recreateWarning } from "../../../shared/texts/verb-effect.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
-import { releasedReason } from "../../old-releases/released-names.ts";
 import { type Desired, desiredVersion } from "../desired/desired-version.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { activePin } from "../desired/pin.ts";
@@ -15,6 +14,7 @@ import { type BundleFacts, lastRunOf, targetOf } from "../facts/bundle-facts.ts"
 import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "../facts/evidence.ts";
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
 import { rolloutOf } from "../model/run-id.ts";
+import { apiReason } from "../status/api-status.ts";
 import { describePause } from "../status/pause-text.ts";
 import type { VersionObjects } from "./orphaned-objects.ts";
 import { cannotUndoRecreate } from "./recreated-objects.ts";
@@ -127,7 +127,7 @@ function whyNotAgain(desired: Desired, { member, bundle }: SiteState, sent: Assi
   }
   const { id, rollout } = owner.run;
   if (isOfFleet(blocker)) return "the fleet is paused: see `skerry fleet status`";
-  if (blocker.kind === "mirror") return `${id} is paused ${describePause(releasedReason(blocker))}`;
-  if (blocker.kind === "stopped") return `${id} is stopped ${describePause(releasedReason(blocker))}`;
+  if (blocker.kind === "mirror") return `${id} is paused ${describePause(apiReason(blocker))}`;
+  if (blocker.kind === "stopped") return `${id} is stopped ${describePause(apiReason(blocker))}`;
   return `${id} is paused: \`skerry rollout retry ${rollout} --reason TEXT\` tries its failed sites again, and ends the pause`;
 }

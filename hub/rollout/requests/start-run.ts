@@ -1,6 +1,6 @@
-import { createPlan } from "../../common/waves/create-plan.ts";
-import { jobsOfDowngrades } from "../../common/waves/finished-jobs.ts";
-import type { Plan } from "../../common/waves/plan.ts";
+import { createPlan } from "../../../shared/waves/create-plan.ts";
+import { jobsOfDowngrades } from "../../../shared/waves/finished-jobs.ts";
+import type { Plan } from "../../../shared/waves/plan.ts";
 import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { Fleet, FleetMember } from "../../fleet/site.ts";
 import { hasProved } from "../desired/admission.ts";

@@ -1,9 +1,9 @@
+import type { PauseReason } from "../../../shared/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { ErrorCode } from "../../../shared/errors.ts";
-import type { PauseReason } from "../../common/contract/run-status.ts";
-import { targetName } from "../../common/texts/labels.ts";
-import { personOf, releasedReason } from "../../old-releases/released-names.ts";
+import { targetName } from "../../../shared/texts/labels.ts";
 import { hasEnded, openWave, type Phase, type Run } from "../model/run.ts";
+import { apiReason, personOf } from "./api-status.ts";
 import { describePause, pauseDetails } from "./pause-text.ts";
 import { describeRollback } from "./run-status.ts";
 
@@ -57,7 +57,7 @@ function describeChange(before: Run, after: Run): string | null {
   if (pause !== null && before.lateSites.pause === null) {
     const cause = pause.kind === "crashes" ? "it crashes too often" : "too many have failed";
     const message = `${id}: no further site catches up to ${target.version}, because ${cause}`;
-    return withDetails(message, releasedReason(pause));
+    return withDetails(message, apiReason(pause));
   }
   if (hasEnded(after) && !hasEnded(before)) return `rollout ${after.rollout} has ended, because its file was deleted`;
   if (before.phase === phase) return null;

@@ -1,6 +1,6 @@
-import type { Failure, PauseReason, SentenceView } from "../../common/contract/run-status.ts";
-import { hasNotStarted, resultText } from "../../common/texts/code-text.ts";
-import { sitesOf } from "../../common/texts/site-health.ts";
+import type { Failure, PauseReason, SentenceView } from "../../../shared/api/run-status.ts";
+import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
+import { sitesOf } from "../../../shared/texts/site-health.ts";
 import { aboutSites } from "./sentences.ts";
 
 interface PauseText<Reason> {

@@ -1,8 +1,8 @@
+import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
-import type { RunStatus } from "../../common/contract/run-status.ts";
-import { NO_SUCCESSOR, releasedReason } from "../../old-releases/released-names.ts";
-import { type GateStatus } from "../model/gate-status.ts";
+import type { GateStatus } from "../model/gate-status.ts";
 import { blamesVersion, type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
+import { apiReason, NO_SUCCESSOR } from "./api-status.ts";
 
 const STEPS = { moving: "opening", soaking: "soaking", quorum: "gating", approval: "gating" } as const;
 
@@ -27,7 +27,7 @@ function phaseOf(run: Run, status: GateStatus, now: number): Phase {
   if (run.abort !== undefined) return { kind: "aborted", ...run.abort };
   if (superseded !== undefined && status.kind !== "completed")
     return { kind: "superseded", by: superseded.by ?? NO_SUCCESSOR, at: superseded.at };
-  if (status.kind === "paused") return { kind: "paused", because: releasedReason(status.why), since: now };
+  if (status.kind === "paused") return { kind: "paused", because: apiReason(status.why), since: now };
   if (status.kind === "reverting") return { kind: status.kind, because: status.why, since: now };
   if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };
   if (stage.kind === "planned" || stage.kind === "completed") return stage;

@@ -1,12 +1,12 @@
+import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../../shared/api/run-status.ts";
 import { downloadsImages, UNAPPROVED } from "../../../shared/documents/rollout.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import type { Failure, FinishedJob, NotCounted, RunStatus, SiteSample } from "../../common/contract/run-status.ts";
-import { formatCount } from "../../common/texts/labels.ts";
-import { isOrAre, sitesOf } from "../../common/texts/site-health.ts";
-import { formatProgress } from "../../common/texts/time-text.ts";
-import { NO_SUCCESSOR } from "../../old-releases/released-names.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import { isOrAre, sitesOf } from "../../../shared/texts/site-health.ts";
+import { formatProgress } from "../../../shared/texts/time-text.ts";
 import type { Revert, Run } from "../model/run.ts";
 import { NO_PODS } from "../model/site-progress.ts";
+import { NO_SUCCESSOR } from "./api-status.ts";
 import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
 import { aboutSites, joinSentences, MAX_NAMES, type Sentence } from "./sentences.ts";
 

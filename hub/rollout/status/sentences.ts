@@ -1,5 +1,5 @@
+import type { SentenceView } from "../../../shared/api/run-status.ts";
 import { listFirst } from "../../../shared/list-first.ts";
-import type { SentenceView } from "../../common/contract/run-status.ts";
 
 /** A sentence has no full stop yet. One that does not apply is null, false or undefined. */
 export type Sentence = string | SentenceView | null | false | undefined;

@@ -1,5 +1,5 @@
-import type { Target } from "../../common/waves/plan.ts";
-import { type LateSites } from "../model/run.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
+import type { LateSites } from "../model/run.ts";
 
 /** Says which versions a rollout has at the moment, and which of its sites run neither of them. */
 export interface Standing {

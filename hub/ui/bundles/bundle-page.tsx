@@ -1,12 +1,12 @@
-import type { BundleDetails, BundleVersionView } from "../../common/contract/bundle.ts";
-import { BROKEN_SITES, failuresOfBrokenSite } from "../../common/findings/status/entries.ts";
-import { leadingStage } from "../../common/findings/status/stage-text.ts";
-import { formatCount, phaseLabel, resultLabel } from "../../common/texts/labels.ts";
-import { runHref, sitesHref } from "../../common/texts/links.ts";
+import type { BundleDetails, BundleVersionView } from "../../../shared/api/bundle.ts";
+import { BROKEN_SITES, failuresOfBrokenSite } from "../../../shared/findings/status/entries.ts";
+import { leadingStage } from "../../../shared/findings/status/stage-text.ts";
+import { formatCount, phaseLabel, resultLabel } from "../../../shared/texts/labels.ts";
 import { Cards } from "../parts/cards.tsx";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Commit } from "../parts/commit.tsx";
 import { Badge } from "../parts/icon.tsx";
+import { runHref, sitesHref } from "../parts/links.ts";
 import { PageTitle } from "../parts/page-title.tsx";
 import { colourOf } from "../parts/plot-colour.ts";
 import { Stages } from "../parts/stages.tsx";

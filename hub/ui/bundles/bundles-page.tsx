@@ -1,6 +1,6 @@
-import type { BundleList } from "../../common/contract/bundle.ts";
-import { formatCount } from "../../common/texts/labels.ts";
-import { bundleHref, sitesHref } from "../../common/texts/links.ts";
+import type { BundleList } from "../../../shared/api/bundle.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import { bundleHref, sitesHref } from "../parts/links.ts";
 import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";

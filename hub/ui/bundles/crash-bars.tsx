@@ -1,7 +1,7 @@
-import type { BundleVersionView } from "../../common/contract/bundle.ts";
-import type { CrashesView } from "../../common/contract/crashes.ts";
-import { crashCount } from "../../common/texts/crash-text.ts";
-import { formatCount, formatDuration } from "../../common/texts/labels.ts";
+import type { BundleVersionView } from "../../../shared/api/bundle.ts";
+import type { CrashesView } from "../../../shared/api/crashes.ts";
+import { crashCount } from "../../../shared/texts/crash-text.ts";
+import { formatCount, formatDuration } from "../../../shared/texts/labels.ts";
 
 const MAX_VERSIONS = 6;
 /** The scale goes at least this far, so that a few rare crashes do not fill the width. */

@@ -1,7 +1,7 @@
-import type { AuditList } from "../../common/contract/people.ts";
-import { auditChanges } from "../../common/texts/audit-text.ts";
-import { siteHref } from "../../common/texts/links.ts";
+import type { AuditList } from "../../../shared/api/people.ts";
+import { auditChanges } from "../../../shared/texts/audit-text.ts";
 import { TimeAgo } from "../parts/clock.tsx";
+import { siteHref } from "../parts/links.ts";
 import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { Loading, Refused } from "../parts/states.tsx";

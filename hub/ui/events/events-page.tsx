@@ -1,7 +1,7 @@
 import { useMemo } from "preact/hooks";
+import type { EventList as Events, EventView } from "../../../shared/api/fleet.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
-import type { EventList as Events, EventView } from "../../common/contract/fleet.ts";
-import { eventKindOf } from "../../common/texts/labels.ts";
+import { eventKindOf } from "../../../shared/texts/labels.ts";
 import { EVENT_STYLE, EventList, kindText } from "../parts/event-list.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";

@@ -1,9 +1,9 @@
-import type { BundleStages } from "../../common/contract/status.ts";
-import { leadingStage, nextText, splitUpToDate } from "../../common/findings/status/stage-text.ts";
-import { bundleHref, rolloutHref } from "../../common/texts/links.ts";
+import type { BundleStages } from "../../../shared/api/status.ts";
+import { leadingStage, nextText, splitUpToDate } from "../../../shared/findings/status/stage-text.ts";
 import { hubNow } from "../parts/clock.tsx";
 import { RolloutsHead } from "../parts/fleet-pause.tsx";
 import { Fold } from "../parts/fold.tsx";
+import { bundleHref, rolloutHref } from "../parts/links.ts";
 import { Stages } from "../parts/stages.tsx";
 
 /** Shows a row for each bundle, with its rollouts in the order in which a version passes them. */

@@ -1,5 +1,5 @@
-import type { StatusView } from "../../common/contract/status.ts";
-import { needsPerson, stateText, usedDependencies } from "../../common/texts/dependency-text.ts";
+import type { StatusView } from "../../../shared/api/status.ts";
+import { needsPerson, stateText, usedDependencies } from "../../../shared/texts/dependency-text.ts";
 import { Fold } from "../parts/fold.tsx";
 import { WithCode } from "../parts/summary.tsx";
 

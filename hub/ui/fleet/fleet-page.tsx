@@ -1,9 +1,9 @@
-import type { StatusView } from "../../common/contract/status.ts";
-import { needsPerson } from "../../common/findings/cause.ts";
-import { isOldAtSites, splitOlder } from "../../common/findings/status/arrange.ts";
-import { headline } from "../../common/findings/status/headline.ts";
-import { formatCount } from "../../common/texts/labels.ts";
-import { withLocalTimes } from "../../common/texts/time-text.ts";
+import type { StatusView } from "../../../shared/api/status.ts";
+import { needsPerson } from "../../../shared/findings/cause.ts";
+import { isOldAtSites, splitOlder } from "../../../shared/findings/status/arrange.ts";
+import { headline } from "../../../shared/findings/status/headline.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import { withLocalTimes } from "../../../shared/texts/time-text.ts";
 import { Cards, OlderCards, SEVERITY } from "../parts/cards.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { PageTitle } from "../parts/page-title.tsx";

@@ -1,5 +1,5 @@
+import type { MapSite } from "../../../shared/api/status.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import type { MapSite } from "../../common/contract/status.ts";
 
 const MAX_GROUPS = 12;
 

@@ -1,4 +1,4 @@
-import type { MapSite } from "../../common/contract/status.ts";
+import type { MapSite } from "../../../shared/api/status.ts";
 import { type Area, positionOf } from "./position.ts";
 
 /** A cell combines sites that are close to each other on the map. */

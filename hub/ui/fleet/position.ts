@@ -1,4 +1,4 @@
-import type { SiteView } from "../../common/contract/fleet.ts";
+import type { SiteView } from "../../../shared/api/fleet.ts";
 
 /** Both values are in degrees. North and east are positive. */
 export interface Position {

@@ -1,8 +1,8 @@
-import type { MapSite } from "../../common/contract/status.ts";
-import { countStates, STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
-import { formatCount } from "../../common/texts/labels.ts";
-import { siteHref, sitesHref } from "../../common/texts/links.ts";
+import type { MapSite } from "../../../shared/api/status.ts";
+import { countStates, STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { Icon } from "../parts/icon.tsx";
+import { siteHref, sitesHref } from "../parts/links.ts";
 import { groupSites } from "./grouping.ts";
 import { StateBar } from "./state-bar.tsx";
 

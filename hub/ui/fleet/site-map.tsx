@@ -1,8 +1,8 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { MapSite } from "../../common/contract/status.ts";
-import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
-import { formatCount, type Tone } from "../../common/texts/labels.ts";
-import { siteHref } from "../../common/texts/links.ts";
+import type { MapSite } from "../../../shared/api/status.ts";
+import { STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { formatCount, type Tone } from "../../../shared/texts/labels.ts";
+import { siteHref } from "../parts/links.ts";
 import { areaAround, gridLines, type MapCell, mapCells, type Projection, projectionFor } from "./map-cells.ts";
 import { landPath, type Outline } from "./outlines.ts";
 import { areaText } from "./position.ts";

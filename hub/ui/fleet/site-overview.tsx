@@ -1,6 +1,6 @@
 import { computed } from "@preact/signals";
-import { formatCount } from "../../common/texts/labels.ts";
-import { sitesHref } from "../../common/texts/links.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import { sitesHref } from "../parts/links.ts";
 import { NoSites } from "../parts/states.tsx";
 import { mapSites } from "../state/hub-stream.ts";
 import { queryValue, setQuery } from "../state/router.ts";

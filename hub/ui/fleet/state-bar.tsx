@@ -1,6 +1,6 @@
-import type { StatusView } from "../../common/contract/status.ts";
-import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
-import { sitesHref } from "../../common/texts/links.ts";
+import type { StatusView } from "../../../shared/api/status.ts";
+import { STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { sitesHref } from "../parts/links.ts";
 
 /** Shows the share of each state in a bar. `find` selects the same sites on the page of sites. */
 export function StateBar({ states, find }: { states: StatusView["states"]; find?: string | undefined }) {

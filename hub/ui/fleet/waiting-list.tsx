@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
-import { formatCount } from "../../common/texts/labels.ts";
-import type { WaitingMachine } from "../../common/texts/waiting-machines.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import type { WaitingMachine } from "../../../shared/texts/waiting-machines.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { mapSites } from "../state/hub-stream.ts";

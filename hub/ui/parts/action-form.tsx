@@ -1,5 +1,5 @@
-import type { ActionAnswer } from "../../common/contract/actions.ts";
-import type { ActionView } from "../../common/contract/site.ts";
+import type { ActionAnswer } from "../../../shared/api/actions.ts";
+import type { ActionView } from "../../../shared/api/site.ts";
 import { VerbForm } from "./verb-form.tsx";
 
 export interface ActionRequest {

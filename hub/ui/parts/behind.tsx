@@ -1,6 +1,6 @@
-import type { BehindGroup } from "../../common/texts/behind-groups.ts";
-import { formatCount } from "../../common/texts/labels.ts";
-import { siteHref } from "../../common/texts/links.ts";
+import type { BehindGroup } from "../../../shared/texts/behind-groups.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import { siteHref } from "./links.ts";
 import { WithCode } from "./summary.tsx";
 
 const MAX_GROUPS = 10;

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { ago, formatDuration } from "../../common/texts/labels.ts";
+import { ago, formatDuration } from "../../../shared/texts/labels.ts";
 
 /** Follows the hub's clock, because the browser's clock may be wrong. */
 const now = signal(Date.now());

@@ -1,5 +1,5 @@
-import type { BundleVersionView } from "../../common/contract/bundle.ts";
-import { commitHref } from "../../common/texts/links.ts";
+import type { BundleVersionView } from "../../../shared/api/bundle.ts";
+import { commitHref } from "./links.ts";
 
 /** Shows the message, the author and the link of the commit that a version was built from. */
 export function Commit({ published }: { published: BundleVersionView["published"] | undefined }) {

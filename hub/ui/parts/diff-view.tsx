@@ -1,6 +1,6 @@
 import { shortenDigestsIn } from "../../../shared/documents/short-digests.ts";
 import type { Diff, DiffEntry } from "../../../shared/messages/diff.ts";
-import { formatCount } from "../../common/texts/labels.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { useHub } from "../state/hub-answer.ts";
 import { Loading } from "./states.tsx";
 

@@ -1,10 +1,10 @@
+import type { EventView } from "../../../shared/api/fleet.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
-import type { EventView } from "../../common/contract/fleet.ts";
-import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { eventKindOf, eventText, type IconName, STATE, type Tone } from "../../common/texts/labels.ts";
-import { bundleHref, siteHref } from "../../common/texts/links.ts";
+import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { eventKindOf, eventText, type IconName, STATE, type Tone } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
+import { bundleHref, siteHref } from "./links.ts";
 
 export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>> = {
   started: ["none", "ring"],

@@ -1,5 +1,5 @@
-import type { StatusView } from "../../common/contract/status.ts";
-import { freezeText } from "../../common/texts/freeze-text.ts";
+import type { StatusView } from "../../../shared/api/status.ts";
+import { freezeText } from "../../../shared/texts/freeze-text.ts";
 import { cards } from "../state/cards.ts";
 import { fleetStatus } from "../state/hub-stream.ts";
 import { isLimitedFor, mayResumeFleet, mayUse } from "../state/person.ts";

@@ -1,4 +1,4 @@
-import type { IconName, Label } from "../../common/texts/labels.ts";
+import type { IconName, Label } from "../../../shared/texts/labels.ts";
 
 /** The icons use a grid of 12 by 12. Each state must be recognizable without its colour. */
 const PATHS: Readonly<Record<IconName, string>> = {

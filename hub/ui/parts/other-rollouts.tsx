@@ -1,5 +1,5 @@
-import type { RevertView } from "../../common/contract/fleet.ts";
-import { otherRolloutsText, revertWarnings } from "../../common/texts/verb-effect.ts";
+import type { RevertView } from "../../../shared/api/fleet.ts";
+import { otherRolloutsText, revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { useHub } from "../state/hub-answer.ts";
 import { WithCode } from "./summary.tsx";
 

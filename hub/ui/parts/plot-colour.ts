@@ -1,4 +1,4 @@
-import type { BundleDetails } from "../../common/contract/bundle.ts";
+import type { BundleDetails } from "../../../shared/api/bundle.ts";
 
 /** The style sheet has this many colours for versions. */
 export const VERSION_COLOURS = 6;

@@ -1,5 +1,5 @@
 import uPlot from "uplot";
-import type { BundleDetails } from "../../common/contract/bundle.ts";
+import type { BundleDetails } from "../../../shared/api/bundle.ts";
 
 export interface PlottedHistory {
   times: string[];

@@ -1,14 +1,14 @@
-import type { FleetView, RolloutView, RunView } from "../../common/contract/fleet.ts";
-import { forecastSentence } from "../../common/texts/forecast-text.ts";
-import { stepText } from "../../common/texts/gate-text.ts";
-import { failedFirst, formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../common/texts/labels.ts";
-import { runHref } from "../../common/texts/links.ts";
-import { withLocalTimes } from "../../common/texts/time-text.ts";
+import type { FleetView, RolloutView, RunView } from "../../../shared/api/fleet.ts";
+import { forecastSentence } from "../../../shared/texts/forecast-text.ts";
+import { stepText } from "../../../shared/texts/gate-text.ts";
+import { failedFirst, formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../../shared/texts/labels.ts";
+import { withLocalTimes } from "../../../shared/texts/time-text.ts";
 import { cards, withExplained } from "../state/cards.ts";
 import { hubNow, TimeAgo } from "./clock.tsx";
 import { RolloutsHead } from "./fleet-pause.tsx";
 import { Fold } from "./fold.tsx";
 import { Badge, Icon } from "./icon.tsx";
+import { runHref } from "./links.ts";
 import { Standing, WithCode } from "./summary.tsx";
 import { WaveTrack } from "./wave-track.tsx";
 

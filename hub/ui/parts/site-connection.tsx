@@ -1,5 +1,5 @@
-import type { SiteView } from "../../common/contract/fleet.ts";
-import { CONNECTION } from "../../common/texts/labels.ts";
+import type { SiteView } from "../../../shared/api/fleet.ts";
+import { CONNECTION } from "../../../shared/texts/labels.ts";
 import { Time } from "./clock.tsx";
 
 /** An idle site sends nothing for hours, so the age of its last message would say little. */

@@ -1,15 +1,15 @@
-import type { BundleStages, Stage } from "../../common/contract/status.ts";
+import type { BundleStages, Stage } from "../../../shared/api/status.ts";
 import {
   leadingStage,
   nextText,
   progressText,
   stageLabel,
   stageName,
-} from "../../common/findings/status/stage-text.ts";
-import { formatCount } from "../../common/texts/labels.ts";
-import { rolloutHref } from "../../common/texts/links.ts";
+} from "../../../shared/findings/status/stage-text.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { hubNow, TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
+import { rolloutHref } from "./links.ts";
 
 /** Draws the way of a version through the rollouts of its bundle, from left to right. */
 export function Stages({ row, isLarge = false }: { row: BundleStages; isLarge?: boolean }) {

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { incompleteText } from "../../common/texts/time-text.ts";
+import { incompleteText } from "../../../shared/texts/time-text.ts";
 import type { Refusal } from "../state/hub-answer.ts";
 import { signInHref } from "../state/person.ts";
 import { hubNow } from "./clock.tsx";

@@ -1,5 +1,5 @@
-import type { RolloutView } from "../../common/contract/fleet.ts";
-import { type Label, standingText } from "../../common/texts/labels.ts";
+import type { RolloutView } from "../../../shared/api/fleet.ts";
+import { type Label, standingText } from "../../../shared/texts/labels.ts";
 import { Icon } from "./icon.tsx";
 
 /** People read this line first in an incident. Screen readers must not announce each new age. */

@@ -1,11 +1,11 @@
 import { signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import type { FreezeView, RevertView, RunView } from "../../../shared/api/fleet.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import type { FreezeView, RevertView, RunView } from "../../common/contract/fleet.ts";
-import { behindGroups } from "../../common/texts/behind-groups.ts";
-import { freezesEndedByResume, freezeText } from "../../common/texts/freeze-text.ts";
-import { formatCount, runVersion, SITE_VERB, VERB } from "../../common/texts/labels.ts";
+import { behindGroups } from "../../../shared/texts/behind-groups.ts";
+import { freezesEndedByResume, freezeText } from "../../../shared/texts/freeze-text.ts";
+import { formatCount, runVersion, SITE_VERB, VERB } from "../../../shared/texts/labels.ts";
 import {
   fleetVerbEffect,
   keptVersionWarnings,
@@ -14,7 +14,7 @@ import {
   revertWarnings,
   takeoversToApprove,
   verbEffect,
-} from "../../common/texts/verb-effect.ts";
+} from "../../../shared/texts/verb-effect.ts";
 import { type Answer, askHub, type Refusal } from "../state/hub-answer.ts";
 import { fleetView, loadWholeFleet } from "../state/hub-stream.ts";
 import { path } from "../state/router.ts";

@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { SiteVerbAnswer, VerbAnswer } from "../../common/contract/verb.ts";
+import type { SiteVerbAnswer, VerbAnswer } from "../../../shared/api/verb.ts";
 import { askHub, type Refusal, refusalOf } from "../state/hub-answer.ts";
 import { me } from "../state/person.ts";
 

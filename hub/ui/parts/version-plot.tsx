@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { BundleDetails } from "../../common/contract/bundle.ts";
-import { formatCount } from "../../common/texts/labels.ts";
+import type { BundleDetails } from "../../../shared/api/bundle.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { fleetStatus } from "../state/hub-stream.ts";
 import type { drawPlot, PlottedHistory } from "./plot.ts";
 import { colourOf, VERSION_COLOURS } from "./plot-colour.ts";

@@ -1,7 +1,7 @@
+import type { RunView, SiteView, WaveView } from "../../../shared/api/fleet.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
-import type { RunView, SiteView, WaveView } from "../../common/contract/fleet.ts";
-import { STATE_LABELS } from "../../common/findings/site-state.ts";
-import type { Tone } from "../../common/texts/labels.ts";
+import { STATE_LABELS } from "../../../shared/findings/site-state.ts";
+import type { Tone } from "../../../shared/texts/labels.ts";
 
 type Part = { tone: Tone; text: string; count: number };
 

@@ -1,7 +1,7 @@
+import type { RunView, WaveView } from "../../../shared/api/fleet.ts";
 import { formatExactDuration } from "../../../shared/format-duration.ts";
-import type { RunView, WaveView } from "../../common/contract/fleet.ts";
-import { waveState } from "../../common/texts/gate-text.ts";
-import { formatCount, releaseName } from "../../common/texts/labels.ts";
+import { waveState } from "../../../shared/texts/gate-text.ts";
+import { formatCount, releaseName } from "../../../shared/texts/labels.ts";
 import { fleetView } from "../state/hub-stream.ts";
 import { crashingSites, waveParts } from "./wave-parts.ts";
 

@@ -1,6 +1,6 @@
-import type { RunView } from "../../common/contract/fleet.ts";
-import type { RunChanges } from "../../common/contract/rollout.ts";
-import { formatCount } from "../../common/texts/labels.ts";
+import type { RunView } from "../../../shared/api/fleet.ts";
+import type { RunChanges } from "../../../shared/api/rollout.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { ObjectChanges } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { useHub } from "../state/hub-answer.ts";

@@ -1,6 +1,6 @@
-import type { PreviewView, RunView } from "../../common/contract/fleet.ts";
-import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { formatCount } from "../../common/texts/labels.ts";
+import type { PreviewView, RunView } from "../../../shared/api/fleet.ts";
+import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
 

@@ -1,5 +1,5 @@
-import type { FleetView } from "../../common/contract/fleet.ts";
-import type { StatusEntry } from "../../common/contract/status.ts";
+import type { FleetView } from "../../../shared/api/fleet.ts";
+import type { StatusEntry } from "../../../shared/api/status.ts";
 import { Cards } from "../parts/cards.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { RunList } from "../parts/run-list.tsx";

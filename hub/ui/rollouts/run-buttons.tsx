@@ -1,8 +1,8 @@
+import type { RolloutView, RunView } from "../../../shared/api/fleet.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
-import type { RolloutView, RunView } from "../../common/contract/fleet.ts";
-import { hasFailed, VERB } from "../../common/texts/labels.ts";
-import { resumesLateSites, verbEffect } from "../../common/texts/verb-effect.ts";
-import { verdictOf } from "../../common/texts/verdict.ts";
+import { hasFailed, VERB } from "../../../shared/texts/labels.ts";
+import { resumesLateSites, verbEffect } from "../../../shared/texts/verb-effect.ts";
+import { verdictOf } from "../../../shared/texts/verdict.ts";
 import { Fold } from "../parts/fold.tsx";
 import { openRecordsOnly, openRunVerb, RECORDS_ONLY } from "../parts/verb-dialog.tsx";
 import { cards } from "../state/cards.ts";

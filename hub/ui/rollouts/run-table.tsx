@@ -1,8 +1,8 @@
-import type { RolloutDetails } from "../../common/contract/rollout.ts";
-import { formatCount, resultLabel, runVersion } from "../../common/texts/labels.ts";
-import { runHref } from "../../common/texts/links.ts";
+import type { RolloutDetails } from "../../../shared/api/rollout.ts";
+import { formatCount, resultLabel, runVersion } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
+import { runHref } from "../parts/links.ts";
 import { ListTable } from "../parts/list-table.tsx";
 import { hrefWith, queryValue } from "../state/router.ts";
 

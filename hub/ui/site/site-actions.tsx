@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
+import type { ActionAnswer } from "../../../shared/api/actions.ts";
+import type { ActionView } from "../../../shared/api/site.ts";
 import { plainText } from "../../../shared/plain-text.ts";
-import type { ActionAnswer } from "../../common/contract/actions.ts";
-import type { ActionView } from "../../common/contract/site.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { openOperation } from "../parts/verb-dialog.tsx";

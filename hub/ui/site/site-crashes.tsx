@@ -1,6 +1,6 @@
+import type { SiteCrashes as Crashes } from "../../../shared/api/crashes.ts";
 import { FURTHER_UNKNOWN } from "../../../shared/messages/crashes.ts";
-import type { SiteCrashes as Crashes } from "../../common/contract/crashes.ts";
-import { crashText } from "../../common/texts/crash-text.ts";
+import { crashText } from "../../../shared/texts/crash-text.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { SiteLogs } from "./site-logs.tsx";
 

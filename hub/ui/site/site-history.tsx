@@ -1,7 +1,7 @@
-import type { SiteDetails } from "../../common/contract/site.ts";
-import { changeDetails, changeText } from "../../common/texts/change-text.ts";
-import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { formatCount, formatDuration, versionName } from "../../common/texts/labels.ts";
+import type { SiteDetails } from "../../../shared/api/site.ts";
+import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";
+import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { formatCount, formatDuration, versionName } from "../../../shared/texts/labels.ts";
 import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Fold } from "../parts/fold.tsx";

@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
+import type { LogList, LogRequest } from "../../../shared/api/logs.ts";
 import { describeLog } from "../../../shared/messages/site-logs.ts";
 import { plainText } from "../../../shared/plain-text.ts";
-import type { LogList, LogRequest } from "../../common/contract/logs.ts";
-import { formatCount } from "../../common/texts/labels.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { Loading, Refused } from "../parts/states.tsx";
 import { type Answer, askHub } from "../state/hub-answer.ts";
 

@@ -1,8 +1,8 @@
-import type { FactsView } from "../../common/contract/facts.ts";
-import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../common/texts/facts-text.ts";
-import { sitesHref } from "../../common/texts/links.ts";
+import type { FactsView } from "../../../shared/api/facts.ts";
+import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../../shared/texts/facts-text.ts";
 import { hubNow } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
+import { sitesHref } from "../parts/links.ts";
 
 /** Each fact of a node links to all sites that have the same fact. */
 export function SiteMachines({ facts }: { facts: FactsView }) {

@@ -1,5 +1,5 @@
-import type { SiteView } from "../../common/contract/fleet.ts";
-import { networkRows } from "../../common/texts/network-text.ts";
+import type { SiteView } from "../../../shared/api/fleet.ts";
+import { networkRows } from "../../../shared/texts/network-text.ts";
 
 export function SiteNetwork({ site }: { site: SiteView }) {
   const rows = networkRows(site);

@@ -1,7 +1,7 @@
-import type { Crash } from "../../common/contract/crashes.ts";
-import type { SiteObjectList } from "../../common/contract/site.ts";
-import { crashingLabel } from "../../common/texts/crash-text.ts";
-import { formatCount, type Label, podText } from "../../common/texts/labels.ts";
+import type { Crash } from "../../../shared/api/crashes.ts";
+import type { SiteObjectList } from "../../../shared/api/site.ts";
+import { crashingLabel } from "../../../shared/texts/crash-text.ts";
+import { formatCount, type Label, podText } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Icon } from "../parts/icon.tsx";

@@ -1,7 +1,7 @@
-import { SITE_STATES, type SiteState } from "../../common/contract/finding.ts";
-import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
-import { SITE_ROWS } from "../../common/findings/causes.ts";
-import { matchesFilter } from "../../common/findings/site-filter.ts";
+import { SITE_STATES, type SiteState } from "../../../shared/api/finding.ts";
+import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
+import { SITE_ROWS } from "../../../shared/findings/causes.ts";
+import { matchesFilter } from "../../../shared/findings/site-filter.ts";
 import { areaOf, isInside, positionOf } from "../fleet/position.ts";
 import { queryValue, setQuery } from "../state/router.ts";
 import { searchSites } from "./search.ts";

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { BundleList } from "../../common/contract/bundle.ts";
+import type { BundleList } from "../../../shared/api/bundle.ts";
 import { Badge } from "../parts/icon.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { fleetView, loadWholeFleet } from "../state/hub-stream.ts";

@@ -1,7 +1,7 @@
-import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
-import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
-import { formatCount, type Label, phaseLabel, runVersion } from "../../common/texts/labels.ts";
-import { bundleHref, rolloutHref, siteHref, sitesHref } from "../../common/texts/links.ts";
+import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
+import { STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { formatCount, type Label, phaseLabel, runVersion } from "../../../shared/texts/labels.ts";
+import { bundleHref, rolloutHref, siteHref, sitesHref } from "../parts/links.ts";
 import { searchSites, termsOf } from "./search.ts";
 
 export interface SearchResult {

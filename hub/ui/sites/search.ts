@@ -1,9 +1,9 @@
+import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
+import { siteRowOf } from "../../../shared/findings/causes.ts";
+import { STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { LAST_SEEN_UNHEALTHY } from "../../../shared/findings/status/silence.ts";
 import { versionsWithImage } from "../../../shared/image-search.ts";
-import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
-import { siteRowOf } from "../../common/findings/causes.ts";
-import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
-import { LAST_SEEN_UNHEALTHY } from "../../common/findings/status/silence.ts";
-import { NODE_TRAITS } from "../../common/texts/facts-text.ts";
+import { NODE_TRAITS } from "../../../shared/texts/facts-text.ts";
 
 const STATE_TEXTS: ReadonlySet<string> = new Set(Object.values(STATE_LABELS).map(({ text }) => text));
 

@@ -1,12 +1,13 @@
 /** These functions say what the list of sites shows of each site, and in which order. */
+
+import { type FindingView, SITE_STATES, type SiteState } from "../../../shared/api/finding.ts";
+import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
+import { SEVERITIES } from "../../../shared/findings/cause.ts";
+import { detailOf } from "../../../shared/findings/causes.ts";
+import { STATE_LABELS, shownSeverity, shownState, worstFirst } from "../../../shared/findings/site-state.ts";
 import { formatCsv } from "../../../shared/format-csv.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { type FindingView, SITE_STATES, type SiteState } from "../../common/contract/finding.ts";
-import type { BundleView, SiteView } from "../../common/contract/fleet.ts";
-import { SEVERITIES } from "../../common/findings/cause.ts";
-import { detailOf } from "../../common/findings/causes.ts";
-import { STATE_LABELS, shownSeverity, shownState, worstFirst } from "../../common/findings/site-state.ts";
-import { versionName } from "../../common/texts/labels.ts";
+import { versionName } from "../../../shared/texts/labels.ts";
 import { labelKeys } from "../fleet/grouping.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,7 +1,7 @@
 import { computed } from "@preact/signals";
-import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
-import { STATE_LABELS, shownState } from "../../common/findings/site-state.ts";
-import { formatCount } from "../../common/texts/labels.ts";
+import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
+import { STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
 import { SiteMap } from "../fleet/site-map.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";

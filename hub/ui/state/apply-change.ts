@@ -1,5 +1,5 @@
-import type { FleetChange, RunChange } from "../../common/contract/change.ts";
-import type { FleetView, RunView } from "../../common/contract/fleet.ts";
+import type { FleetChange, RunChange } from "../../../shared/api/change.ts";
+import type { FleetView, RunView } from "../../../shared/api/fleet.ts";
 
 /** Returns the view with the change applied. Unchanged parts keep their object identity. */
 export function applyChange(fleet: FleetView, { sites, removed, runs, ...fields }: FleetChange): FleetView {

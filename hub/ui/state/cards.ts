@@ -1,7 +1,7 @@
 import { computed } from "@preact/signals";
-import type { Statement, StatusEntry } from "../../common/contract/status.ts";
-import { joinFindings } from "../../common/findings/fleet-findings.ts";
-import { orderedEntries } from "../../common/findings/status/arrange.ts";
+import type { Statement, StatusEntry } from "../../../shared/api/status.ts";
+import { joinFindings } from "../../../shared/findings/fleet-findings.ts";
+import { orderedEntries } from "../../../shared/findings/status/arrange.ts";
 import { fleetStatus } from "./hub-stream.ts";
 import { joiningMachines } from "./joining.ts";
 

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Problem } from "../../common/contract/verb.ts";
+import type { Problem } from "../../../shared/api/verb.ts";
 
 export type Refusal = Pick<Problem, "detail" | "fix"> & { status: number };
 

@@ -1,7 +1,7 @@
 import { batch, computed, type Signal, signal } from "@preact/signals";
-import type { FleetView, SiteView } from "../../common/contract/fleet.ts";
-import type { MapSite, StatusChange, StatusView, StatusWithMap } from "../../common/contract/status.ts";
-import { statusOf } from "../../common/findings/status/fleet-status.ts";
+import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
+import type { MapSite, StatusChange, StatusView, StatusWithMap } from "../../../shared/api/status.ts";
+import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
 import { setHubTime } from "../parts/clock.tsx";
 import { applyChange, changedSites } from "./apply-change.ts";
 

@@ -1,6 +1,6 @@
 import { computed, effect, signal } from "@preact/signals";
-import type { JoinList } from "../../common/contract/joins.ts";
-import { type WaitingMachine, waitingMachines } from "../../common/texts/waiting-machines.ts";
+import type { JoinList } from "../../../shared/api/joins.ts";
+import { type WaitingMachine, waitingMachines } from "../../../shared/texts/waiting-machines.ts";
 import { askHub } from "./hub-answer.ts";
 import { fleetStatus, hubMessages } from "./hub-stream.ts";
 

@@ -1,8 +1,8 @@
 import { signal } from "@preact/signals";
+import type { RunView } from "../../../shared/api/fleet.ts";
+import type { MeView } from "../../../shared/api/verb.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
 import { isPermitted, type Permission } from "../../../shared/user-roles.ts";
-import type { RunView } from "../../common/contract/fleet.ts";
-import type { MeView } from "../../common/contract/verb.ts";
 import { askHub } from "./hub-answer.ts";
 
 /** Holds the person who is signed in. It is null for a visitor, who has at most read access. */

@@ -1,14 +1,14 @@
+import type { Connection } from "../../../shared/api/fleet.ts";
 import type { RootDocument } from "../../../shared/documents/root.ts";
+import { type Finding, groupKey } from "../../../shared/findings/causes.ts";
+import { causeOfRun, crashingVersions } from "../../../shared/findings/fleet-findings.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
-import type { Connection } from "../../common/contract/fleet.ts";
-import { type Finding, groupKey } from "../../common/findings/causes.ts";
-import { causeOfRun, crashingVersions } from "../../common/findings/fleet-findings.ts";
-import type { Release } from "../../common/texts/labels.ts";
+import type { Release } from "../../../shared/texts/labels.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { isFinal, type Run } from "../../rollout/model/run.ts";
-import { type LaggingRollout, laggingRollouts } from "../behind.ts";
-import { crashViews } from "../crash-views.ts";
-import { type KnownVersions, versionsAndRemovals } from "../known-versions.ts";
+import { type KnownVersions, versionsAndRemovals } from "../bundles/known-versions.ts";
+import { crashViews } from "../failures/crash-views.ts";
+import { type LaggingRollout, laggingRollouts } from "../sites/behind.ts";
 import type { RunSnapshot, Snapshot } from "../snapshot.ts";
 import { type WithheldBundles, withheldAfterRestore } from "./withheld-bundles.ts";
 

@@ -1,12 +1,13 @@
 /** This file lists the findings that are not about a site. */
+
+import type { RolloutView } from "../../../shared/api/fleet.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { RolloutView } from "../../common/contract/fleet.ts";
-import type { Finding } from "../../common/findings/causes.ts";
-import { fleetFindings, upkeepFindings } from "../../common/findings/fleet-findings.ts";
+import type { Finding } from "../../../shared/findings/causes.ts";
+import { fleetFindings, upkeepFindings } from "../../../shared/findings/fleet-findings.ts";
 import { isFinal } from "../../rollout/model/run.ts";
 import { phaseSince } from "../../rollout/status/phase.ts";
-import { crashViews } from "../crash-views.ts";
-import { fleetPauseView } from "../fleet-pause.ts";
+import { crashViews } from "../failures/crash-views.ts";
+import { fleetPauseView } from "../fleet/fleet-pause.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** These detectors read facts that only the hub has. */

@@ -1,13 +1,13 @@
 /** These detectors find what is worth saying about a site, whatever its state is. */
 import { delegationFor } from "../../../shared/documents/root.ts";
 import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
-import type { Finding } from "../../common/findings/causes.ts";
+import type { Finding } from "../../../shared/findings/causes.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import { reconnectSeconds } from "../../fleet/reconnects.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
-import { type LaggingRollout, lagOf } from "../behind.ts";
-import { settingsView } from "../network-settings.ts";
-import { clockError, fullDisks } from "../site-facts.ts";
+import { type LaggingRollout, lagOf } from "../sites/behind.ts";
+import { settingsView } from "../sites/network-settings.ts";
+import { clockError, fullDisks } from "../sites/site-facts.ts";
 import { type Detector, type FleetContext, NOTHING, releaseOf, type SiteFacts } from "./detector.ts";
 import { offlineSince } from "./state-detectors.ts";
 

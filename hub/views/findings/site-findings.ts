@@ -2,10 +2,10 @@
  * This file lists all findings of a site. The command line, the web UI, metrics and alerts use this
  * list. A site takes a few microseconds, so a whole fleet can be evaluated at any time.
  */
-import type { SiteState } from "../../common/contract/finding.ts";
-import type { Condition, Connection } from "../../common/contract/fleet.ts";
-import { type Finding, siteRowOf } from "../../common/findings/causes.ts";
-import { stateOf } from "../../common/findings/site-state.ts";
+import type { SiteState } from "../../../shared/api/finding.ts";
+import type { Condition, Connection } from "../../../shared/api/fleet.ts";
+import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
+import { stateOf } from "../../../shared/findings/site-state.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { FAILURES } from "../../rollout/model/site-progress.ts";
 import { connectionOf, reportValidMs } from "../../rollout/status/connection.ts";

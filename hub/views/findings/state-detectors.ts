@@ -1,22 +1,22 @@
 /** These detectors find what keeps a site from being healthy. */
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import { describeBlocked, runningProblem } from "../../../shared/messages/blocked.ts";
 import { isReportOf } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { type Finding, siteRowOf } from "../../common/findings/causes.ts";
-import { CODE_TEXT } from "../../common/texts/code-text.ts";
-import { isMoving } from "../../common/texts/site-health.ts";
+import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
+import { isMoving } from "../../../shared/texts/site-health.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Assigned, FleetMember, Site } from "../../fleet/site.ts";
 import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
 import { failureOf, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
-import { assignedBundles, missingBundle } from "../behind.ts";
-import { siteExplanation } from "../failure-reasons.ts";
-import { withEarlierTrouble } from "../gate-advice.ts";
-import { furtherFailures, siteCrashesView } from "../site-crashes.ts";
-import { troubledNodes } from "../site-facts.ts";
-import { isForOtherSites, wantedRefusals } from "../wanted-refusals.ts";
+import { siteExplanation } from "../failures/failure-reasons.ts";
+import { withEarlierTrouble } from "../runs/gate-advice.ts";
+import { assignedBundles, missingBundle } from "../sites/behind.ts";
+import { furtherFailures, siteCrashesView } from "../sites/site-crashes.ts";
+import { troubledNodes } from "../sites/site-facts.ts";
+import { isForOtherSites, wantedRefusals } from "../sites/wanted-refusals.ts";
 import { type Detector, NOTHING, releaseOf, type SiteFacts } from "./detector.ts";
 
 /** The order is that of the field `causes` in the API. */

@@ -1,9 +1,9 @@
 /** This file notes when the hub first saw each cause at a site, and gives findings these times. */
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
+import type { Silence } from "../../../shared/findings/site-causes.ts";
 import { ownValue } from "../../../shared/own-value.ts";
-import { type Finding, siteRowOf } from "../../common/findings/causes.ts";
-import type { Silence } from "../../common/findings/site-causes.ts";
-import { isMoving } from "../../common/texts/site-health.ts";
+import { isMoving } from "../../../shared/texts/site-health.ts";
 import { lastHeardAt } from "../../fleet/lost-decisions.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import type { CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";

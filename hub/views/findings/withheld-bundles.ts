@@ -1,12 +1,12 @@
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import type { Finding } from "../../common/findings/causes.ts";
-import { isAllowedByRecord } from "../../common/waves/eligibility.ts";
+import type { Finding } from "../../../shared/findings/causes.ts";
+import { isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import { commitsOf } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { isPausedByRestore } from "../../rollout/model/run.ts";
-import { assignedBundles } from "../behind.ts";
-import type { KnownVersions } from "../known-versions.ts";
-import { scopeCheck } from "../left-behind.ts";
+import type { KnownVersions } from "../bundles/known-versions.ts";
+import { assignedBundles } from "../sites/behind.ts";
+import { scopeCheck } from "../sites/left-behind.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 export type WithheldBundles = (member: FleetMember) => Finding[];

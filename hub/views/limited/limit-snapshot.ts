@@ -1,10 +1,10 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { covers, coversBundle, type Grant } from "../../common/grants/grant.ts";
+import { covers, coversBundle, type Grant } from "../../../shared/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun, type RunLimits } from "../../people/limit-run.ts";
 import type { Standing } from "../../rollout/status/standing.ts";
-import type { Dependency } from "../dependency.ts";
+import type { Dependency } from "../dependencies/dependency.ts";
 import type { Snapshot } from "../snapshot.ts";
 
 /** Caches the limited copy of each member, so that the views cached for that copy stay valid. */

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { AppError } from "../../../shared/errors.ts";
+import { covers, coversBundle, type Grant, grantsFor, isLimited } from "../../../shared/grants/grant.ts";
 import type { Permission } from "../../../shared/user-roles.ts";
-import { covers, coversBundle, type Grant, grantsFor, isLimited } from "../../common/grants/grant.ts";
 import type { JoinPort } from "../../joins/join-port.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { forbidden } from "../../people/limit-pause.ts";

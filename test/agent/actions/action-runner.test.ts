@@ -5,10 +5,10 @@ import { ActionRunner } from "../../../agent/actions/action-runner.ts";
 import { admitAction } from "../../../agent/actions/admit-action.ts";
 import { neededImages } from "../../../agent/images/needed-images.ts";
 import { type Kube, KubeError } from "../../../agent/kube/kube.ts";
+import { operableBundleOf } from "../../../agent/operations/operable-bundles.ts";
 import { operationFiles } from "../../../agent/operations/operation-files.ts";
 import { NO_OPERATIONS } from "../../../agent/operations/operation-history.ts";
 import { OperationTracker } from "../../../agent/operations/operation-tracker.ts";
-import { operableBundleOf } from "../../../agent/reconcile/operable-bundles.ts";
 import type { ActionDeclaration, ActionParameters } from "../../../shared/documents/action.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { ActionRun } from "../../../shared/messages/action-run.ts";
@@ -20,7 +20,7 @@ import { signedBundle } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 import { waitUntil } from "../../support/wait.ts";
-import { deployment, labSite } from "../reconcile/lab-site.ts";
+import { deployment, labSite, runningBundles } from "../reconcile/lab-site.ts";
 
 const MINUTE = 60_000;
 const TARGET = { bundle: "pos", action: "test" };
@@ -53,10 +53,7 @@ async function shop(template = job("ready"), changes: Partial<ActionDeclaration>
   };
   const kube = Object.assign(Object.create(site.kube) as Kube, { apply });
   const owner: { ownerRefusal?: string } = {};
-  const sources = () =>
-    site.cache
-      .bundleStates()
-      .map((state) => ({ ...operableBundleOf(state, site.reconciler().resolver, site.trust), ...owner }));
+  const sources = () => runningBundles(site).map((bundle) => ({ ...operableBundleOf(bundle), ...owner }));
   /** Has the number of stored events at each time that the agent was told to send them. */
   const announced: number[] = [];
   const onChange = (): void => void announced.push(site.cache.unconfirmedEvents());
@@ -191,18 +188,14 @@ test("a first version that has failed runs no action", async () => {
   await site.until("the update", () => site.state() === "verifying 1.0.0");
   site.skip(2 * MINUTE);
   await site.until("the failure", () => site.state() === "failed 1.0.0");
-  const sources = site.cache
-    .bundleStates()
-    .map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
+  const sources = runningBundles(site).map((bundle) => operableBundleOf(bundle));
   const request = { do: "run", ...TARGET, id: "a", parameters: {} } as const;
   expect(admitAction(request, sources, NO_OPERATIONS, 0)).toEqual(refusal("has not committed pos 1.0.0"));
 });
 
 test("the actions of one bundle run while another bundle is updated", async () => {
   const { site } = await shop();
-  const [checks] = site.cache
-    .bundleStates()
-    .map((state) => operableBundleOf(state, site.reconciler().resolver, site.trust));
+  const [checks] = runningBundles(site).map((bundle) => operableBundleOf(bundle));
   const updated = {
     bundle: "till",
     version: "2.0.0",

@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { remainingSteps } from "../../../agent/adopt/active-adoption.ts";
 import {
   chooseAdoption,
   chooseRollback,
@@ -9,6 +8,7 @@ import {
 } from "../../../agent/adopt/choose-adoption.ts";
 import { driveChoices } from "../../../agent/adopt/drive-choices.ts";
 import type { BundleState, Revision } from "../../../agent/store/store.ts";
+import { remainingSteps } from "../../../agent/target/active-adoption.ts";
 import type { DriveAssignment } from "../../../shared/messages/drive.ts";
 
 const v = (minor: number, from?: number): OfferedVersion => ({

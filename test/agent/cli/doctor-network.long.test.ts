@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { test } from "vitest";
 import { checkHubConnections } from "../../../agent/cli/doctor-network.ts";
 import { SiteConnector } from "../../../agent/network/site-connector.ts";
-import { selfSigned } from "../../../hub/common/tls/certificate.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 
 const own = selfSigned(["127.0.0.1"], Date.now());
 

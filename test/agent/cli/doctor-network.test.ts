@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { checkHubConnections } from "../../../agent/cli/doctor-network.ts";
 import { SiteConnector } from "../../../agent/network/site-connector.ts";
 import type { Status } from "../../../agent/status/status.ts";
-import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
 import type { Finding } from "../../../shared/finding.ts";
 import { answersSmallHandshake } from "../../../shared/http/large-packets.ts";
+import type { KeyAndCertificate } from "../../../shared/tls/certificate.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 import { PATIENCE_MS } from "../../support/wait.ts";
 

@@ -3,6 +3,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { CrashCounter } from "../../../agent/crashes/crash-counter.ts";
 import { crashFile } from "../../../agent/crashes/crash-file.ts";
 import { CrashFinder } from "../../../agent/crashes/crash-finder.ts";
+import { podOwnerOf } from "../../../agent/crashes/crash-owners.ts";
+import { logSourceOf } from "../../../agent/logs/log-source.ts";
 import { readLogs } from "../../../agent/logs/read-logs.ts";
 import { LiveState } from "../../../agent/observe/live-state.ts";
 import { ReconcileLoop } from "../../../agent/reconcile/loop.ts";
@@ -63,7 +65,12 @@ async function countingAgent(forbidden?: string) {
   const finder: CrashFinder = new CrashFinder({
     ...shared,
     live,
-    ownerOf: (object, created) => loop.ownerOf(object, created),
+    ownerOf: (object, created) =>
+      podOwnerOf(object, created, {
+        live: live.view(),
+        state: store.bundleState(object.bundle),
+        view: loop.viewOf(object.bundle),
+      }),
     onCrashes: (crashes) => crashCounter.add(crashes),
   });
   let items: Assignment[] = [];
@@ -147,7 +154,13 @@ async function countingAgent(forbidden?: string) {
     untilWatching: (...kinds: string[]) => until(() => expect([...opened].toSorted()).toEqual(kinds)),
     counts: (total: number, last: object = {}) => until(() => expect(item()?.crashes).toMatchObject({ total, last })),
     logs: async (query: Partial<LogQuery> = {}) =>
-      siteLogs.parse(await readLogs(loop.logSources(), { of: "crashed", lines: 100, ...query }, kube)),
+      siteLogs.parse(
+        await readLogs(
+          loop.runningBundles().map((bundle) => logSourceOf(bundle, crashCounter.lastLog(bundle.state.bundle))),
+          { of: "crashed", lines: 100, ...query },
+          kube,
+        ),
+      ),
   };
 }
 

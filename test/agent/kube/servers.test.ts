@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { RestKube } from "../../../agent/kube/rest.ts";
 import { Transport } from "../../../agent/kube/rest-transport.ts";
-import { selfSigned } from "../../../hub/common/tls/certificate.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { PATIENCE_MS } from "../../support/wait.ts";
 
 async function server() {

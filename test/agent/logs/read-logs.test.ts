@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
+import { logSourceOf } from "../../../agent/logs/log-source.ts";
 import { readLogs } from "../../../agent/logs/read-logs.ts";
-import { logSourceOf } from "../../../agent/reconcile/log-source.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { LOGS_MAX_BYTES, type LogQuery, siteLogs } from "../../../shared/messages/site-logs.ts";
 import { IMAGE } from "../../shared/render/sample.ts";
-import { deployment, labSite } from "../reconcile/lab-site.ts";
+import { deployment, labSite, runningBundles } from "../reconcile/lab-site.ts";
 
 const ALLOWED = { logs: { sites: {} } };
 const refusal = (version: string) => ({ missing: expect.stringContaining(`pos ${version} does not allow logs`) });
@@ -27,9 +27,7 @@ async function loggingSite() {
     root: { bundles: [{ pattern: "pos*", keys: ["pos"], threshold: 1, epoch: 1, namespaces: ["shop"], kinds: ["*"] }] },
   });
   const logs = async (query: Partial<LogQuery>) => {
-    const sources = site.cache
-      .bundleStates()
-      .map((state) => logSourceOf(state, site.reconciler().resolver, site.trust, null));
+    const sources = runningBundles(site).map((bundle) => logSourceOf(bundle, null));
     return siteLogs.parse(await readLogs(sources, { of: "current", lines: 100, ...query }, site.kube));
   };
   return { ...site, logs, is: (state: string) => site.until(state, () => site.state() === state) };

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { onTestFinished } from "vitest";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
+import type { RunningBundle } from "../../../agent/target/running-bundle.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { Journal } from "../../../shared/ports.ts";
 import { startLabCluster } from "../../lab/kube/cluster.ts";
@@ -48,4 +49,11 @@ export function deployment(
     metadata: { name, namespace },
     spec: { replicas: 1, selector: { matchLabels: { app: name } }, template: { metadata: { labels }, spec }, ...rest },
   };
+}
+
+/** A lab site has one bundle, which owns all of its objects. */
+export function runningBundles(site: Awaited<ReturnType<typeof labSite>>): RunningBundle[] {
+  const { trust } = site;
+  const content: RunningBundle["content"] = (revision) => site.reconciler().resolver.content(revision, trust);
+  return site.cache.bundleStates().map((state) => ({ state, trust, content, owns: () => true }));
 }

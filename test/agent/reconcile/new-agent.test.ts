@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
+import { newTrialState } from "../../../agent/target/trial-state.ts";
 import { VERSION } from "../../../shared/version.ts";
 import { deployment, labSite } from "./lab-site.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { neededRecords } from "../../../agent/reconcile/needed-content.ts";
+import { neededRecords } from "../../../agent/sources/needed-content.ts";
 import { ageIdentityFrom } from "../../../shared/crypto/age-key.ts";
 import { sealValue, type ValuePlace } from "../../../shared/crypto/sealed-value.ts";
 import { withSecrets } from "../../../shared/documents/site-secrets.ts";

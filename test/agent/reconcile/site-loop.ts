@@ -1,6 +1,6 @@
 import { ReconcileLoop, type ReconcileLoopDeps } from "../../../agent/reconcile/loop.ts";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
 import { newCounters } from "../../../agent/status/counters.ts";
+import { newTrialState } from "../../../agent/target/trial-state.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { NOW } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../agent/kube/connect.ts";
 import type { Kube } from "../../../agent/kube/kube.ts";
-import { newTrialState } from "../../../agent/reconcile/trial-state.ts";
+import { newTrialState } from "../../../agent/target/trial-state.ts";
 import { ACTING_LEASE, readActingLease, roleOf, writeActingLease } from "../../../agent/upgrade/acting-lease.ts";
 import { LeaderElection } from "../../../agent/upgrade/leader-election.ts";
 import { agentDeployment, agentDeploymentRef } from "../../../shared/kubernetes/agent-deployment.ts";

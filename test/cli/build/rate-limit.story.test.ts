@@ -5,8 +5,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { findTool } from "../../../cli/build/content/run-tool.ts";
 import { RateLimit } from "../../../cli/build/images/rate-limit.ts";
 import { RegistryClient } from "../../../cli/build/images/registry-client.ts";
-import { pullChart } from "../../../cli/release/pull-chart.ts";
-import { resolveAll } from "../../../cli/release/update-lock.ts";
+import { pullChart } from "../../../cli/lock/pull-chart.ts";
+import { resolveAll } from "../../../cli/lock/update-lock.ts";
 import { pathWithBuiltTools } from "../../k8s/build-tools.ts";
 import { temporaryFile } from "../../support/temporary-file.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { draftOf, reachedFloors } from "../../../cli/join/site-drafts.ts";
 import { updateDraft } from "../../../cli/sign/sign-sites.ts";
 import { draftRecord } from "../../../cli/sign/write-site-records.ts";
-import type { FleetExport } from "../../../hub/common/contract/fleet-export.ts";
+import type { FleetExport } from "../../../shared/api/fleet-export.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { CREATED, keys, line, rootDocument } from "../../support/fleet.ts";
 

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ADDED_COLUMNS } from "../../../cli/output/added-columns.ts";
-import { eventView, rolloutView, runView } from "../../../hub/common/contract/fleet.ts";
-import { rolloutDetails } from "../../../hub/common/contract/rollout.ts";
-import { siteDetails } from "../../../hub/common/contract/site.ts";
+import { eventView, rolloutView, runView } from "../../../shared/api/fleet.ts";
+import { rolloutDetails } from "../../../shared/api/rollout.ts";
+import { siteDetails } from "../../../shared/api/site.ts";
 import { dataFormat } from "../../../shared/output/formats.ts";
 
 /**

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSy
 import { join, parse, relative, win32 } from "node:path";
 import { expect, test } from "vitest";
 import { replaceDriveFiles } from "../../../cli/publish/drive-folder.ts";
-import { listImageFiles } from "../../../hub/common/mirror/image-files.ts";
-import { MirrorFolder, withMirrorLock } from "../../../hub/common/mirror/mirror-folder.ts";
 import { isWithin } from "../../../shared/files/regular-file.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
+import { listImageFiles } from "../../../shared/mirror/image-files.ts";
+import { MirrorFolder, withMirrorLock } from "../../../shared/mirror/mirror-folder.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
 import { directorySource } from "../../../shared/source/directory.ts";
 import { commitToMirror } from "../../lab/mirror/folder.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { chooseTag } from "../../../cli/release/choose-tag.ts";
-import { chooseVersion } from "../../../cli/release/choose-version.ts";
-import { withVersion } from "../../../cli/release/edit-yaml.ts";
-import { delegationToAdd } from "../../../cli/release/extend-root.ts";
+import { withVersion } from "../../../cli/checkout/edit-yaml.ts";
+import { delegationToAdd } from "../../../cli/checkout/extend-root.ts";
+import { chooseTag } from "../../../cli/lock/choose-tag.ts";
+import { chooseVersion } from "../../../cli/release/versions/choose-version.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { Delegation, RootDocument } from "../../../shared/documents/root.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { immutableChanges, recreatesWorkload } from "../../../cli/release/immutable-changes.ts";
+import { immutableChanges, recreatesWorkload } from "../../../cli/release/checks/immutable-changes.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";

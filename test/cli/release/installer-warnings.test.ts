@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { installerWarnings } from "../../../cli/release/installer-warnings.ts";
+import { installerWarnings } from "../../../cli/release/checks/installer-warnings.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";

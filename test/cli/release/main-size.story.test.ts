@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { mainSizeWarnings } from "../../../cli/release/main-size.ts";
+import { mainSizeWarnings } from "../../../cli/checkout/main-size.ts";
 import { commitFiles, createRepository, type Files } from "../../lab/git/repository.ts";
 
 const MiB = 1024 * 1024;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { movesByPolicy, movesToImage, type TagMoves } from "../../../cli/release/move-tags.ts";
+import { movesByPolicy, movesToImage, type TagMoves } from "../../../cli/lock/move-tags.ts";
 
 const TAGS = `15.4.0 15.5.0 17.1.0 17.2.0 17.1.0-alpine 17.2.0-alpine 17.1.0-pg15 17.2.0-pg17
   18.0.0-main.1 18.0.0-main.2 main-9 main-10`.split(/\s+/);

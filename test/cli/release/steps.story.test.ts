@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { neededSteps } from "../../../cli/inspect/upgrade-steps.ts";
 import { runSkerry } from "../../../cli/program.ts";
-import { exportFleet, exportUpgrades } from "../../../hub/views/fleet-export.ts";
+import { exportFleet, exportUpgrades } from "../../../hub/views/fleet/fleet-export.ts";
 import { ShopLab } from "../../hub/views/shop-lab.ts";
 import { operator } from "../daily-fleet.ts";
 import { BUNDLE_YAML } from "../fleet-fixture.ts";

@@ -1,4 +1,3 @@
-import type { AuditEntry } from "../../../hub/common/audit/entry.ts";
 import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
 import { newSite } from "../../../hub/fleet/apply-message.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
@@ -11,6 +10,7 @@ import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import type { StoredRun } from "../../../hub/rollout/model/stored-run.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
 import type { Batch, CommitStatus, Notice, SiteAssignment, StoredRecord } from "../../../hub/store/store.ts";
+import type { AuditEntry } from "../../../shared/audit/entry.ts";
 import { type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { findBreak } from "../../../hub/common/audit/chain.ts";
 import type { Batch, Person, Store, Writer } from "../../../hub/store/store.ts";
+import { findBreak } from "../../../shared/audit/chain.ts";
 import type { Journal } from "../../../shared/ports.ts";
 import type { ProcessIdentity } from "../../../shared/process/process-identity.ts";
 import { FakeMachine } from "../../support/machine.ts";

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { selfSigned } from "../../../hub/common/tls/certificate.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { cable } from "../../contract/bus/cable.ts";
 import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import type { Cluster } from "../../lab/demo/cluster.ts";

@@ -7,7 +7,6 @@ import { Command } from "commander";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { checkCertificate } from "../../../hub/admin/doctor-checks.ts";
 import { doctorCommand } from "../../../hub/admin/doctor-command.ts";
-import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { readConfig } from "../../../hub/config.ts";
 import { serverStore } from "../../../hub/process/open-store.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
@@ -16,6 +15,7 @@ import { formatEd25519, generateEd25519 } from "../../../shared/crypto/ssh-priva
 import type { Finding } from "../../../shared/finding.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { gitSource } from "../../../shared/source/git.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { commitFiles, createRepository } from "../../lab/git/repository.ts";
 import { type GitServer, startGitServer } from "../../lab/git/server.ts";
 import { keys, signedFiles, signedRoot, trustedRoot } from "../../support/fleet.ts";

@@ -6,7 +6,7 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import type { Receiver } from "../../../hub/alerts/receivers/receiver.ts";
 import { ServerRefusal } from "../../../hub/sending/server-refusal.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
-import { certificateState } from "../../../hub/views/trust-states.ts";
+import { certificateState } from "../../../hub/views/dependencies/trust-states.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { FakeClock } from "../../support/clock.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { preparationsOf, type SetContent, withDesired } from "../../../hub/assignments/set-items.ts";
 import { type Desired, desiredVersion } from "../../../hub/rollout/desired/desired-version.ts";
 import type { Revision } from "../../../hub/rollout/model/revision.ts";
+import { preparationsOf, type SetContent, withDesired } from "../../../hub/rollout/set-items.ts";
 import type { Assignment, AssignmentSet } from "../../../shared/messages/assignment.ts";
 import { targetOf } from "../rollout/samples.ts";
 import { fleetAfter } from "../rollout/tables/events.ts";

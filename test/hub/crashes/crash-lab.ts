@@ -1,5 +1,5 @@
 import { onTestFinished } from "vitest";
-import type { CrashesView } from "../../../hub/common/contract/crashes.ts";
+import type { CrashesView } from "../../../shared/api/crashes.ts";
 import type { CrashSeries } from "../../../shared/messages/crashes.ts";
 import { ShopLab } from "../views/shop-lab.ts";
 import { CrashDiary, HOUR_MS, MINUTE_MS } from "./crash-diary.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import { BY_ADA } from "../views/shop-lab.ts";
 import { ALL, CANARIES, CrashLab, IN_WAVES, PAUSING, SHOPS } from "./crash-lab.ts";

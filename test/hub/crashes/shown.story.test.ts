@@ -4,10 +4,10 @@ import { expect, test } from "vitest";
 import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import { NO_ALERTS, nextAlerts } from "../../../hub/alerts/next-alerts.ts";
 import { notificationOf } from "../../../hub/alerts/notification.ts";
-import { fleetView as fleetSchema, type RunView } from "../../../hub/common/contract/fleet.ts";
-import { fleetHealth } from "../../../hub/common/findings/site-state.ts";
-import { bundleDetails } from "../../../hub/views/bundle-details.ts";
-import { siteList } from "../../../hub/views/site-list.ts";
+import { bundleDetails } from "../../../hub/views/bundles/bundle-details.ts";
+import { siteList } from "../../../hub/views/sites/site-list.ts";
+import { fleetView as fleetSchema, type RunView } from "../../../shared/api/fleet.ts";
+import { fleetHealth } from "../../../shared/findings/site-state.ts";
 import { show } from "../../promises/terminal.ts";
 import { ALL, CANARIES, CrashLab, PAUSING } from "./crash-lab.ts";
 

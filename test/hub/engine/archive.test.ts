@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { bundleDetails } from "../../../hub/common/contract/bundle.ts";
-import { revertView, rolloutList } from "../../../hub/common/contract/fleet.ts";
-import { rolloutDetails, runDetails } from "../../../hub/common/contract/rollout.ts";
 import { ArchiveReader } from "../../../hub/engine/archive-reader.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
+import { bundleDetails } from "../../../shared/api/bundle.ts";
+import { revertView, rolloutList } from "../../../shared/api/fleet.ts";
+import { rolloutDetails, runDetails } from "../../../shared/api/rollout.ts";
 import { archived, progress, run as storedRun } from "../../contract/store/samples.ts";
 import { serveApi } from "../http/serve.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { findBreak } from "../../../hub/common/audit/chain.ts";
-import type { Origin } from "../../../hub/common/audit/entry.ts";
+import { findBreak } from "../../../shared/audit/chain.ts";
+import type { Origin } from "../../../shared/audit/entry.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { keys, line, rootDocument, signedFiles, signedRoot, signedSite } from "../../support/fleet.ts";

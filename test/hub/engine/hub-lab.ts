@@ -14,7 +14,7 @@ import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { verifyStoredDocuments } from "../../../hub/repository/verify-stored-documents.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Batch, Store, Writer } from "../../../hub/store/store.ts";
-import type { Dependency } from "../../../hub/views/dependency.ts";
+import type { Dependency } from "../../../hub/views/dependencies/dependency.ts";
 import type { RunSnapshot } from "../../../hub/views/snapshot.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { ed25519FromSeed } from "../../../shared/crypto/ssh-private-key.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { Grant } from "../../../hub/common/grants/grant.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
+import type { Grant } from "../../../shared/grants/grant.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const TEAM: Grant = { roles: ["operator"], bundles: ["pos"] };

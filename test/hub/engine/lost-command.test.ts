@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { attentionOf } from "../views/shown.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const BY = { who: "ada", reason: "tills are down" };

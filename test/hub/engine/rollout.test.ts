@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { siteRows } from "../../../hub/views/site-list.ts";
+import { siteRows } from "../../../hub/views/sites/site-list.ts";
 import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;

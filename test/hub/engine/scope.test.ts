@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { exportFleet } from "../../../hub/views/fleet-export.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 const NORTH = { scope: [{ sites: { region: "north" } }] };

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { UNKNOWN_ORIGIN } from "../../../hub/common/audit/entry.ts";
+import { UNKNOWN_ORIGIN } from "../../../shared/audit/entry.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
 import { line, signedFiles, signedSite } from "../../support/fleet.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import { limitMember } from "../../../hub/people/limit-member.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 /** What a run does and says about sites that are suspended, away or not there yet. */

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { exportFleet } from "../../../hub/views/fleet-export.ts";
+import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { bundleDetails, bundleList } from "../../../hub/common/contract/bundle.ts";
-import { rolloutDetails, runDetails } from "../../../hub/common/contract/rollout.ts";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
+import { bundleDetails, bundleList } from "../../../shared/api/bundle.ts";
+import { rolloutDetails, runDetails } from "../../../shared/api/rollout.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { digestOf, targetOf } from "../rollout/samples.ts";

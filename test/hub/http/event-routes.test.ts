@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { eventList } from "../../../hub/common/contract/fleet.ts";
+import { eventList } from "../../../shared/api/fleet.ts";
 import { NOW } from "../views/sample.ts";
 import { ScriptedHub } from "./hub.ts";
 import { serveApi } from "./serve.ts";

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { FleetStream } from "../../../hub/http/stream/fleet-stream.ts";
 import type { StreamListener } from "../../../hub/http/stream/stream-listener.ts";
-import { fleetChange } from "../../../hub/views/fleet-change.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetChange } from "../../../hub/views/fleet/fleet-change.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Log } from "../../../shared/ports.ts";
 import { quiet } from "../../support/quiet-log.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import { expect, test } from "vitest";
-import type { AuditEntry } from "../../../hub/common/audit/entry.ts";
+import type { AuditEntry } from "../../../shared/audit/entry.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { ScriptedHub } from "./hub.ts";
 import { serveApi } from "./serve.ts";

@@ -4,10 +4,10 @@ import type { AddressInfo } from "node:net";
 import { createServer } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { openTransport } from "../../../agent/hub-link/transport.ts";
-import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { paceHandshakes } from "../../../hub/http/pace-handshakes.ts";
 import { HttpClient } from "../../../shared/http/http-client.ts";
 import { SITE_ALPN } from "../../../shared/messages/protocol.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { waitUntil } from "../../support/wait.ts";
 
 test("a site waits before its handshake, and people pass it", async () => {

@@ -1,8 +1,8 @@
 import { expect, onTestFinished } from "vitest";
 import type * as z from "zod/mini";
-import { problem } from "../../../hub/common/contract/verb.ts";
 import { type ApiOptions } from "../../../hub/http/options.ts";
 import type { HubPort } from "../../../hub/views/snapshot.ts";
+import { problem } from "../../../shared/api/verb.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import { startApi } from "./start-api.ts";
 

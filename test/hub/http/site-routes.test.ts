@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { siteDetails, siteList, siteObjectList } from "../../../hub/common/contract/site.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { siteDetails, siteList, siteObjectList } from "../../../shared/api/site.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import { ALL_COUNTED, digestOf, sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import type { PauseReason } from "../../../hub/common/contract/run-status.ts";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import type { PauseReason } from "../../../shared/api/run-status.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { event, notice } from "../../contract/store/samples.ts";
 import { FakeClock } from "../../support/clock.ts";

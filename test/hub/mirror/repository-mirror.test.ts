@@ -2,10 +2,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { MirrorFolder } from "../../../hub/common/mirror/mirror-folder.ts";
 import { RepositoryMirror } from "../../../hub/mirror/repository-mirror.ts";
 import { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { MirrorFolder } from "../../../shared/mirror/mirror-folder.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { mirrorPath, readVersionList, unpackSignedDocument } from "../../../shared/source/mirror-layout.ts";
 import { recordBranch } from "../../../shared/source/source.ts";

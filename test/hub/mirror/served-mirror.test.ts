@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { imagePath } from "../../../shared/images/image-layout.ts";
 import { waitFor } from "../../support/wait.ts";
 import { imageOfVersion, MirrorLab } from "./mirror-lab.ts";

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { beforeEach, expect, it } from "vitest";
-import type { Origin } from "../../../hub/common/audit/entry.ts";
 import type { ProviderUser } from "../../../hub/people/provider-claims.ts";
 import type { Session } from "../../../hub/people/session.ts";
 import { Sessions, type SessionsOptions } from "../../../hub/people/sessions.ts";
 import type { Person } from "../../../hub/store/store.ts";
+import type { Origin } from "../../../shared/audit/entry.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { quiet } from "../../support/quiet-log.ts";
 

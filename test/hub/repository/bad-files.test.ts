@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { openRolloutFile } from "../../../hub/common/repository/open-rollout-file.ts";
 import { formatError } from "../../../shared/errors.ts";
+import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 
 /**
  * Blocks of a title, a file, `----` and the expected message. `UPDATE_GOLDEN=1` writes the current

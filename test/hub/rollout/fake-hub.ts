@@ -1,19 +1,19 @@
 import { expect } from "vitest";
 import type { ChangedSet } from "../../../hub/assignments/assignment-sets.ts";
-import { preparationsOf } from "../../../hub/assignments/set-items.ts";
-import type { Target } from "../../../hub/common/waves/plan.ts";
 import { applyChanges } from "../../../hub/engine/apply-changes.ts";
 import { type Decision, type DecisionCache, decide, type FleetState } from "../../../hub/engine/decide.ts";
-import type { RolloutChange } from "../../../hub/engine/rollout-changes.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { type BundleFacts, factsOfBundle } from "../../../hub/rollout/facts/bundle-facts.ts";
 import { type ArchivedRun, countedWaves } from "../../../hub/rollout/model/archived-run.ts";
 import { type Run, UNTOUCHED } from "../../../hub/rollout/model/run.ts";
 import type { SeenRollout } from "../../../hub/rollout/model/seen-rollout.ts";
+import type { RolloutChange } from "../../../hub/rollout/requests/apply-file.ts";
+import { preparationsOf } from "../../../hub/rollout/set-items.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
 import type { SiteAssignment } from "../../../hub/store/store.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Assignment } from "../../../shared/messages/assignment.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { NO_FACTS } from "./samples.ts";
 
 export interface SetChange {

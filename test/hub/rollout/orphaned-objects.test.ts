@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { orphanedObjects } from "../../../hub/rollout/requests/orphaned-objects.ts";
 import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
+import { revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { stepBackWarnings } from "../../../cli/release/step-back.ts";
-import { revertEffect, revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
+import { stepBackWarnings } from "../../../cli/release/versions/step-back.ts";
 import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { revertSite } from "../../../hub/rollout/requests/site-requests.ts";
+import { revertEffect, revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 const recreate = [{ kind: "StatefulSet" }];

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Plan } from "../../../hub/common/waves/plan.ts";
-import { remoteSiteNotes } from "../../../hub/common/waves/remote-sites.ts";
+import type { Plan } from "../../../shared/waves/plan.ts";
+import { remoteSiteNotes } from "../../../shared/waves/remote-sites.ts";
 
 const NOW = Date.parse("2026-11-02T10:00:00Z");
 const SUNDAY = { cron: "0 2 * * sun", for: "4h", zone: "Europe/Berlin" };

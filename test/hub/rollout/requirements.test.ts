@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import type { Target } from "../../../hub/common/waves/plan.ts";
 import type { Assigned } from "../../../hub/fleet/site.ts";
 import { unmetRequirementAt } from "../../../hub/rollout/desired/requirements.ts";
 import { rolloutOf } from "../../../hub/rollout/model/run-id.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ReportedState } from "../../../shared/messages/report.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 import { digestOf, memberOf, NO_FACTS, reportOf, targetOf, withReport } from "./samples.ts";
 
 const POS: Target = { ...targetOf(2), requires: [{ bundle: "base", atLeast: "1.5.0" }] };

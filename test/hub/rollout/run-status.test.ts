@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
+import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { ALL_COUNTED, sampleOf } from "./samples.ts";
 
 const progress = {

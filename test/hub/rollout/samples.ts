@@ -1,17 +1,17 @@
-import type { NotCounted, SiteSample } from "../../../hub/common/contract/run-status.ts";
-import type { Target } from "../../../hub/common/waves/plan.ts";
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { type RunOrder, startRun } from "../../../hub/rollout/requests/start-run.ts";
+import type { NotCounted, SiteSample } from "../../../shared/api/run-status.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { type Rollout, rolloutFile, type SiteOutcome, withRolloutDefaults } from "../../../shared/documents/rollout.ts";
 import type { Labels, VariableValues } from "../../../shared/documents/schema-types.ts";
 import { validate } from "../../../shared/documents/validate.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import { hashValues } from "../../../shared/render/values-hash.ts";
+import type { Target } from "../../../shared/waves/plan.ts";
 
 /** Version 2 is 1.2.0, with pair 1.2 and floor 1.1. */
 export function targetOf(number: number, given: VariableValues = {}): Target {

@@ -1,9 +1,9 @@
 import type { ChangedSet } from "../../../hub/assignments/assignment-sets.ts";
-import type { Plan } from "../../../hub/common/waves/plan.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { noticesOf } from "../../../hub/rollout/status/notices.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
+import type { Plan } from "../../../shared/waves/plan.ts";
 import type { SetChange } from "./fake-hub.ts";
 
 /** What the scripts in test/golden/rollout print. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { Failure, PauseReason, RunStatus } from "../../../hub/common/contract/run-status.ts";
 import { stepAfterPause } from "../../../hub/rollout/status/pause-text.ts";
 import { describeStatus, type StatusDetails } from "../../../hub/rollout/status/run-status.ts";
+import type { Failure, PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
 import { ALL_COUNTED, sampleOf } from "./samples.ts";
 
 const NONE = sampleOf("pending");

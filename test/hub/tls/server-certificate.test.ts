@@ -1,8 +1,8 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect, test } from "vitest";
-import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
 import { type CertificateOptions, ServerCertificate } from "../../../hub/tls/server-certificate.ts";
+import type { KeyAndCertificate } from "../../../shared/tls/certificate.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 import { FakeClock } from "../../support/clock.ts";
 import { quiet } from "../../support/quiet-log.ts";

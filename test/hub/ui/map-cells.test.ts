@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import type { SiteView } from "../../../hub/common/contract/fleet.ts";
 import { areaAround, gridLines, mapCells, projectionFor } from "../../../hub/ui/fleet/map-cells.ts";
 import { areaOf, areaText, isInside, positionOf } from "../../../hub/ui/fleet/position.ts";
+import type { SiteView } from "../../../shared/api/fleet.ts";
 
 const at = (lat: string, lon: string) => ({ id: `${lat} ${lon}`, labels: { lat, lon } }) as unknown as SiteView;
 

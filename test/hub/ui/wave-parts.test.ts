@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { RunView, SiteView, WaveView } from "../../../hub/common/contract/fleet.ts";
 import { crashingSites, waveParts } from "../../../hub/ui/parts/wave-parts.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import type { RunView, SiteView, WaveView } from "../../../shared/api/fleet.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { StoredEvent } from "../../../hub/store/store.ts";
-import { bundleHistory, VersionLog } from "../../../hub/views/bundle-history.ts";
+import { bundleHistory, VersionLog } from "../../../hub/views/bundles/bundle-history.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
 import { digestOf, targetOf } from "../rollout/samples.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Connection } from "../../../hub/common/contract/fleet.ts";
-import { connectionSpans } from "../../../hub/views/connection-spans.ts";
+import { connectionSpans } from "../../../hub/views/sites/connection-spans.ts";
+import type { Connection } from "../../../shared/api/fleet.ts";
 import { NOW } from "./sample.ts";
 
 const DAY = 86_400_000;

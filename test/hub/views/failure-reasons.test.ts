@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { failureReasons } from "../../../hub/views/failure-reasons.ts";
+import { failureReasons } from "../../../hub/views/failures/failure-reasons.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { targetOf } from "../rollout/samples.ts";
 import { runOf, siteOf } from "./sample.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { runDetails } from "../../../cli/commands/rollout/output.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { failureTraits } from "../../../hub/views/failure-traits.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { failureTraits } from "../../../hub/views/failures/failure-traits.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import type { NodeFacts } from "../../../shared/messages/facts.ts";
 import type { Random } from "../../../shared/ports.ts";

@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { fleetChange as schema } from "../../../hub/common/contract/change.ts";
-import type { FleetView } from "../../../hub/common/contract/fleet.ts";
 import { applyChange } from "../../../hub/ui/state/apply-change.ts";
-import { fleetChange } from "../../../hub/views/fleet-change.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
-import { SiteViews } from "../../../hub/views/site-views.ts";
+import { fleetChange } from "../../../hub/views/fleet/fleet-change.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { SiteViews } from "../../../hub/views/sites/site-views.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import { fleetChange as schema } from "../../../shared/api/change.ts";
+import type { FleetView } from "../../../shared/api/fleet.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { fc } from "../../support/property.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";

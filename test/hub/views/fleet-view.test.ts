@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { fleetView as schema } from "../../../hub/common/contract/fleet.ts";
-import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { eventView, fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
-import { versionNames } from "../../../hub/views/known-versions.ts";
+import { versionNames } from "../../../hub/views/bundles/known-versions.ts";
+import { eventView, fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
+import { fleetView as schema } from "../../../shared/api/fleet.ts";
+import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { allowedVerbs, type RunPhase } from "../../../shared/run-verbs.ts";
 import { ALL_COUNTED, digestOf, memberOf, sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { problemsOf } from "../../../hub/alerts/problems.ts";
-import { gateSentences } from "../../../hub/common/texts/gate-text.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { gateSentences } from "../../../shared/texts/gate-text.ts";
 import { played } from "../rollout/scenario.ts";
 import { snapshotOf } from "./sample.ts";
 

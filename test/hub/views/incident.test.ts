@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { fleetHealth, STATE_LABELS, shownState } from "../../../hub/common/findings/site-state.ts";
-import { auditChanges } from "../../../hub/common/texts/audit-text.ts";
-import { phaseLabel } from "../../../hub/common/texts/labels.ts";
-import { describeHealth } from "../../../hub/common/texts/site-health.ts";
-import { revertEffect } from "../../../hub/common/texts/verb-effect.ts";
-import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
+import { fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { fleetHealth, STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import { auditChanges } from "../../../shared/texts/audit-text.ts";
+import { phaseLabel } from "../../../shared/texts/labels.ts";
+import { describeHealth } from "../../../shared/texts/site-health.ts";
+import { revertEffect } from "../../../shared/texts/verb-effect.ts";
 import { HubLab, hubWithSites, rollout } from "../engine/hub-lab.ts";
 import { attentionOf } from "./shown.ts";
 

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import type { PauseReason, RunStatus } from "../../../hub/common/contract/run-status.ts";
-import type { Grant } from "../../../hub/common/grants/grant.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { exportFleet } from "../../../hub/views/fleet-export.ts";
-import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
+import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
+import { fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import type { PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
+import type { Grant } from "../../../shared/grants/grant.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
 import { ScriptedHub } from "../http/hub.ts";
 import { digestOf, sampleOf, targetOf } from "../rollout/samples.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { gateSentences } from "../../../hub/common/texts/gate-text.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
+import { gateSentences } from "../../../shared/texts/gate-text.ts";
 import { HubLab, hubWithSites, rollout } from "../engine/hub-lab.ts";
 
 let lab: HubLab;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
-import { settingsView } from "../../../hub/views/network-settings.ts";
+import { settingsView } from "../../../hub/views/sites/network-settings.ts";
 
 test.each([
   ["none are signed", undefined, "0.5.0", undefined, undefined],

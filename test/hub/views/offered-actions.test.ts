@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { BundleVersion } from "../../../hub/repository/repository-state.ts";
-import { siteDetails } from "../../../hub/views/site-details.ts";
-import { siteRows } from "../../../hub/views/site-list.ts";
+import { siteDetails } from "../../../hub/views/sites/site-details.ts";
+import { siteRows } from "../../../hub/views/sites/site-list.ts";
 import type { ReportedState } from "../../../shared/messages/report.ts";
 import { dailyFleet } from "../../cli/daily-fleet.ts";
 

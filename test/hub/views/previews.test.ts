@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { revertEffect } from "../../../hub/common/texts/verb-effect.ts";
 import { SITE_VERBS } from "../../../shared/run-verbs.ts";
+import { revertEffect } from "../../../shared/texts/verb-effect.ts";
 import { BY_ADA, ShopLab } from "./shop-lab.ts";
 
 function effectOfRevert(lab: ShopLab, run: string): string | null {

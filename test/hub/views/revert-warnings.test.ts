@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { revertWarnings } from "../../../hub/common/texts/verb-effect.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { withSecrets } from "../../../shared/documents/site-secrets.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
+import { revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { line, signedFiles, signedSite } from "../../support/fleet.ts";
 import { siteKey } from "../engine/hub-lab.ts";
 import { BY_ADA, ShopLab } from "./shop-lab.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Milestones, Run } from "../../../hub/rollout/model/run.ts";
-import { versionBefore } from "../../../hub/views/run-changes.ts";
+import { versionBefore } from "../../../hub/views/runs/run-changes.ts";
 import { targetOf } from "../rollout/samples.ts";
 import { runOf, seen, snapshotOf } from "./sample.ts";
 

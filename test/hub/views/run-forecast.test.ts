@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
-import { forecastClause, forecastSentence } from "../../../hub/common/texts/forecast-text.ts";
-import { exportFleet } from "../../../hub/views/fleet-export.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
+import { forecastClause, forecastSentence } from "../../../shared/texts/forecast-text.ts";
 import { HubLab, hubWithSites } from "../engine/hub-lab.ts";
 
 /** The simulation checks the times against many runs. These tests check what people are told. */

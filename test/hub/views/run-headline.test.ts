@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { runDetails } from "../../../cli/commands/rollout/output.ts";
-import type { RunView } from "../../../hub/common/contract/fleet.ts";
-import { runVersion, standingText } from "../../../hub/common/texts/labels.ts";
-import { otherTrouble, runCounts, runHeadline } from "../../../hub/common/texts/run-headline.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import type { RunView } from "../../../shared/api/fleet.ts";
+import { runVersion, standingText } from "../../../shared/texts/labels.ts";
+import { otherTrouble, runCounts, runHeadline } from "../../../shared/texts/run-headline.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
 
 /** Returns the last run as it looks if this bundle is unhealthy at s-2. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { bundleHistory } from "../../../hub/views/bundle-history.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { bundleHistory } from "../../../hub/views/bundles/bundle-history.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { sampleOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";

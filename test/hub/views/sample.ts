@@ -1,4 +1,3 @@
-import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import type { FleetMember, Site } from "../../../hub/fleet/site.ts";
 import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
@@ -8,6 +7,7 @@ import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { availableVerbs } from "../../../hub/rollout/requests/verb-rules.ts";
 import type { BehindReason, Standing } from "../../../hub/rollout/status/standing.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
+import type { RunStatus } from "../../../shared/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";

@@ -2,14 +2,14 @@
 
 import { attentionItem } from "../../../cli/commands/fleet/status-data.ts";
 import { fleetWithFindings } from "../../../cli/old-releases/older-hub.ts";
-import type { FleetView, SiteView } from "../../../hub/common/contract/fleet.ts";
-import type { StatusView } from "../../../hub/common/contract/status.ts";
-import { allFindings, type Card, cardsOf } from "../../../hub/common/findings/cards.ts";
-import { needsPerson } from "../../../hub/common/findings/cause.ts";
-import { detailOf } from "../../../hub/common/findings/causes.ts";
-import { worstFirst } from "../../../hub/common/findings/site-state.ts";
+import { currentStatus } from "../../../hub/views/fleet/status-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
-import { currentStatus } from "../../../hub/views/status-view.ts";
+import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
+import type { StatusView } from "../../../shared/api/status.ts";
+import { allFindings, type Card, cardsOf } from "../../../shared/findings/cards.ts";
+import { needsPerson } from "../../../shared/findings/cause.ts";
+import { detailOf } from "../../../shared/findings/causes.ts";
+import { worstFirst } from "../../../shared/findings/site-state.ts";
 
 export type Attention = ReturnType<typeof attentionItem> & Pick<Card, "key" | "severity" | "steps">;
 

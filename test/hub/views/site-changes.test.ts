@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { siteDetails } from "../../../hub/common/contract/site.ts";
-import { changeDetails, changeText } from "../../../hub/common/texts/change-text.ts";
+import { siteDetails } from "../../../shared/api/site.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { SiteEvent } from "../../../shared/messages/event.ts";
+import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";
 import { operator } from "../../cli/daily-fleet.ts";
 import { BY_ADA, ShopLab } from "./shop-lab.ts";
 

@@ -3,7 +3,7 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import type { Standing } from "../../../hub/rollout/status/standing.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { samplesOf } from "../metrics/samples.ts";

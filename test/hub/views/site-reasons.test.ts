@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
-import { siteReasons } from "../../../hub/views/site-reasons.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { siteReasons } from "../../../hub/views/sites/site-reasons.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { digestOf } from "../rollout/samples.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
-import type { FindingView } from "../../../hub/common/contract/finding.ts";
-import type { StatusView } from "../../../hub/common/contract/status.ts";
-import { stateOf } from "../../../hub/common/findings/site-state.ts";
-import { orderedEntries } from "../../../hub/common/findings/status/arrange.ts";
-import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
-import { headline } from "../../../hub/common/findings/status/headline.ts";
-import { commitHref } from "../../../hub/common/texts/links.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { commitHref } from "../../../hub/ui/parts/links.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import type { FindingView } from "../../../shared/api/finding.ts";
+import type { StatusView } from "../../../shared/api/status.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { stateOf } from "../../../shared/findings/site-state.ts";
+import { orderedEntries } from "../../../shared/findings/status/arrange.ts";
+import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
+import { headline } from "../../../shared/findings/status/headline.ts";
 import { storeAt } from "../../lab/demo/shops.ts";
 import { NOW, snapshotOf } from "./sample.ts";
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
-import { statusOf } from "../../../hub/common/findings/status/fleet-status.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { seen as fileOf } from "../../contract/store/samples.ts";
 import { nodeOf } from "../../support/facts.ts";

@@ -1,13 +1,13 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { CliContext } from "../../../cli/context.ts";
 import { printSites } from "../../../cli/inspect/site-table.ts";
-import type { SiteRow } from "../../../hub/common/contract/site.ts";
-import { ZONE_LABEL } from "../../../hub/common/waves/time-zone.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
-import { resultOf } from "../../../hub/views/rollout-details.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { resultOf } from "../../../hub/views/runs/rollout-details.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
+import type { SiteRow } from "../../../shared/api/site.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { ZONE_LABEL } from "../../../shared/waves/time-zone.ts";
 import { ShopLab, SOAKING } from "./shop-lab.ts";
 import { attentionOf } from "./shown.ts";
 

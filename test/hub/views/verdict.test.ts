@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import type { Grant } from "../../../hub/common/grants/grant.ts";
-import { isRestored } from "../../../hub/common/texts/freeze-text.ts";
-import { judgeRun } from "../../../hub/common/texts/verdict.ts";
 import type { Blocker } from "../../../hub/rollout/facts/blockers.ts";
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { limitSnapshot } from "../../../hub/views/limited/limit-snapshot.ts";
+import type { Grant } from "../../../shared/grants/grant.ts";
+import { isRestored } from "../../../shared/texts/freeze-text.ts";
+import { judgeRun } from "../../../shared/texts/verdict.ts";
 import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
 import { attentionOf } from "./shown.ts";
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { bundleList } from "../../../hub/views/bundle-details.ts";
-import { fleetView, rolloutList } from "../../../hub/views/fleet-view.ts";
-import { siteRows } from "../../../hub/views/site-list.ts";
+import { bundleList } from "../../../hub/views/bundles/bundle-details.ts";
+import { fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
+import { siteRows } from "../../../hub/views/sites/site-list.ts";
 import { HubLab, hubWithSites } from "../engine/hub-lab.ts";
 
 let lab: HubLab;

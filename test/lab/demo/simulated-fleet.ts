@@ -2,10 +2,10 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import Sqlite from "better-sqlite3";
-import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
 import type { Clock } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { DAY_MS } from "../../hub/crashes/crash-diary.ts";
 import { FLEET } from "../../hub/engine/fake-site.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { EventView, FleetView, RunView, SiteView } from "../../../hub/common/contract/fleet.ts";
+import type { EventView, FleetView, RunView, SiteView } from "../../../shared/api/fleet.ts";
 import type { Delegation } from "../../../shared/documents/root.ts";
 import { freePort } from "../../support/free-port.ts";
 import { waitUntil } from "../../support/wait.ts";

@@ -1,5 +1,5 @@
 /** In this story, the retailer releases a bad version. */
-import type { RunView } from "../../../hub/common/contract/fleet.ts";
+import type { RunView } from "../../../shared/api/fleet.ts";
 import { releaseOf, rollOut } from "./retailer.ts";
 import type { SimulatedFleet } from "./simulated-fleet.ts";
 import { check, type Part } from "./story.ts";

@@ -1,6 +1,6 @@
 /** An authority for tests and certificates by it: openssl may not be there. */
 import { generateKeyPairSync } from "node:crypto";
-import { certificate, type KeyAndCertificate, privateKeyPem } from "../../../hub/common/tls/certificate.ts";
+import { certificate, type KeyAndCertificate, privateKeyPem } from "../../../shared/tls/certificate.ts";
 
 export interface Authority {
   /** PEM of its own certificate. */

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import type { EventList, EventView, FleetView } from "../../../hub/common/contract/fleet.ts";
+import type { EventList, EventView, FleetView } from "../../../shared/api/fleet.ts";
 import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
 import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import { waitFor } from "../../support/wait.ts";

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { readConfig as readAgentConfig } from "../../../agent/config.ts";
 import { runAgent } from "../../../agent/main.ts";
 import type { Agent } from "../../../agent/process/agent.ts";
-import type { KeyAndCertificate } from "../../../hub/common/tls/certificate.ts";
 import { type HubConfig, readConfig as readHubConfig } from "../../../hub/config.ts";
 import { type RunningHub } from "../../../hub/process/run-hub.ts";
 import { runWithFailover } from "../../../hub/process/run-with-failover.ts";
@@ -15,6 +14,7 @@ import type { RootDocument } from "../../../shared/documents/root.ts";
 import { type Clock, type Log, noJournal, type SignedDocument } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { recordBranch } from "../../../shared/source/source.ts";
+import type { KeyAndCertificate } from "../../../shared/tls/certificate.ts";
 import { startWholeHub } from "../../hub/whole-hub.ts";
 import {
   configMap,

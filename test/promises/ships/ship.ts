@@ -1,7 +1,7 @@
-import { remainingSteps } from "../../../agent/adopt/active-adoption.ts";
 import type { SiteBundle } from "../../../agent/adopt/choose-adoption.ts";
 import { driveChoices } from "../../../agent/adopt/drive-choices.ts";
 import type { Adoption } from "../../../agent/store/store.ts";
+import { remainingSteps } from "../../../agent/target/active-adoption.ts";
 import { assignedByDrive, earlierRecordsFor } from "../../../hub/engine/drives.ts";
 import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { type DriveAssignment, driveAssignment } from "../../../shared/messages/drive.ts";

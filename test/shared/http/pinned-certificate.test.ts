@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { selfSigned } from "../../../hub/common/tls/certificate.ts";
 import { certificatesIn, pinProblem } from "../../../shared/http/pinned-certificate.ts";
+import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { createAuthority } from "../../lab/git/certificates.ts";
 
 const authority = createAuthority("Shops CA");

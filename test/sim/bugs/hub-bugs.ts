@@ -8,7 +8,7 @@ import type * as intakeOf from "../../../hub/engine/process-messages.ts";
 import type * as evidence from "../../../hub/rollout/facts/evidence.ts";
 import { LeaderLease } from "../../../hub/store/leader-lease.ts";
 import type { Batch } from "../../../hub/store/store.ts";
-import type * as states from "../../../hub/views/dependency-states.ts";
+import type * as states from "../../../hub/views/dependencies/dependency-states.ts";
 import type * as detector from "../../../hub/views/findings/detector.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
@@ -46,7 +46,7 @@ export const HUB_BUGS: readonly PlantedBug[] = [
     breaks: ["proof"],
     often: ["hub-disk-full"],
     functions: {
-      "hub/views/dependency-states.ts dependencyStates":
+      "hub/views/dependencies/dependency-states.ts dependencyStates":
         (real: typeof states.dependencyStates): typeof states.dependencyStates =>
         (facts, now) =>
           real({ ...facts, database: { ...facts.database, failure: null } }, now),

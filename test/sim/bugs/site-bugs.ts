@@ -3,10 +3,10 @@ import type { BundleState } from "../../../agent/store/store.ts";
 import type * as holdOf from "../../../agent/target/bundle-state.ts";
 import type * as wantedOf from "../../../agent/target/desired-state.ts";
 import type * as mayStart from "../../../agent/target/start-checks.ts";
-import type * as eligible from "../../../hub/common/waves/eligibility.ts";
 import type * as admissionOf from "../../../hub/rollout/desired/admission.ts";
 import type * as desiredOf from "../../../hub/rollout/desired/desired-version.ts";
 import type * as verifyAssignment from "../../../shared/verify/assignment.ts";
+import type * as eligible from "../../../shared/waves/eligibility.ts";
 import { AT_ONCE } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
@@ -44,7 +44,7 @@ export const SITE_BUGS: readonly PlantedBug[] = [
     often: ["floor"],
     rollout: AT_ONCE,
     functions: {
-      "hub/common/waves/eligibility.ts ineligibleReason":
+      "shared/waves/eligibility.ts ineligibleReason":
         (real: typeof eligible.ineligibleReason): typeof eligible.ineligibleReason =>
         (...args) => {
           const why = real(...args);

@@ -1,4 +1,3 @@
-import type * as planOf from "../../../hub/common/waves/create-plan.ts";
 import type * as admissionOf from "../../../hub/rollout/desired/admission.ts";
 import type * as desiredOf from "../../../hub/rollout/desired/desired-version.ts";
 import type * as pace from "../../../hub/rollout/desired/pace.ts";
@@ -6,6 +5,7 @@ import type * as evidence from "../../../hub/rollout/facts/evidence.ts";
 import type * as passedOf from "../../../hub/rollout/gates/passed-gate.ts";
 import type * as gateOf from "../../../hub/rollout/gates/wave-gate.ts";
 import type * as wake from "../../../hub/rollout/progress/site-next-check.ts";
+import type * as planOf from "../../../shared/waves/create-plan.ts";
 import { AT_ONCE, WITH_WINDOWS } from "../people/rollout-files.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
@@ -128,7 +128,7 @@ export const WAVE_BUGS: readonly PlantedBug[] = [
     name: "a site is in two waves",
     breaks: ["oneWave"],
     functions: {
-      "hub/common/waves/create-plan.ts createPlan":
+      "shared/waves/create-plan.ts createPlan":
         (real: typeof planOf.createPlan): typeof planOf.createPlan =>
         (...args) => {
           const plan = real(...args);

@@ -1,5 +1,5 @@
-import type { RunStatus } from "../../../hub/common/contract/run-status.ts";
 import type { SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
+import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import type { Hosts } from "../hub/hub-host.ts";
 import type { MemoryStore } from "../hub/memory-store.ts";

@@ -1,12 +1,12 @@
-import type { Forecast } from "../../../hub/common/contract/forecast.ts";
-import { openRolloutFile } from "../../../hub/common/repository/open-rollout-file.ts";
-import { createPlan } from "../../../hub/common/waves/create-plan.ts";
-import { planForecast, plannedTarget } from "../../../hub/common/waves/plan-forecast.ts";
-import { exportFleet } from "../../../hub/views/fleet-export.ts";
-import { runViews } from "../../../hub/views/fleet-view.ts";
+import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
+import { runViews } from "../../../hub/views/fleet/fleet-view.ts";
 import type { HubPort } from "../../../hub/views/snapshot.ts";
+import type { Forecast } from "../../../shared/api/forecast.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
+import { createPlan } from "../../../shared/waves/create-plan.ts";
+import { planForecast, plannedTarget } from "../../../shared/waves/plan-forecast.ts";
 import type { SimContext } from "../sim-context.ts";
 import { MINUTE } from "../story-context.ts";
 

@@ -1,4 +1,4 @@
-import { fleetView } from "../../../hub/views/fleet-view.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { HubHost } from "../hub/hub-host.ts";
 import type { SimSite } from "../site/sim-site.ts";
 import type { Facts } from "./facts.ts";

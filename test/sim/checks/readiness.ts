@@ -1,7 +1,7 @@
-import { minCount } from "../../../hub/common/waves/percent.ts";
 import type { Phase } from "../../../hub/rollout/model/run.ts";
 import { compareVersionOrder, durationMs, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report } from "../../../shared/messages/report.ts";
+import { minCount } from "../../../shared/waves/percent.ts";
 import type { Facts, ObservedRun } from "./facts.ts";
 
 /** A return and an emergency skip the preparation. */

@@ -1,5 +1,5 @@
-import { exceeds, minCount } from "../../../hub/common/waves/percent.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { exceeds, minCount } from "../../../shared/waves/percent.ts";
 import {
   type Facts,
   hasAccepted,

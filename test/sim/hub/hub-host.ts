@@ -4,7 +4,7 @@ import { EngineState } from "../../../hub/engine/engine-state.ts";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { acquireLease } from "../../../hub/store/leader-lease.ts";
 import type { Batch, Store, Writer } from "../../../hub/store/store.ts";
-import { dependencyStates } from "../../../hub/views/dependency-states.ts";
+import { dependencyStates } from "../../../hub/views/dependencies/dependency-states.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type Clock, noJournal } from "../../../shared/ports.ts";
 import type { AcceptedRoot } from "../../../shared/verify/root-chain.ts";

@@ -1,6 +1,4 @@
 import { markRestored } from "../../../hub/admin/restore-command.ts";
-import { chainRows, NO_ROWS } from "../../../hub/common/audit/chain.ts";
-import type { AuditEntry, AuditRow } from "../../../hub/common/audit/entry.ts";
 import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
 import type { TroubleTimes } from "../../../hub/fleet/trouble-times.ts";
@@ -25,6 +23,8 @@ import type {
   StoredState,
   Writer,
 } from "../../../hub/store/store.ts";
+import { chainRows, NO_ROWS } from "../../../shared/audit/chain.ts";
+import type { AuditEntry, AuditRow } from "../../../shared/audit/entry.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type Journal, noJournal, type SignedDocument } from "../../../shared/ports.ts";
 import type { ProcessIdentity } from "../../../shared/process/process-identity.ts";

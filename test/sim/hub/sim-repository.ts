@@ -1,4 +1,3 @@
-import { openRolloutFile } from "../../../hub/common/repository/open-rollout-file.ts";
 import type { RepositoryReader } from "../../../hub/repository/repository-reader.ts";
 import type {
   AcceptedRecord,
@@ -10,6 +9,7 @@ import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { AppError } from "../../../shared/errors.ts";
 import type { SignedDocument } from "../../../shared/ports.ts";
+import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
 import type { AcceptedRoot } from "../../../shared/verify/root-chain.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { Version } from "../versions.ts";

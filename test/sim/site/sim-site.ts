@@ -1,9 +1,9 @@
-import { reportIntervalMs } from "../../../agent/adopt/active-adoption.ts";
 import { HubSession } from "../../../agent/hub-link/hub-session.ts";
 import { type BundleReportInput, buildReport, withProblem } from "../../../agent/hub-link/report.ts";
-import { neededRecords } from "../../../agent/reconcile/needed-content.ts";
+import { neededRecords } from "../../../agent/sources/needed-content.ts";
 import type { Trust } from "../../../agent/sources/trust.ts";
 import type { AgentStore, VersionMarks } from "../../../agent/store/store.ts";
+import { reportIntervalMs } from "../../../agent/target/active-adoption.ts";
 import { type TrustedTime, trustedTime } from "../../../agent/target/trusted-time.ts";
 import type { PrivateKey } from "../../../shared/crypto/ssh-public-key.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";

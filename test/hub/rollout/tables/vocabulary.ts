@@ -1,6 +1,7 @@
 /** The tables in test/golden/rules use these names for versions and for the settings of a file. */
-import type { Target } from "../../../../hub/common/waves/plan.ts";
+
 import { shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import type { Target } from "../../../../shared/waves/plan.ts";
 import { digestOf, targetOf } from "../samples.ts";
 
 /** Each row begins at noon, and each event takes one second. */

@@ -1,0 +1,151 @@
+import { join } from "node:path";
+import { isMap, parseDocument } from "yaml";
+import type { LabelSelector } from "../../shared/documents/schema-types.ts";
+import { AppError } from "../../shared/errors.ts";
+import { listFolder } from "../../shared/files/list-folder.ts";
+import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
+import type { BundleSource } from "../build/bundle-source.ts";
+import { remembered } from "../git/git-session.ts";
+import { findBlobs } from "../git/repository.ts";
+import { gitText } from "../git/run-git.ts";
+import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
+import type { Checkout } from "./checkout.ts";
+
+/** A bundle's branch keeps at most this many versions, so older edits do not matter. */
+const SEARCHED_EDITS = 100;
+
+export interface RolloutOfBundle {
+  name: string;
+  /** The path is relative to the top of the repository. */
+  file: string;
+  /** This is the text in the work tree, or null for a file that the release creates. */
+  text: string | null;
+  /** A file that the release creates gets this text instead of the usual one. */
+  firstText?: string;
+  /**
+   * This is the version that the hub reads on origin's `main`, or null if the file is not there.
+   */
+  deployed: string | null;
+  /** This is the version in `text`. */
+  written?: string;
+  sites: LabelSelector;
+}
+
+/**
+ * Returns all rollout files in the work tree that name the bundle. Throws if one of them is
+ * invalid.
+ */
+export async function rolloutsOf({ repository, main }: Checkout, bundle: string): Promise<RolloutOfBundle[]> {
+  const { folder } = repository;
+  const rollouts: RolloutOfBundle[] = [];
+  for (const entry of (await listFolder(join(folder, "rollouts"))).filter((name) => name.endsWith(".yaml"))) {
+    const file = `rollouts/${entry}`;
+    const text = await readText(join(folder, file));
+    // Some commands ask for each bundle in turn.
+    if ((await remembered(["bundle of", text], async () => valueIn(text, "bundle"))) !== bundle) continue;
+    const { spec } = openRolloutFile(Buffer.from(text), file);
+    const [pushed = null] = main === null ? [] : await findBlobs(folder, [`${main}:${file}`]);
+    const deployed = pushed === null ? null : valueIn(String(pushed), "version");
+    rollouts.push({
+      name: entry.slice(0, -".yaml".length),
+      file,
+      text,
+      deployed,
+      written: spec.version,
+      sites: spec.sites,
+    });
+  }
+  return rollouts;
+}
+
+/** A broken file of another bundle must not stop a release, so nothing is validated here. */
+function valueIn(text: string, key: string): string {
+  return String(parseDocument(text, { schema: "failsafe" }).get(key));
+}
+
+/**
+ * Returns the rollouts that get a new version. If a bundle has several rollout files, some may be
+ * meant to stay behind, so bundle.yaml must name the ones to update.
+ */
+export async function rolloutsToRelease(checkout: Checkout, source: BundleSource): Promise<RolloutOfBundle[]> {
+  const files = await rolloutsOf(checkout, source.name);
+  if (source.rollouts !== undefined) {
+    const unknown = source.rollouts.find((name) => !files.some((each) => each.name === name));
+    if (unknown === undefined) return files.filter(({ name }) => source.rollouts?.includes(name));
+    throw new AppError("not-found", `there is no rollouts/${unknown}.yaml for the bundle ${source.name}`, {
+      where: source.where("/rollouts"),
+      fix: "correct the name, or write the file",
+    });
+  }
+  const all = await withoutPartialRemovals(checkout, files);
+  const names = all.map(({ name }) => name);
+  if (all.length === 1 || (all.length > 1 && source.policy.remove === true)) return all;
+  if (all.length > 1) {
+    throw new AppError("config", `${all.length} rollout files name the bundle ${source.name}`, {
+      where: source.where("/name"),
+      fix: `say in bundle.yaml which of them a release changes: \`rollouts: [${names.join(", ")}]\``,
+    });
+  }
+  const file = `rollouts/${source.name}.yaml`;
+  if ((await listFolder(join(checkout.repository.folder, "rollouts"))).includes(`${source.name}.yaml`)) {
+    throw new AppError("config", `the file is not a rollout of the bundle ${source.name}`, {
+      where: file,
+      fix: "correct its `bundle`, or write a rollout file with another name",
+    });
+  }
+  return [{ name: source.name, file, text: null, deployed: null, sites: {} }];
+}
+
+/**
+ * The rollout of a removal from some sites gets its versions only from a folder of its own name.
+ */
+export async function withoutPartialRemovals(
+  { repository }: Checkout,
+  rollouts: readonly RolloutOfBundle[],
+): Promise<RolloutOfBundle[]> {
+  const kept: RolloutOfBundle[] = [];
+  for (const rollout of rollouts) {
+    const { name } = rollout;
+    const text = await readTextOrEmpty(join(repository.folder, "bundles", name, "bundle.yaml"));
+    const isRemoval = valueIn(text, "remove") === "true" && valueIn(text, "rollouts").includes(name);
+    if (!isRemoval || valueIn(text, "name") === name) kept.push(rollout);
+  }
+  return kept;
+}
+
+/** Describes a time during which a rollout file named one version. */
+export interface NamedVersion {
+  version: string;
+  /** This commit wrote the version into the file. */
+  commit: string;
+  /** These are the last `values` that the file had with the version. */
+  values: unknown;
+}
+
+/** Returns the versions that a file has named up to the current commit, newest first. */
+export async function namedVersions(folder: string, file: string): Promise<NamedVersion[]> {
+  const list = await gitText(folder, ["rev-list", "--first-parent", `-${SEARCHED_EDITS}`, "HEAD", "--", file]);
+  const commits = list.split("\n").filter((commit) => commit !== "");
+  const texts = await findBlobs(
+    folder,
+    commits.map((commit) => `${commit}:${file}`),
+  );
+  const named: NamedVersion[] = [];
+  for (const [index, commit] of commits.entries()) {
+    const document = parseDocument(String(texts[index] ?? ""), { schema: "failsafe" });
+    const [version, values] = [document.get("version"), document.get("values")];
+    if (typeof version !== "string") continue;
+    const later = named.at(-1);
+    if (later?.version === version) later.commit = commit;
+    else named.push({ version, commit, values: isMap(values) ? values.toJSON() : {} });
+  }
+  return named;
+}
+
+/** Returns true if the file on `main` has ever named this version. */
+export async function hasNamed({ repository, main }: Checkout, file: string, version: string): Promise<boolean> {
+  if (main === null) return false;
+  const line = `(^|[{, ])version: *["']?${version.replaceAll(/[.+]/g, "[$&]")}($|[^0-9A-Za-z.+-])`;
+  const log = ["-c", "log.showSignature=false", "log", "-1", "--format=%H", "--no-patch", `-G${line}`];
+  return (await gitText(repository.folder, [...log, main, "--", file])) !== "";
+}

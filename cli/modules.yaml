@@ -1,0 +1,316 @@
+# These are the modules of cli/, each with its public files. A module may import only the public
+# files of the modules above it. docs/develop/architecture.md says what each module does.
+
+bundle-version.ts: []
+
+chart-commands.ts: []
+
+error-details.ts: []
+
+relative-path.ts: []
+
+system-authorities.ts: []
+
+help:
+  - examples.ts
+  - guides.ts
+  - kubectl-words.ts
+
+run-process.ts: []
+
+output:
+  - added-columns.ts
+  - confirm.ts
+  - event-row.ts
+  - fact-columns.ts
+  - progress.ts
+  - table.ts
+  - tone.ts
+
+context.ts: []
+
+private-folder.ts: []
+
+old-releases:
+  - older-drive.ts
+  - older-hub.ts
+
+git:
+  - bundle-history.ts
+  - commit-files.ts
+  - document-history.ts
+  - git-session.ts
+  - hooks.ts
+  - push.ts
+  - repository.ts
+  - reserved-versions.ts
+  - run-git.ts
+  - write-commit.ts
+
+sign:
+  - check-drafts.ts
+  - editor-schemas.ts
+  - group-keys.ts
+  - local-keys.ts
+  - lost-documents.ts
+  - new-rights.ts
+  - newer-in-history.ts
+  - root-chain.ts
+  - sign-file.ts
+  - sign-sites.ts
+  - signed-files.ts
+  - signers.ts
+  - stale-drafts.ts
+  - verify-once.ts
+  - write-head.ts
+  - write-rollout-authorization.ts
+  - write-root.ts
+  - write-site-records.ts
+
+login:
+  - code-listener.ts
+  - credentials.ts
+  - find-hub.ts
+  - open-browser.ts
+
+hub-client.ts: []
+
+build:
+  - agent-bundle.ts
+  - build-bundle.ts
+  - bundle-source.ts
+  - checks/files-outside-git.ts
+  - checks/missing-rights.ts
+  - checks/needed-rights.ts
+  - checks/other-tools.ts
+  - checks/plain-secrets.ts
+  - checks/work-tree.ts
+  - content/chart-files.ts
+  - content/chart-source.ts
+  - content/default-namespace.ts
+  - content/embedded-text.ts
+  - content/git-source.ts
+  - content/helm-capabilities.ts
+  - content/helm-hooks.ts
+  - content/helm-templates.ts
+  - content/helm-variables.ts
+  - content/helm.ts
+  - content/input-limits.ts
+  - content/kustomize-inputs.ts
+  - content/kustomize.ts
+  - content/locked-chart.ts
+  - content/locked-git.ts
+  - content/manifests.ts
+  - content/read-content.ts
+  - content/run-tool.ts
+  - content/tool-output.ts
+  - error-list.ts
+  - history-position.ts
+  - images/cosign-rules.ts
+  - images/image-name.ts
+  - images/limited-tool.ts
+  - images/lock-file.ts
+  - images/registry-client.ts
+  - moves.ts
+  - new-bundle.ts
+  - same-version.ts
+  - schema/validator.ts
+  - secrets/encrypted-files.ts
+  - staged-bundle.ts
+  - yaml-text.ts
+
+sops:
+  - decrypt.ts
+  - read-variables.ts
+  - secret-sources.ts
+
+policies:
+  - enforce-policies.ts
+  - policy-settings.ts
+
+repositories:
+  - commit-tree.ts
+  - lock-commit.ts
+  - remote-repositories.ts
+  - select-chart.ts
+  - selection.ts
+
+images:
+  - download-size.ts
+  - hub-images.ts
+  - image-mirror.ts
+  - image-platforms.ts
+  - prune-images.ts
+  - publish-images.ts
+  - verify-signatures.ts
+  - version-images.ts
+
+inspect:
+  - diff-bundles.ts
+  - dry-run-results.ts
+  - ends-soon.ts
+  - exclusive-sites.ts
+  - planned-changes.ts
+  - read-events.ts
+  - read-status.ts
+  - render-for-site.ts
+  - root-effects.ts
+  - root-view.ts
+  - site-query.ts
+  - site-table.ts
+  - upgrade-steps.ts
+  - versions.ts
+  - wait-for-records.ts
+
+publish:
+  - bundle-branch.ts
+  - publish-to-git.ts
+  - publish-to-mirror.ts
+  - trust-branches.ts
+  - write-drive.ts
+
+join:
+  - accept-plan.ts
+  - candidates.ts
+  - check-list.ts
+  - former-keys.ts
+  - join-files.ts
+  - list-columns.ts
+  - root-for-joins.ts
+  - site-drafts.ts
+  - site-list.ts
+  - spreadsheet.ts
+  - value-cells.ts
+
+checkout:
+  - checkout.ts
+  - draft.ts
+  - edit-yaml.ts
+  - extend-root.ts
+  - half-signed.ts
+  - main-size.ts
+  - own-keys.ts
+  - pinned-root.ts
+  - print-commit.ts
+  - rollout-files.ts
+  - second-key.ts
+  - signing-context.ts
+
+agents:
+  - ask-hub.ts
+  - old-agents.ts
+  - repair-keys.ts
+  - rights-steps.ts
+  - site-agents.ts
+
+lock:
+  - build-work-tree.ts
+  - first-bundle-yaml.ts
+  - pull-chart.ts
+  - update-charts.ts
+  - update-images.ts
+  - update-lock.ts
+  - update-repositories.ts
+
+records:
+  - change-records.ts
+  - label-effects.ts
+  - relabel.ts
+
+release:
+  - checks/partial-removal.ts
+  - checks/refused-values.ts
+  - moves/diff-notes.ts
+  - moves/review-moves.ts
+  - plan-release.ts
+  - review-release.ts
+  - run-release.ts
+  - signatures/signed-before.ts
+  - versions/choose-version.ts
+  - versions/step-back.ts
+
+doctor:
+  - check-git.ts
+  - check-keys.ts
+
+init:
+  - check-start.ts
+  - fleet-setup.ts
+  - new-hub.ts
+  - pipeline-steps.ts
+  - pipeline.ts
+  - ssh-settings.ts
+  - write-fleet.ts
+
+secrets:
+  - change-values.ts
+  - different-values.ts
+  - earlier-values.ts
+  - entry-content.ts
+  - exposure.ts
+  - joining-sites.ts
+  - read-input.ts
+  - read-values-file.ts
+  - reader-key.ts
+  - seal-records.ts
+  - sealer.ts
+  - set-entry.ts
+  - values-file.ts
+
+apply:
+  - compare-fleet.ts
+  - comparison.ts
+  - fleet-files.ts
+  - plan-text.ts
+
+import:
+  - argo/cluster-list.ts
+  - old/variables.ts
+  - run-import.ts
+
+completion:
+  - complete-words.ts
+  - live-names.ts
+  - shell-scripts.ts
+
+commands:
+  - agent.ts
+  - apply.ts
+  - audit.ts
+  - bundle/bundle.ts
+  - completion.ts
+  - doctor.ts
+  - drive.ts
+  - fleet/events.ts
+  - fleet/pause.ts
+  - fleet/status.ts
+  - head.ts
+  - import.ts
+  - init.ts
+  - join.ts
+  - login.ts
+  - network.ts
+  - plan.ts
+  - publish.ts
+  - release.ts
+  - rollout/history.ts
+  - rollout/plan.ts
+  - rollout/sign.ts
+  - rollout/status.ts
+  - rollout/verb.ts
+  - root/root.ts
+  - secret/secret.ts
+  - site/label.ts
+  - site/logs.ts
+  - site/ls.ts
+  - site/restart.ts
+  - site/run.ts
+  - site/show.ts
+  - site/sign.ts
+  - site/suspend.ts
+  - site/verbs.ts
+  - who-can.ts
+
+command-list.ts: []
+
+program.ts: []

@@ -1,0 +1,83 @@
+import { join } from "node:path";
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
+import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
+import { SINCE, supports } from "../../../shared/features.ts";
+import { agentVersionOf, isAgentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
+import { refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { warnOfNewerBundles, warnOfOldAgents } from "../../agents/old-agents.ts";
+import type { SigningContext } from "../../checkout/signing-context.ts";
+import { readHistory } from "../../git/bundle-history.ts";
+import type { Repository } from "../../git/repository.ts";
+import { findVersion, type VersionContent } from "../../inspect/versions.ts";
+import { nameSites } from "../../records/change-records.ts";
+import { readSiteRecord, readSiteRecords } from "../../sign/write-site-records.ts";
+import type { ReleasePlan } from "../plan-release.ts";
+import { hotfixWarnings } from "./hotfix-warnings.ts";
+import { immutableChanges, recreatesWorkload } from "./immutable-changes.ts";
+import { installerWarnings } from "./installer-warnings.ts";
+import { stepWarnings } from "./step-warnings.ts";
+import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
+
+/** Names the workloads and the sites at which a version will not have its whole effect. */
+export async function warnOfLostEffects({ context, checkout }: SigningContext, plan: ReleasePlan): Promise<void> {
+  const { name, built, before } = plan;
+  const { minAgent, scope } = built.manifest;
+  if (before !== null) {
+    const earlier = await versionBefore(checkout.repository, before.manifest);
+    context.printNotes("warning", [...unseenChanges(before, built), ...immutableChanges(before, built, earlier)]);
+  }
+  context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
+  context.printNotes("warning", await hotfixWarnings(checkout, plan));
+  context.printNotes("warning", await stepWarnings(context, checkout.repository, plan));
+  const isConcerned = async ({ id }: { id: string }): Promise<boolean> => {
+    const record = await readSiteRecord(join(checkout.repository.folder, "sites", `${id}.json`)).catch(() => null);
+    if (record === null || !matchesAnyPattern(record.bundles, name)) return false;
+    return scope.some(({ sites }) => matchesLabels(sites, record.labels));
+  };
+  const { warnings, ofOldAgents } = installerWarnings(before, built);
+  context.printNotes("warning", warnings);
+  if (before !== null && recreatesWorkload(before, built))
+    ofOldAgents.push("a revert of this version fails there, because it would have to recreate a workload");
+  if (ofOldAgents.length > 0)
+    await warnOfOldAgents(context, { needed: SINCE.restoredObjects, isConcerned, effect: ofOldAgents.join(", and ") });
+  const deployment = built.sources.map(({ object }) => refOf(object)).find(isAgentDeployment);
+  const agent = deployment === undefined ? null : agentVersionOf(deployment.name);
+  if (agent !== null) await warnOfNewerBundles(context, checkout.repository, { agent, isConcerned });
+  // A release that older agents run just as well never asks the hub.
+  if (minAgent !== undefined && supports(minAgent, "restartOnChange")) {
+    const effect = "they refuse this version and keep what they run";
+    await warnOfOldAgents(context, { needed: minAgent, isConcerned, effect });
+  } else if (hasRestarts(built)) {
+    const effect = "they restart no Pod for a changed ConfigMap or Secret";
+    await warnOfOldAgents(context, { needed: SINCE.restartOnChange, isConcerned, effect });
+  }
+  if (hasReruns(built) && !supports(minAgent ?? null, "rerunOnSecretChange")) {
+    const effect = "they run no Job again for a new value of a secret variable";
+    await warnOfOldAgents(context, { needed: SINCE.rerunOnSecretChange, isConcerned, effect });
+  }
+}
+
+async function versionBefore(repository: Repository, { name, prev }: BundleManifest): Promise<VersionContent | null> {
+  const found =
+    prev === null ? undefined : (await readHistory(repository, name)).versions.find(({ digest }) => digest === prev);
+  return found === undefined ? null : await findVersion(repository, name, found.manifest.version);
+}
+
+/** A missing value is only a warning, because an overlay may remove the Secret at these sites. */
+async function missingValueWarnings(folder: string, manifest: BundleManifest): Promise<string[]> {
+  const { name: bundle, scope, secretVariables = [] } = manifest;
+  const records = (secretVariables.length === 0 ? [] : await readSiteRecords(folder)).filter(
+    ({ retired, bundles, labels }) =>
+      retired !== true && matchesAnyPattern(bundles, bundle) && scope.some(({ sites }) => matchesLabels(sites, labels)),
+  );
+  return secretVariables.flatMap((name) => {
+    const without = records.filter((record) => sealedValuesOf(record, bundle)[name] === undefined);
+    if (without.length === 0) return [];
+    const sites = nameSites(without.map((record) => ({ record, published: record })));
+    return [
+      `${name} has no value at ${sites}, so they refuse this version; run \`skerry secret set ${bundle} ${name}\``,
+    ];
+  });
+}

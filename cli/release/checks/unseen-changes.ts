@@ -1,0 +1,69 @@
+import { formatRef, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import {
+  ALL_KEYS,
+  type ConfigRead,
+  configReadsOf,
+  isRestartable,
+  restartAnnotationOf,
+} from "../../../shared/render/config-readers.ts";
+import { rerunAnnotationOf } from "../../../shared/render/job-reruns.ts";
+import type { BundleVersion } from "../../inspect/diff-bundles.ts";
+import { type Content, contentOf, contentPairs } from "../site-content.ts";
+
+/** These kinds create new Pods at each run, and so see new configuration. */
+const RUN_AGAIN: ReadonlySet<string> = new Set(["Job", "CronJob"]);
+
+/** Warns about workloads whose Pods keep running with configuration that `after` has changed. */
+export function unseenChanges(before: BundleVersion, after: BundleVersion): string[] {
+  const warnings = contentPairs(before, after).flatMap(([old, next]) =>
+    [...next.objects.values()].flatMap((workload) => warningsOf(workload, old, next)),
+  );
+  return [...new Set(warnings)];
+}
+
+/** Returns true if a workload of the version restarts when its configuration changes. */
+export function hasRestarts(version: BundleVersion): boolean {
+  const { objects } = contentOf(version, {});
+  return [...objects.values()].some(
+    (object) =>
+      restartAnnotationOf(object) === "true" && configReadsOf(object).some(({ ref }) => objects.has(formatRef(ref))),
+  );
+}
+
+export function hasReruns(version: BundleVersion): boolean {
+  return [...contentOf(version, {}).objects.values()].some((object) => rerunAnnotationOf(object) === "true");
+}
+
+export function hasJobs(version: BundleVersion): boolean {
+  return [...contentOf(version, {}).objects.values()].some(({ kind }) => kind === "Job");
+}
+
+function warningsOf(workload: KubeObject, old: Content, next: Content): string[] {
+  const name = formatRef(refOf(workload));
+  const former = old.objects.get(name);
+  const annotation = restartAnnotationOf(workload);
+  if (former === undefined || annotation === "false" || RUN_AGAIN.has(workload.kind)) return [];
+  const spec = objectAt(workload, "spec");
+  const canRestart = isRestartable(refOf(workload)) && objectAt(spec, "updateStrategy")["type"] !== "OnDelete";
+  const hasNewPods =
+    canRestart &&
+    old.textOf(objectAt(objectAt(former, "spec"), "template")) !== next.textOf(objectAt(spec, "template"));
+  return configReadsOf(workload).flatMap((read) => {
+    const config = `${read.ref.kind} ${read.ref.name}`;
+    if (dataOf(read, old) === dataOf(read, next)) return [];
+    if (!next.objects.has(formatRef(read.ref)))
+      return [`${name} reads ${config}, which is deleted after the update; no wave tests its Pods without it`];
+    if (hasNewPods || (canRestart && annotation === "true")) return [];
+    const fix = canRestart
+      ? "add the line `restartOnChange: true` to bundle.yaml"
+      : "a site cannot restart its Pods, so give the new content a new name";
+    return [`${name} will not see the change of ${config}, and no wave tests it: ${fix}`];
+  });
+}
+
+function dataOf({ ref, key }: ConfigRead, { objects, textOf }: Content): string {
+  const config = objects.get(formatRef(ref));
+  if (config === undefined) return "";
+  const data = { ...objectAt(config, "data"), ...objectAt(config, "binaryData"), ...objectAt(config, "stringData") };
+  return textOf(key === ALL_KEYS ? data : (data[key] ?? null));
+}

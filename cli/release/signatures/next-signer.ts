@@ -1,0 +1,98 @@
+/** This file lets a further signer arrive at the version that another person has begun to sign. */
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { jsonPointer } from "../../../shared/documents/validate.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { differences } from "../../../shared/kubernetes/json-differences.ts";
+import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
+import type { BuiltBundle } from "../../build/build-bundle.ts";
+import { asSameVersion, toolsOf } from "../../build/same-version.ts";
+import { signaturesPath } from "../../checkout/half-signed.ts";
+import { type SigningRule, signersOf } from "../../checkout/own-keys.ts";
+import type { SigningContext } from "../../checkout/signing-context.ts";
+import { type Repository, treeAt } from "../../git/repository.ts";
+import { gitTextOrNull } from "../../git/run-git.ts";
+import { diffContent } from "../../inspect/diff-bundles.ts";
+import type { ReleasePlan } from "../plan-release.ts";
+import { hasSameContent } from "../versions/choose-version.ts";
+import { readSignatures, readWaitingFiles, readWaitingVersion, type WaitingVersion } from "./waiting-version.ts";
+
+/**
+ * Shows how the planned content differs from what others have signed. Throws if the same sources
+ * gave other content, because the signers would otherwise replace each other's signatures for ever.
+ */
+export async function compareWithWaiting(
+  { context, checkout, keys }: SigningContext,
+  { name, built, before, draft }: ReleasePlan,
+  rule: SigningRule,
+): Promise<void> {
+  const { folder } = checkout.repository;
+  const waiting = await readWaitingVersion(folder, name, rule);
+  if (waiting === null || hasSameContent(built.manifest, waiting.manifest, { ignoresPosition: true })) return;
+  const { manifest, signers } = waiting;
+  const who = signers.join(" and ");
+  const files = await readWaitingFiles(folder, manifest, before === null ? [built] : [built, before]);
+  context.print(
+    `this build differs from the ${name}@${manifest.version} that ${who} signed:`,
+    diffContent({ manifest, files }, built).map((line) => `  ${line}`),
+  );
+  const own = await keys.namesFor(rule);
+  if (signers.every((signer) => own.includes(signer))) return;
+  if ((await treeAt({ ...draft, treeish: manifest.source.commit })) !== (await treeAt(draft))) return;
+  const [theirs, ours] = [toolsOf(manifest).join(", "), toolsOf(built.manifest).join(", ")];
+  const tools = theirs === ours ? "the same versions of skerry and the other tools" : `${theirs} instead of ${ours}`;
+  throw new AppError("digest", `the same sources give other content here than ${who} signed, so nothing was signed`, {
+    where: draft.path,
+    fix: `use ${tools}, as ${who} did; or, if this build is the right one, delete the folder ${signaturesPath(name)} and run this command again`,
+  });
+}
+
+/**
+ * Returns the bytes to sign. They are those of the waiting version if a build on this machine has
+ * the same content, and otherwise those of a new build.
+ */
+export async function buildToSign(
+  repository: Repository,
+  waiting: WaitingVersion | null,
+  build: (at: Repository) => Promise<BuiltBundle>,
+): Promise<BuiltBundle> {
+  const built = await build(repository);
+  if (waiting === null || !hasSameContent(built.manifest, waiting.manifest)) return built;
+  const { commit } = waiting.manifest.source;
+  if (commit === repository.commit) return asSameVersion(built, waiting.manifest) ?? built;
+  // A later commit may have changed only a comment. The manifest names the earlier commit, so that
+  // commit must be in this history, and must give the same content.
+  const { folder } = repository;
+  if ((await gitTextOrNull(folder, ["merge-base", "--is-ancestor", commit, "HEAD"])) === null) return built;
+  const time = await gitTextOrNull(folder, ["-c", "log.showSignature=false", "show", "-s", "--format=%ct", commit]);
+  const earlier = await build({ ...repository, commit, committedAt: Number(time) }).catch(() => null);
+  return (earlier && asSameVersion(earlier, waiting.manifest)) ?? built;
+}
+
+/** Returns the stored signatures that are valid for the build, and a warning for each other one. */
+export async function collectSignatures(
+  repository: string,
+  { manifest, body }: BuiltBundle,
+  waiting: WaitingVersion | null,
+  rule: SigningRule,
+): Promise<{ valid: Map<string, string>; warnings: string[] }> {
+  const valid = new Map<string, string>();
+  const warnings: string[] = [];
+  for (const [name, text] of await readSignatures(repository, manifest.name)) {
+    const [signer] = signersOf({ body, signatures: new Map([[name, text]]) }, rule);
+    if (signer !== undefined) valid.set(signer, text);
+    else
+      warnings.push(`the stored signature of ${name} does not count, because ${whyInvalid(name, manifest, waiting)}`);
+  }
+  return { valid, warnings };
+}
+
+function whyInvalid(signer: string, manifest: BundleManifest, waiting: WaitingVersion | null): string {
+  if (waiting?.signers.includes(signer) !== true) {
+    return `it is not valid for this build; if ${signer} uses skerry 0.7.0 or older, which also compares the address of the clone and the versions of tools, ${signer} must upgrade`;
+  }
+  if (!hasSameContent(manifest, waiting.manifest, { ignoresPosition: true })) return "the content has changed since";
+  const fields = differences(waiting.manifest as JsonObject, manifest as JsonObject).map(({ path }) =>
+    jsonPointer(path),
+  );
+  return `the manifest has changed since, in ${fields.join(", ")}`;
+}

@@ -1,0 +1,44 @@
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
+import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
+import { delegationFor } from "../../../shared/documents/root.ts";
+import type { TrustedRoot } from "../../../shared/verify/root.ts";
+import type { BuiltBundle } from "../../build/build-bundle.ts";
+import { asSameVersion } from "../../build/same-version.ts";
+import { stagedManifest } from "../../build/staged-bundle.ts";
+import { signersOf } from "../../checkout/own-keys.ts";
+import type { CliContext } from "../../context.ts";
+import { readSignedHistory } from "../../git/bundle-history.ts";
+import type { Repository } from "../../git/repository.ts";
+import { readSignedDocument } from "../../sign/signed-files.ts";
+import { parseManifest } from "./waiting-version.ts";
+
+/**
+ * Gives a build the bytes under which the same version is published, or was signed in `.skerry/`.
+ * So a commit gives one digest, whichever machine builds it again.
+ */
+export async function asSignedBefore(
+  { printNotes }: CliContext,
+  repository: Repository,
+  chain: readonly TrustedRoot[],
+  built: BuiltBundle,
+): Promise<BuiltBundle> {
+  const { name, version } = built.manifest;
+  const root = chain.at(-1)?.document;
+  const role = root && delegationFor(root, name);
+  if (root === undefined || role === undefined) return built;
+  const rule = { root, role, namespace: BUNDLE_NAMESPACE };
+  const { signed } = await readSignedHistory(repository, name, chain);
+  const staged = await readSignedDocument(stagedManifest(repository.folder, name, version));
+  const signers = staged === null ? [] : signersOf(staged, rule);
+  const manifests = [
+    ...signed.versions.map(({ manifest }) => manifest),
+    staged !== null && signers.length > 0 ? parseManifest(staged.body) : undefined,
+  ];
+  const result = manifests.map((manifest) => manifest && asSameVersion(built, manifest)).find(Boolean) ?? built;
+  const kept = [result, ...signed.versions].map(({ digest }) => digest);
+  if (staged !== null && signers.length > 0 && !kept.includes(sha256Hex(staged.body))) {
+    const lost = `this build replaces another ${name}@${version} in .skerry/, so ${signers.join(" and ")} must sign again`;
+    printNotes("warning", [lost]);
+  }
+  return result;
+}

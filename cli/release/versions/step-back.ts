@@ -1,0 +1,17 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { isHigherVersion } from "../../../shared/semver.ts";
+import { recreateWarning } from "../../../shared/texts/verb-effect.ts";
+import { mayFailToGoBack } from "../../../shared/waves/undo-recreate.ts";
+
+/** Warns if sites may be unable to follow a rollout file that steps back between these versions. */
+export function stepBackWarnings(
+  published: readonly { manifest: Pick<BundleManifest, "version" | "recreate" | "prune"> }[],
+  from: string,
+  to: string,
+): string[] {
+  const all = published.map(({ manifest }) => ({ ...manifest, pruneAllow: manifest.prune.allow }));
+  const left = all.filter(({ version }) => isHigherVersion(version, to) && !isHigherVersion(version, from));
+  const destination = all.find(({ version }) => version === to);
+  if (mayFailToGoBack(left, destination, "current")) return [recreateWarning(`the sites that run ${from}`)];
+  return mayFailToGoBack(left, destination, "old") ? [recreateWarning("the sites with an old agent")] : [];
+}

@@ -1,0 +1,141 @@
+import type { BundleDetails, BundleList, BundleVersionView } from "../../../shared/api/bundle.ts";
+import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { formatError } from "../../../shared/errors.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import type { BundleVersion } from "../../repository/repository-state.ts";
+import { itemOf } from "../../rollout/facts/evidence.ts";
+import type { AnyRun } from "../../rollout/model/archived-run.ts";
+import { DELIVERY_WINDOW_MS, deliveryOf } from "../../rollout/status/delivery.ts";
+import { resultOf } from "../runs/rollout-details.ts";
+import { crashRates } from "../sites/site-crashes.ts";
+import { allRuns, type Snapshot } from "../snapshot.ts";
+import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
+import { knownVersions, versionOf, versionsAndRemovals } from "./known-versions.ts";
+import { removedBundles } from "./version-traits.ts";
+
+const FIRST_SITES = 10;
+
+export function bundleList(snapshot: Snapshot): BundleList {
+  const { members, bundles } = snapshot;
+  const reported = members.flatMap(({ site }) => site.report?.body.items.map(({ bundle }) => bundle) ?? []);
+  const names = new Set([...bundles.keys(), ...allRuns(snapshot).map(({ target }) => target.bundle), ...reported]);
+  for (const bundle of removedBundles(snapshot)) names.delete(bundle);
+  const known = versionsAndRemovals(snapshot);
+  return {
+    bundles: [...names].toSorted().map((bundle) => {
+      const published = [...(bundles.get(bundle) ?? [])];
+      const running = [...sitesByDigest(members, (member) => itemOf(member.site, bundle)?.digest)];
+      return {
+        bundle,
+        newest: published.findLast(([, { kind }]) => kind === "accepted")?.[0] ?? null,
+        versions: published.length,
+        running: running
+          .map(([digest, sites]) => ({ ...versionOf(digest, known), sites: sites.length }))
+          .toSorted((a, b) => b.sites - a.sites),
+      };
+    }),
+  };
+}
+
+/** Returns null if the hub knows no bundle with this name. */
+export function bundleDetails(bundle: string, snapshot: Snapshot, changes: VersionChanges): BundleDetails | null {
+  const { members, bundles } = snapshot;
+  const runs = allRuns(snapshot).filter(({ target }) => target.bundle === bundle);
+  const names = knownVersions(snapshot);
+  const published = new Map(
+    [...(bundles.get(bundle) ?? [])].map(([name, version]) => [keyOf(name, version), { name, version }]),
+  );
+  const running = sitesByDigest(members, (member) => itemOf(member.site, bundle)?.digest);
+  const waiting = sitesByDigest(members, (member) => {
+    const assigned = ownValue(member.assigned, bundle);
+    const wanted = assigned && shortenDigest(assigned.digest);
+    return wanted === itemOf(member.site, bundle)?.digest ? undefined : wanted;
+  });
+  const started = Map.groupBy(runs.toReversed(), ({ target }) => shortenDigest(target.digest));
+  // The newest versions come first, and versions that only the sites know come last.
+  const keys = new Set([
+    ...[...published.keys()].toReversed(),
+    ...started.keys(),
+    ...running.keys(),
+    ...waiting.keys(),
+  ]);
+  if (keys.size === 0) return null;
+  const rates = crashRates(bundle, members, snapshot.now);
+  const versions = [...keys].map((key): BundleVersionView => {
+    const crashRate = rates.get(key);
+    const found = published.get(key);
+    const isRefused = found?.version.kind === "refused";
+    return {
+      version: found?.name ?? names.get(key) ?? null,
+      digest: isRefused ? null : key,
+      ...(found?.version.kind === "accepted" && found.version.removes && { removes: true }),
+      ...publicationOf(found?.version, snapshot.mainCommits),
+      runs: (started.get(key) ?? []).map((run) => ({
+        id: run.id,
+        rollout: run.rollout,
+        phase: run.phase.kind,
+        startedAt: formatTimestamp(run.startedAt),
+        ...resultOf(run),
+      })),
+      sites: sampleOf(running.get(key)),
+      waiting: sampleOf(waiting.get(key)),
+      ...(crashRate && { crashRate }),
+    };
+  });
+  const history = bundleHistory(runs, members, changes);
+  return { bundle, versions, history, delivery: deliveryView(runs, snapshot.now) };
+}
+
+function deliveryView(runs: readonly AnyRun[], now: number): BundleDetails["delivery"] {
+  const { deployments, leadTimeMs, failureRatio, restoreTimeMs } = deliveryOf(runs, now - DELIVERY_WINDOW_MS);
+  const seconds = (ms: number | null) => (ms === null ? null : Math.round(ms / 1000));
+  return {
+    days: DELIVERY_WINDOW_MS / 86_400_000,
+    deployments,
+    leadTimeSeconds: seconds(leadTimeMs),
+    changeFailureRatio: failureRatio,
+    restoreTimeSeconds: seconds(restoreTimeMs),
+  };
+}
+
+/** A refused version is keyed by its name, because its digest cannot be trusted. */
+function keyOf(name: string, version: BundleVersion): string {
+  return version.kind === "accepted" ? shortenDigest(version.digest) : `refused ${name}`;
+}
+
+function publicationOf(
+  version: BundleVersion | undefined,
+  mainCommits: Snapshot["mainCommits"],
+): Pick<BundleVersionView, "published" | "refused"> {
+  if (version === undefined) return { published: null, refused: null };
+  if (version.kind === "refused") {
+    return { published: null, refused: { code: version.error.code, message: formatError(version.error) } };
+  }
+  const { digest, pair, publication } = version;
+  const { signedBy, ...rest } = publication;
+  // The author is taken from the source commit, because the publishing commit may be by someone
+  // else.
+  const built = mainCommits.find(({ id }) => id === publication.source.commit);
+  const commit = built?.author === undefined ? null : { id: built.id, author: built.author, subject: built.version };
+  return { published: { digest, order: pair, ...rest, signedBy: [...signedBy], commit }, refused: null };
+}
+
+function sitesByDigest(
+  members: readonly FleetMember[],
+  digestOf: (member: FleetMember) => string | undefined,
+): ReadonlyMap<string, readonly string[]> {
+  const sites = new Map<string, string[]>();
+  for (const member of members) {
+    const digest = digestOf(member);
+    if (digest === undefined || member.retired === true) continue;
+    const known = sites.get(digest);
+    if (known === undefined) sites.set(digest, [member.id]);
+    else known.push(member.id);
+  }
+  return sites;
+}
+
+function sampleOf(sites: readonly string[] = []): BundleVersionView["sites"] {
+  return { count: sites.length, first: sites.toSorted().slice(0, FIRST_SITES) };
+}

@@ -1,0 +1,100 @@
+import { type FleetExport } from "../../../shared/api/fleet-export.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import type { Site } from "../../fleet/site.ts";
+import { runsForSteps } from "../../rollout/desired/steps.ts";
+import { holdReason } from "../../rollout/facts/evidence.ts";
+import { historyOf, selectorOf } from "../../rollout/facts/history.ts";
+import { completions, healthySince } from "../runs/run-forecast.ts";
+import { allRuns, type Snapshot } from "../snapshot.ts";
+import { fleetPauseView } from "./fleet-pause.ts";
+
+export function exportFleet(
+  snapshot: Snapshot,
+  hasScope = false,
+  hasHealth = false,
+  hasTiming = false,
+  onlyBundle?: string,
+): FleetExport {
+  const { fleet, now, members, runs, archive, bundles } = snapshot;
+  const versions = new Map<string, FleetExport["versions"][number]>();
+  for (const run of allRuns({ runs, archive })) {
+    const { bundle, version: name, digest, pair, floor } = run.target;
+    versions.set(digest, { bundle, version: name, digest, pair, floor });
+  }
+  for (const [bundle, published] of bundles) {
+    for (const [name, found] of published) {
+      if (found.kind === "refused") continue;
+      const { digest, pair, floor, variables, scope, publication } = found;
+      const newer = { createdAt: publication.createdAt, ...(found.removes && { removes: true as const }) };
+      const asked = { ...(hasScope && { scope }), ...(hasTiming && newer) };
+      versions.set(digest, { bundle, version: name, digest, pair, floor, variables, ...asked });
+    }
+  }
+  const sites = members.map(({ id, labels, bundles, floors, sets, barred, site }) => ({
+    id,
+    labels,
+    bundles: [...bundles],
+    floors,
+    ...(sets !== undefined && {
+      sets: Object.fromEntries(Object.entries(sets).map(([key, names]) => [key, [...names]])),
+    }),
+    ...(barred !== undefined && { barred }),
+    ...(hasTiming && (site.presence !== "online" || holdReason(site) !== null) && { isAbsent: true as const }),
+    ...(hasTiming && whoDecides(site)),
+    runs: (site.report?.body.items ?? [])
+      .filter(({ bundle }) => bundle === (onlyBundle ?? bundle))
+      .map(({ bundle, digest, values, marks, previous, jobs, state, objects }) => ({
+        bundle,
+        digest,
+        ...(marks !== undefined && { marks }),
+        ...(previous !== undefined && { previous }),
+        ...(jobs !== undefined && { jobs }),
+        ...(hasHealth && { state, ...(objects !== undefined && { objects }) }),
+        ...(hasTiming && { values, healthySince: formatTimestamp(healthySince(site, bundle) ?? now) }),
+      })),
+  }));
+  return {
+    kind: "FleetExport/v1",
+    fleet,
+    at: formatTimestamp(now),
+    ...(hasTiming && { timing: timingOf(snapshot) }),
+    sites: sites.toSorted((a, b) => (a.id < b.id ? -1 : 1)),
+    versions: [...versions.values()],
+  };
+}
+
+function whoDecides({ report }: Site): Pick<FleetExport["sites"][number], "isVisited" | "owner"> {
+  const owner = report?.body.owner;
+  return {
+    ...(report?.imported && { isVisited: true }),
+    ...(owner && { owner: { approve: owner.approve, windows: owner.windows } }),
+  };
+}
+
+function timingOf(snapshot: Snapshot): NonNullable<FleetExport["timing"]> {
+  const { paused, freezes = [] } = fleetPauseView(snapshot);
+  return {
+    isPaused: snapshot.restored !== undefined || paused?.by.some(({ isFreeze }) => isFreeze !== true) === true,
+    suspectsClock: snapshot.wrongClock !== undefined,
+    freezes: freezes.map(({ from, until }) => ({ from, until })),
+    completed: completions(snapshot).map(({ at, ...run }) => ({ ...run, at: formatTimestamp(at) })),
+  };
+}
+
+export function exportUpgrades(snapshot: Snapshot): NonNullable<FleetExport["upgrades"]> {
+  const versions = [...snapshot.bundles.values()].flatMap((published) => [...published.values()]);
+  const from = versions.flatMap((each) => (each.kind === "accepted" && each.from ? [[each.digest, each.from]] : []));
+  const histories = [...Map.groupBy(allRuns(snapshot), ({ target }) => target.bundle).values()].map((runs) =>
+    historyOf(runs),
+  );
+  const steps = histories.flatMap((history) =>
+    [...history.rollouts.keys()].flatMap((rollout) =>
+      runsForSteps(rollout, history).map((run) => ({
+        rollout,
+        digest: run.target.digest,
+        sites: selectorOf(run) ?? {},
+      })),
+    ),
+  );
+  return { from: Object.fromEntries(from), steps };
+}

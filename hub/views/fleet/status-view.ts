@@ -1,0 +1,42 @@
+import type { MapSite, StatusChange, StatusWithMap } from "../../../shared/api/status.ts";
+import { equalJson } from "../../../shared/documents/canonical-json.ts";
+import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
+import { fleetContext } from "../findings/detector.ts";
+import { siteFindings } from "../findings/site-findings.ts";
+import { runViewForStatus } from "../runs/run-view.ts";
+import { joiningView, type ViewSources, viewAround } from "./fleet-view.ts";
+
+interface StatusSources extends Pick<ViewSources, "connections"> {
+  hub: Pick<ViewSources["hub"], "read">;
+  joins: Pick<ViewSources["joins"], "summary">;
+}
+
+/** Needs only the findings of each site, which cost much less than the views of all its bundles. */
+export function currentStatus({ hub, joins, connections }: StatusSources): StatusWithMap {
+  const [snapshot, connected] = [hub.read(), connections()];
+  const context = fleetContext(snapshot);
+  const sites = snapshot.members.map((member) => {
+    const { id, labels, site } = member;
+    const { state, findings } = siteFindings(member, context);
+    const bundles =
+      site.report?.body.items.filter(
+        ({ digest, state: step }) => step !== "committed" || !context.removals.has(digest),
+      ) ?? [];
+    return { id, labels, state, findings, bundles, unproven: connected.get(id) === null };
+  });
+  const view = viewAround(sites, snapshot, runViewForStatus);
+  return {
+    now: view.now,
+    status: statusOf({ ...view, joining: joiningView(joins) }),
+    sites: view.sites.map(({ id, labels, state }) => ({ id, labels, state })),
+  };
+}
+
+/** Returns null if only the time has changed. */
+export function statusChange(before: StatusWithMap, after: StatusWithMap): StatusChange | null {
+  const known = new Map<string, MapSite>(before.sites.map((site) => [site.id, site]));
+  const sites = after.sites.filter((site) => !equalJson(known.get(site.id), site));
+  for (const { id } of after.sites) known.delete(id);
+  const isSame = sites.length + known.size === 0 && equalJson({ ...before.status, now: after.now }, after.status);
+  return isSame ? null : { ...after, sites, removed: [...known.keys()] };
+}

@@ -1,0 +1,129 @@
+import type { Forecast } from "../../../shared/api/forecast.ts";
+import { awaitsApproval } from "../../../shared/documents/rollout.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { judgeRun } from "../../../shared/texts/verdict.ts";
+import { type Course, type CourseSite, forecastOf } from "../../../shared/waves/forecast.ts";
+import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
+import type { FleetMember, Site } from "../../fleet/site.ts";
+import { holdOfBundle, itemOf, valuesSince } from "../../rollout/facts/evidence.ts";
+import { soakOf } from "../../rollout/gates/wave-gate.ts";
+import { isReturn, keepsVersions } from "../../rollout/model/purpose.ts";
+import { isFinal, type Run } from "../../rollout/model/run.ts";
+import { NEVER_COUNTED, type SiteProgress } from "../../rollout/model/site-progress.ts";
+import { missingApproval } from "../../rollout/requests/approvals.ts";
+import { allRuns, type RunSnapshot, type Snapshot } from "../snapshot.ts";
+
+export interface ForecastFacts
+  extends Pick<Snapshot, "now" | "paused" | "freezes" | "wrongClock" | "runs" | "archive"> {
+  members: ReadonlyMap<string, FleetMember>;
+}
+
+/** A later report may reach the hub this much faster than the last one did. */
+const REPORT_DELAY_MS = 5_000;
+
+/**
+ * Returns null for a run that opens no further wave, and for a person who sees only some of its
+ * sites, because the others decide too.
+ */
+export function runForecast(seen: RunSnapshot, fleet: ForecastFacts): Forecast | null {
+  const { run } = seen;
+  const { stage, spec, plan, target } = run;
+  if (isFinal(run) || run.revert !== undefined || [stage.kind, run.phase.kind].includes("completed") || seen.isPartial)
+    return null;
+  const open = stage.kind === "rolling" ? stage.wave : 0;
+  const completed = completions(fleet).filter(({ digest }) => digest === target.digest);
+  const needsClock = fleet.wrongClock !== undefined && spec.windows !== undefined && spec.lane !== "emergency";
+  const from = needsClock ? "person" : goesOnAt(seen, completed, fleet.now);
+  const sites: CourseSite[][] = plan.waves.map(() => []);
+  let lacksTakeover = false;
+  for (const [id, progress] of typeof from === "number" ? run.sites : []) {
+    const member = fleet.members.get(id);
+    lacksTakeover ||= awaitsApproval(progress);
+    if (member !== undefined && progress.wave >= open && !NEVER_COUNTED.has(progress.outcome))
+      sites[progress.wave]?.push(courseSite(member, progress, run, { isStable: completed.length > 0, now: fleet.now }));
+  }
+  const waves = plan.waves.map((wave, index) => ({
+    ...wave,
+    soakSeconds: soakOf(run, wave),
+    sites: sites[index] ?? [],
+    lacksApproval: missingApproval(run, index + 1) !== null,
+  }));
+  const forecast = forecastOf({
+    ...spec,
+    ...(target.delays && { delays: target.delays }),
+    waves: waves.slice(open),
+    hasBegun: stage.kind === "rolling",
+    from,
+    freezes: freezesOf(seen, fleet),
+  });
+  // Waves pass without the sites whose takeover lacks an approval, but the run does not complete.
+  return lacksTakeover ? { waitsFor: { kind: "approval" }, ...forecast, end: null } : forecast;
+}
+
+/** Lists the runs that have completed, oldest first. */
+export function completions(snapshot: Pick<Snapshot, "runs" | "archive">) {
+  return allRuns(snapshot).flatMap(({ rollout, target: { digest }, stage }) =>
+    stage.kind === "completed" ? { rollout, digest, at: stage.at } : [],
+  );
+}
+
+function goesOnAt(seen: RunSnapshot, completed: ReturnType<typeof completions>, now: number): Course["from"] {
+  const { run, status, blockers = [] } = seen;
+  if (status.kind !== "approval" && judgeRun(seen).needsPerson) return "person";
+  if (run.stage.kind === "planned" && missingApproval(run, 0) !== null) return "approval";
+  let time = now;
+  for (const blocker of blockers) {
+    if (blocker.kind === "mirror") return "mirror";
+    if (!("status" in blocker)) continue;
+    const { status: wait } = blocker;
+    if (wait.kind === "queued" || wait.forSeconds === null) return "rollout";
+    const { at = 0 } = completed.find(({ rollout }) => rollout === wait.rollout) ?? {};
+    time = Math.max(time, at + wait.soakSeconds * 1000);
+  }
+  return time;
+}
+
+/** A freeze that has begun does not hold a run that a person has allowed to pass it. */
+function freezesOf({ run, blockers = [] }: RunSnapshot, { freezes = [], paused }: ForecastFacts): Freeze[] {
+  const reasons = new Set(blockers.map((each) => "reason" in each && each.reason));
+  const holds = (freeze: Freeze) => !isInEffect(freeze, paused) || reasons.has(entryOf(freeze).reason);
+  return run.spec.lane === "emergency" ? [] : freezes.filter(holds);
+}
+
+function courseSite(
+  member: FleetMember,
+  progress: SiteProgress,
+  run: Run,
+  { isStable, now }: { isStable: boolean; now: number },
+): CourseSite {
+  const { bundle, digest, values } = run.target;
+  const { assignedAt } = progress;
+  const item = itemOf(member.site, bundle);
+  const hasVersion = keepsVersions(run) || (item?.digest === shortenDigest(digest) && item.values === values);
+  const hasIt = hasVersion && item !== undefined && item.record >= valuesSince({ member, bundle });
+  const isWaitingForOthers = progress.outcome === "deferred" && progress.code !== null && progress.code !== "rushed";
+  return {
+    labels: member.labels,
+    // Neither a return nor the first installation of a stable version waits for a window.
+    mayStartAtOnce: assignedAt !== null || hasIt || isReturn(run) || (isStable && item === undefined),
+    mayBeAbsent:
+      member.site.presence !== "online" ||
+      holdOfBundle(member.site, bundle) !== null ||
+      isWaitingForOthers ||
+      progress.outcome === "offline" ||
+      progress.unhealthyBefore !== undefined ||
+      (item?.objects?.healthy !== item?.objects?.total && assignedAt === null),
+    // A site that has begun its update goes on during a freeze, and its soak counts.
+    healthySince:
+      (hasIt ? healthySince(member.site, bundle, assignedAt) : undefined) ?? (assignedAt === null ? undefined : now),
+  };
+}
+
+/** Returns undefined if the bundle is not healthy at the site. */
+export function healthySince(site: Site, bundle: string, assignedAt: number | null = null): number | undefined {
+  const item = itemOf(site, bundle);
+  if (site.report === null || item === undefined || item.objects?.healthy !== item.objects?.total) return undefined;
+  const latest = site.report.at - item.healthyFor * 1000;
+  // The allowance must not move the soak's start before the assignment that led to it.
+  return Math.max(latest - REPORT_DELAY_MS, assignedAt !== null && assignedAt <= latest ? assignedAt : 0);
+}

@@ -1,0 +1,366 @@
+import type { CrashesView } from "../../../shared/api/crashes.ts";
+import type { HealthCounts, RunView } from "../../../shared/api/fleet.ts";
+import type { PauseReason, RunStatus } from "../../../shared/api/run-status.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { healthOfState } from "../../../shared/findings/site-state.ts";
+import { hasNotStarted } from "../../../shared/texts/code-text.ts";
+import { targetName } from "../../../shared/texts/labels.ts";
+import { countHealth, type Health, isBroken } from "../../../shared/texts/site-health.ts";
+import { commitsOf, versionKey } from "../../fleet/commits.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
+import { isPausing } from "../../rollout/facts/blockers.ts";
+import { itemOf } from "../../rollout/facts/evidence.ts";
+import type { AnyRun } from "../../rollout/model/archived-run.ts";
+import { keepsVersions } from "../../rollout/model/purpose.ts";
+import { isFailure, isFinal, isPausedByRestore, type Run } from "../../rollout/model/run.ts";
+import { FAILURES } from "../../rollout/model/site-progress.ts";
+import { unapprovedSites } from "../../rollout/requests/takeover.ts";
+import { describePause, describeRevert, stepAfterPause } from "../../rollout/status/pause-text.ts";
+import { describeSuccessor, type StatusDetails, statusSentences } from "../../rollout/status/run-status.ts";
+import {
+  aboutSites,
+  finishSentences,
+  joinSentences,
+  MAX_NAMES,
+  type Sentence,
+} from "../../rollout/status/sentences.ts";
+import { forbidsLogs, getsOtherValuesOnResume } from "../bundles/version-traits.ts";
+import { crashesOfRun, crashViews } from "../failures/crash-views.ts";
+import { fleetContext } from "../findings/detector.ts";
+import { siteFindings } from "../findings/site-findings.ts";
+import type { RunSnapshot, Snapshot } from "../snapshot.ts";
+import { describeDowngrades } from "./downgrades.ts";
+import { brokenLater, excusedSentences, stepForBrokenWave, stepPastUnhealthySites } from "./gate-advice.ts";
+import { type ForecastFacts, runForecast } from "./run-forecast.ts";
+import { nextOpening } from "./window-openings.ts";
+
+/**
+ * People read these fields of a run first, in this order: how healthy its sites are, what happened
+ * and why, and what to do next.
+ */
+type RunSummary = Pick<
+  RunView,
+  "health" | "unhealthy" | "words" | "sentences" | "unapproved" | "opensAt" | "forecast" | "crashes" | "next"
+>;
+
+/** Holds what the summaries of all runs share, so that it is computed only once for a snapshot. */
+export interface FleetFacts extends ForecastFacts, Pick<Snapshot, "bundles" | "rollouts"> {
+  /** Maps short digests to version names. */
+  versions: ReadonlyMap<string, string>;
+  crashes: readonly CrashesView[];
+  /** Returns null for a site that is retired or has left the fleet. */
+  healthOf(site: string): Health | null;
+}
+
+/** `known` has the health of sites that the caller has computed already. */
+export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | null>()): FleetFacts {
+  const members = new Map(snapshot.members.map((member) => [member.id, member]));
+  const context = fleetContext(snapshot);
+  const compute = (member: FleetMember | undefined) =>
+    member ? healthOfState(siteFindings(member, context).state, member.site.report?.body.items ?? []) : null;
+  return {
+    ...snapshot,
+    members,
+    versions: context.versions,
+    crashes: crashViews(snapshot),
+    healthOf: (site) => {
+      let health = known.get(site);
+      if (health === undefined) known.set(site, (health = compute(members.get(site))));
+      return health;
+    },
+  };
+}
+
+/** `olderValues` names the sites that lack the newest values of their site records. */
+export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: readonly string[] = []): RunSummary {
+  const { run } = seen;
+  const status = withPresentFailures(seen.status, run);
+  const hasEnded = ["completed", "reverted", "aborted"].includes(run.phase.kind);
+  const lacksValues = hasEnded && olderValues.length > 0;
+  const health = runHealth(run, fleet);
+  const opensAt = fleet.wrongClock ? null : nextOpening(run, fleet.members, fleet.now);
+  const forecast = runForecast(seen, fleet);
+  const unapproved = unapprovedSites(run);
+  const crashes = crashesOfRun(run, fleet.crashes);
+  const pausing = crashes.find(({ pausedRuns }) => pausedRuns.includes(run.id));
+  const sentences = finishSentences([
+    ...(run.superseded !== undefined && run.abort === undefined
+      ? [describeSuperseded(run)]
+      : statusSentences(status, detailsOf(run, health, fleet))),
+    ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
+    ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
+    brokenLater(status, run),
+    ...excusedSentences(status, run, fleet.versions),
+    aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),
+    describeStepBack(run, fleet),
+    describeDowngrades(run, fleet),
+    keepsVersions(run) && "This run only brings new site records, and each site keeps its version",
+    lacksValues && aboutSites(olderValues, (names) => `The newest values are not at ${names}`),
+    warningBeforeResume(run, fleet),
+  ]);
+  const next = joinSentences([
+    pausing !== undefined && seen.blockers?.[0]?.kind === "crashes" ? pausing.next : nextStep(seen, fleet),
+    stepPastUnhealthySites(status, run),
+    unapproved.length > 0 && status.kind !== "approval" && stepForTakeovers(run),
+    status.kind === "paused" && adviceForFailure(status.why, run, fleet),
+    lacksValues &&
+      `To bring the newest values, run \`skerry rollout start ${run.rollout} --records-only --reason TEXT\``,
+  ]);
+  return {
+    health,
+    unhealthy: health.unhealthy === 0 ? [] : unhealthyByBundle(run, fleet),
+    words: joinSentences(sentences),
+    sentences,
+    ...(unapproved.length > 0 && { unapproved }),
+    ...(opensAt !== null && { opensAt }),
+    ...(forecast !== null && { forecast }),
+    ...(crashes.length > 0 && { crashes }),
+    ...(next !== "" && { next }),
+  };
+}
+
+/**
+ * A file that steps back moves sites even while its own run waits. Those rollbacks belong to the
+ * superseded run, whose status people no longer see.
+ */
+function describeStepBack(run: Run, { runs }: FleetFacts): Sentence {
+  if (run.stage.kind === "completed" || run.revert !== undefined || isFinal(run)) return null;
+  const before = runs.find((seen) => seen.run.superseded?.by === run.id)?.run;
+  if (before?.revert?.because.kind !== "file") return null;
+  const rolledBack = [...before.sites].filter(
+    ([, { outcome, rollbackTo }]) => outcome === "reverted" && rollbackTo != null,
+  );
+  const sites = rolledBack.map(([site]) => site).toSorted();
+  const versions = new Set(rolledBack.map(([, { rollbackTo }]) => rollbackTo?.version));
+  const result = `rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.words}`;
+  return aboutSites(sites, (names) => `${names} ${sites.length === 1 ? "has" : "have"} ${result}`);
+}
+
+function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts, fleet: FleetFacts): StatusDetails {
+  let unhealthy = 0;
+  for (const [id, { outcome }] of sites) {
+    const member = outcome === "verifying" || outcome === "timedOut" ? fleet.members.get(id) : undefined;
+    const item = member && itemOf(member.site, target.bundle);
+    if (item?.digest === shortenDigest(target.digest) && isUnhealthy(item)) unhealthy += 1;
+  }
+  const hasOtherTrouble =
+    fleet.crashes.some(({ bundle }) => bundle === target.bundle) ||
+    (health.unhealthy + health.silent > 0 &&
+      [...sites].some(
+        ([site, { outcome }]) =>
+          outcome === "succeeded" && ["unhealthy", "offline"].includes(fleet.healthOf(site) ?? ""),
+      ));
+  // The cause of such a revert names the file's version, but sites may roll back to another one.
+  const versions = new Set<string>();
+  for (const [, { outcome, rollbackTo }] of revert?.because.kind === "file" ? sites : []) {
+    if (outcome === "reverted" && rollbackTo != null) versions.add(rollbackTo.version);
+  }
+  const version = purpose.kind === "records" ? "the new site records" : targetName(target);
+  const hasUnchangedSites =
+    revert !== undefined &&
+    [...sites].some(([site, { outcome }]) => outcome === "reverted" && !hasRun(fleet.members.get(site), target));
+  return {
+    version,
+    removes: target.removes === true,
+    hasOtherTrouble,
+    unhealthy,
+    rolledBackTo: [...versions],
+    hasUnchangedSites,
+  };
+}
+
+/** A revert also covers the sites that refused their assignment, or never started it. */
+function hasRun(member: FleetMember | undefined, { bundle, digest }: Run["target"]): boolean {
+  if (member === undefined) return false;
+  const versions = [...commitsOf(member.site, bundle), itemOf(member.site, bundle)?.failed];
+  return versions.some((each) => each?.digest === shortenDigest(digest));
+}
+
+/** A site at which several bundles are unhealthy is listed under each of them. */
+export function unhealthyByBundle(
+  { sites, target }: Run,
+  { members, healthOf }: FleetFacts,
+): NonNullable<RunView["unhealthy"]> {
+  const found: { site: string; bundle: string | null }[] = [];
+  for (const [site, { outcome }] of sites) {
+    if (healthOf(site) !== "unhealthy") continue;
+    const items = members.get(site)?.site.report?.body.items ?? [];
+    const bundles = items.filter(isBroken).map(({ bundle }) => bundle);
+    // The site has refused the bundle's first version, so it has no item for that bundle.
+    if (FAILURES.has(outcome) && items.every(({ bundle }) => bundle !== target.bundle)) bundles.push(target.bundle);
+    for (const bundle of bundles.length === 0 ? [null] : bundles) found.push({ site, bundle });
+  }
+  return [...Map.groupBy(found, ({ bundle }) => bundle)].map(([bundle, group]) => ({
+    bundle,
+    sites: group.length,
+    first: group
+      .map(({ site }) => site)
+      .toSorted()
+      .slice(0, MAX_NAMES),
+  }));
+}
+
+export function runHealth({ sites }: Run, fleet: FleetFacts): HealthCounts {
+  return countHealth(Array.from(sites, ([site]) => fleet.healthOf(site)));
+}
+
+/** Every old run is superseded in the end, so the text first says how the run had ended. */
+export function describeSuperseded({ revert, milestones, pauses, superseded }: AnyRun): string {
+  const failure = pauses.find((pause) => pause.kind === "gate")?.verdict;
+  return joinSentences([
+    revert && `Reverted ${describeRevert(revert.because, { partial: true })}`,
+    !revert && milestones?.completed !== undefined && "Completed",
+    !revert && failure && `Paused ${describePause(failure, { partial: true })}`,
+    describeSuccessor(superseded?.by),
+  ]);
+}
+
+/** Returns what a person should do next, or null if there is no advice to add. */
+export function nextStep(
+  { run, status, blockers = [] }: RunSnapshot,
+  { runs, rollouts }: Pick<Snapshot, "runs" | "rollouts">,
+): string | null {
+  const { rollout } = run;
+  const start = `\`skerry rollout start ${rollout} --reason TEXT\``;
+  switch (status.kind) {
+    case "moving":
+      if (status.conflict)
+        return "Remove the objects from one of the bundles, or move them. The run then goes on by itself";
+      return status.broken ? stepForBrokenWave(run) : null;
+    case "approval":
+      if (status.takeovers) return stepForTakeovers(run);
+      return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`} --reason TEXT\``;
+    case "reverted":
+    case "aborted":
+      if (keepsVersions(run)) return "Correct the site records before you roll them out again";
+      // `start` would try the version in the file, which is no longer this run's.
+      if (run.revert?.because.kind === "file")
+        return `Release a fix. \`skerry rollout ls\` says why rollouts/${rollout}.yaml starts no run`;
+      return joinSentences([
+        run.target.removes
+          ? `To try the removal again, run ${start}`
+          : `Release a fix, or try this version again with ${start}`,
+        `Until then, rollouts/${rollout}.yaml can stay as it is`,
+      ]);
+    case "paused": {
+      const kind = blockers.find(isPausing)?.kind;
+      if (kind === "fleet") return "To continue, run `skerry fleet resume --reason TEXT`";
+      if (kind === "mirror")
+        return "The run continues by itself when the mirror has the version. For the cause, run `skerry fleet status`";
+      const isOnlyFrozen = blockers.every((blocker) => blocker.kind === "freeze");
+      if (kind === "freeze") return isOnlyFrozen ? "The run continues by itself when the freeze ends" : null;
+      if (kind === "file" && rollouts.some(({ name, sha256 }) => name === rollout && sha256 === null))
+        return stepAfterDeletion(run, runs);
+      // The reasons of these two pauses already end with the command that lifts them.
+      if (kind === "stopped" || kind === "restore") return null;
+      return run.target.removes && isFailure(status.why)
+        ? `Repair these sites and run \`skerry rollout retry ${rollout} --reason TEXT\`, or bring the bundle back with \`skerry rollout revert ${rollout} --reason TEXT\``
+        : stepAfterPause(status.why, rollout);
+    }
+    default:
+      return null;
+  }
+}
+
+function stepForTakeovers({ rollout }: Run): string {
+  return `Read what the takeover would change. To allow it, an approver must run \`skerry rollout approve ${rollout} --reason TEXT\``;
+}
+
+/**
+ * A run that inherits nothing from a deleted file waits for that file's run. Aborting the old run
+ * stops its version, so a new run with the same version then needs `start`.
+ */
+function stepAfterDeletion({ id, rollout, target }: Run, runs: Snapshot["runs"]): string {
+  const abort = `\`skerry rollout abort ${rollout} --reason TEXT\``;
+  const waiting = runs.find(({ status }) => status.kind === "queued" && status.run === id)?.run;
+  if (waiting === undefined) return `Restore rollouts/${rollout}.yaml, or end the run with ${abort}`;
+  const isSame = versionKey(waiting.target) === versionKey(target);
+  const start = isSame ? `, and then \`skerry rollout start ${waiting.rollout} --reason TEXT\`` : "";
+  return `To continue in rollout ${waiting.rollout}, run ${abort}${start}`;
+}
+
+function adviceForFailure(
+  why: PauseReason,
+  { target, rollout, sites }: Run,
+  { members, bundles }: FleetFacts,
+): string | null {
+  const failure = isFailure(why) && "failed" in why ? why.failed[0] : undefined;
+  const member = failure && members.get(failure.site);
+  if (failure === undefined || member === undefined) return null;
+  const { site, code } = failure;
+  if (hasNotStarted(failure)) return `To see what ${site} waits for, run \`skerry site show ${site}\``;
+  // Without its image, the version has not started, so it has no logs.
+  if (code === "image")
+    return `Once the sites can pull the image, run \`skerry rollout retry ${rollout} --reason TEXT\``;
+  const version = bundles.get(target.bundle)?.get(target.version);
+  // A broken site has not given the version up, so it has kept no log of a failed version.
+  const which = sites.get(site)?.isBroken ? "--previous" : "--failed";
+  return version?.kind === "accepted" && forbidsLogs(version, member)
+    ? `To see the logs, run \`skerry-agent status\` at ${site}`
+    : `To see the logs, run \`skerry site logs ${site} ${which}\``;
+}
+
+/**
+ * Updates the stored counts of a pause, because sites that were already updating can fail later.
+ */
+function withPresentFailures(status: RunStatus, { plan, sites }: Run): RunStatus {
+  if (status.kind !== "paused") return status;
+  const { why } = status;
+  if (why.kind !== "failures" && why.kind !== "cannotPass") return status;
+  const wave = plan.waves.findIndex(({ name }) => name === why.wave);
+  const isLeftOut = (site: string) => sites.get(site)?.isWaived === true || status.excused?.includes(site) === true;
+  const results = [...sites].filter(([site, progress]) => progress.wave === wave && !isLeftOut(site));
+  const failed = results.flatMap(([site, { outcome, code }]) => (FAILURES.has(outcome) ? { site, outcome, code } : []));
+  if ("broken" in why && !failed.every(({ site }) => sites.get(site)?.isBroken)) return status;
+  if (failed.length < why.failed.length) return status;
+  const ended = failed.length + results.filter(([, { outcome }]) => outcome === "succeeded").length;
+  // If the share of failures has fallen, it may be below `over`, so the stored counts are kept.
+  if (why.kind === "failures" && failed.length * why.ended < why.failed.length * ended && why.over !== "0%")
+    return status;
+  return { ...status, why: why.kind === "failures" ? { ...why, failed, ended } : { ...why, failed } };
+}
+
+/** Says which of the failed sites work again, and with which version. */
+function recoveredSites(
+  { why, also, finishing, keeping }: Extract<RunStatus, { kind: "paused" }>,
+  { target }: Run,
+  { members, versions, healthOf }: FleetFacts,
+): Sentence[] {
+  const failures = isFailure(why) && "failed" in why ? why.failed : [];
+  const failed = failures.map(({ site }) => site);
+  // "Both" would point at other sites if the sentence before names any.
+  const followsFailed = also === undefined && (finishing?.count ?? 0) + (keeping?.count ?? 0) === 0;
+  const rolledBack = new Set(failures.flatMap(({ site, outcome }) => (outcome === "reverted" ? site : [])));
+  const digestAt = (site: string) => {
+    const member = healthOf(site) === "healthy" ? members.get(site) : undefined;
+    return member && itemOf(member.site, target.bundle)?.digest;
+  };
+  const stateOf = (digest: string, sites: readonly string[]): string => {
+    const [has, is] = sites.length === 1 ? ["has", "is"] : ["have", "are"];
+    if (digest === shortenDigest(target.digest)) return `${is} healthy again`;
+    const version = versions.get(digest) ?? "the previous version";
+    if (sites.some((site) => !rolledBack.has(site))) return `${is} healthy on ${version}`;
+    return `${has} rolled back to ${version} and ${is} healthy`;
+  };
+  return [...Map.groupBy(failed, digestAt)].map(([digest, sites]) => {
+    if (digest === undefined) return null;
+    const isAll = followsFailed && sites.length === failed.length && sites.length > 1;
+    const all = sites.length === 2 ? "Both" : "All of them";
+    return aboutSites(sites, (names) => `${isAll ? all : names} ${stateOf(digest, sites)}`);
+  });
+}
+
+/**
+ * Warns that resuming after a restore may change values. Git still has the values of a reverted
+ * secret rotation, and a restored hub does not know about the revert.
+ */
+function warningBeforeResume(run: Run, { members }: FleetFacts): Sentence {
+  if (!isPausedByRestore(run)) return null;
+  const sites = [...members.values()].filter((member) => getsOtherValuesOnResume(run, member)).map(({ id }) => id);
+  const check = `\`skerry secret revert ${run.target.bundle} --dry-run\` compares the secret ones`;
+  return aboutSites(
+    sites.toSorted(),
+    (names) => `A resume gives ${names} newer site records, which may have other values; ${check}`,
+  );
+}

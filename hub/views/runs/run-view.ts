@@ -1,0 +1,180 @@
+import type { PreviewView, RunView, WaveView } from "../../../shared/api/fleet.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { suspensionsOf } from "../../../shared/messages/suspension.ts";
+import { judgeRun } from "../../../shared/texts/verdict.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import type { Preview } from "../../preview/preview.ts";
+import { siteState, valuesSince } from "../../rollout/facts/evidence.ts";
+import { type AnyRun, type ArchivedRun, countedWaves } from "../../rollout/model/archived-run.ts";
+import { isReturn, keepsVersions } from "../../rollout/model/purpose.ts";
+import { isFinal, type Run } from "../../rollout/model/run.ts";
+import { approvalsFor } from "../../rollout/requests/approvals.ts";
+import { finalStatus, phaseSince } from "../../rollout/status/phase.ts";
+import { describeStatus } from "../../rollout/status/run-status.ts";
+import { failureReasons } from "../failures/failure-reasons.ts";
+import { failureTraits } from "../failures/failure-traits.ts";
+import type { RunSnapshot } from "../snapshot.ts";
+import { describeSuperseded, type FleetFacts, runSummary } from "./run-summary.ts";
+import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
+
+const WITHOUT_DETAILS = {
+  wave: null,
+  step: null,
+  waves: [],
+  left: [],
+  reasons: [],
+  verbs: [],
+  notNow: [],
+  preview: null,
+};
+
+export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
+  const { members } = fleet;
+  const { run, openWave, verbs, preview, blockers } = snapshot;
+  const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, fleet);
+  const status = withNotes(snapshot.status, noteOf);
+  const waves = wavesOf(snapshot, noteOf);
+  const suspended = isFinal(run) ? [] : suspendedSites(run, members);
+  const olderValues = sitesWithOlderValues(run, members);
+  const inCommon = failureTraits(run, members);
+  return {
+    ...headOf(run),
+    wave: openWave === null ? null : (run.plan.waves[openWave]?.name ?? null),
+    step: run.phase.kind === "rolling" ? run.phase.step : null,
+    waves,
+    left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
+    because: status,
+    ...(blockers && { blockers: blockers.map(({ kind }) => ({ kind })), verdict: judgeRun(snapshot) }),
+    ...runSummary({ ...snapshot, status }, fleet, olderValues),
+    reasons: failureReasons(run, members),
+    ...(inCommon.length > 0 && { inCommon }),
+    ...(olderValues.length > 0 && { olderValues }),
+    ...(suspended.length > 0 && { suspended }),
+    verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
+    notNow: verbs.flatMap(({ verb, blocker }) => (blocker === null ? [] : [{ verb, why: blocker }])),
+    preview: preview === undefined ? null : previewView(preview, run),
+  };
+}
+
+/** Most runs have completed, and the status says nothing about their thousands of sites. */
+export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
+  const { run, status, verbs } = snapshot;
+  if (run.phase.kind !== "completed" || status.kind !== "completed") return runView(snapshot, fleet);
+  return {
+    ...headOf(run),
+    ...WITHOUT_DETAILS,
+    because: status,
+    words: describeStatus(status),
+    verbs: verbs.filter(({ blocker }) => blocker === null).map(({ verb }) => verb),
+  };
+}
+
+/** The view of an archived run has the counts of its waves, but no lists of sites. */
+export function archivedRunView(run: ArchivedRun): RunView {
+  const because = finalStatus(run);
+  return {
+    ...headOf(run),
+    ...WITHOUT_DETAILS,
+    waves: run.waves.map((wave, index) => ({ ...wave, state: stateOf(run, null, index, wave.counts), sites: [] })),
+    because,
+    words: because.kind === "superseded" ? describeSuperseded(run) : describeStatus(because),
+  };
+}
+
+function headOf(
+  run: AnyRun,
+): Pick<
+  RunView,
+  | "id"
+  | "rollout"
+  | "bundle"
+  | "version"
+  | "digest"
+  | "values"
+  | "back"
+  | "recordsOnly"
+  | "removes"
+  | "startedAt"
+  | "phase"
+  | "since"
+> {
+  return {
+    id: run.id,
+    rollout: run.rollout,
+    bundle: run.target.bundle,
+    version: run.target.version,
+    digest: run.target.digest,
+    values: run.target.given,
+    back: isReturn(run),
+    ...(keepsVersions(run) && { recordsOnly: true }),
+    ...(run.target.removes && { removes: true }),
+    startedAt: formatTimestamp(run.startedAt),
+    phase: run.phase.kind,
+    since: formatTimestamp(phaseSince(run)),
+  };
+}
+
+function previewView({ rows, more, sites }: Preview, run: Run): PreviewView {
+  const rowViews = rows.map(({ code, diff, sites, first }) => ({ code, diff, sites, first: [...first] }));
+  return { rows: rowViews, more, sites, of: run.sites.size };
+}
+
+/**
+ * Returns the run's sites that run its bundle with values that a newer site record has replaced.
+ */
+function sitesWithOlderValues(run: Run, members: ReadonlyMap<string, FleetMember>): string[] {
+  const found: string[] = [];
+  for (const member of run.superseded === undefined ? members.values() : []) {
+    if ((member.site.valuesSince ?? member.recordFloors) === undefined || !run.sites.has(member.id)) continue;
+    const site = siteState(member, run.target.bundle);
+    if (site.item !== undefined && site.item.record < valuesSince(site) && member.retired !== true)
+      found.push(member.id);
+  }
+  return found.toSorted();
+}
+
+function suspendedSites({ sites, target }: Run, members: ReadonlyMap<string, FleetMember>) {
+  const found: NonNullable<RunView["suspended"]> = [];
+  for (const { id, site } of members.values()) {
+    if (site.report?.body.suspended === undefined || !sites.has(id)) continue;
+    found.push(...suspensionsOf(site.report.body, target.bundle).map((each) => ({ site: id, ...each })));
+  }
+  return found;
+}
+
+function wavesOf({ run, openWave }: RunSnapshot, noteOf: NoteOf): WaveView[] {
+  const sites: WaveView["sites"][] = run.plan.waves.map(() => []);
+  // Many sites change in the same second, and each text of a time would be larger than its entry.
+  const times = new Map<number, string>();
+  for (const [site, { wave, outcome, since, code }] of run.sites) {
+    const second = Math.floor(since / 1000);
+    const time = times.get(second) ?? formatTimestamp(since);
+    times.set(second, time);
+    sites[wave]?.push({ site, outcome, since: time, code, ...noteOf({ site, outcome }) });
+  }
+  return countedWaves(run).map(({ name, soakSeconds, success, counts }, index) => {
+    const state = stateOf(run, openWave, index, counts);
+    const { needed: approvals } = approvalsFor(run, index + 1);
+    return {
+      name,
+      state,
+      soakSeconds,
+      success,
+      ...(approvals > 0 && { approvals }),
+      counts,
+      sites: sites[index] ?? [],
+    };
+  });
+}
+
+/** After a run has ended, only the outcomes of its sites show which waves it reached. */
+function stateOf(run: AnyRun, open: number | null, index: number, counts: WaveView["counts"]): WaveView["state"] {
+  const { phase } = run;
+  if (phase.kind === "completed" || (phase.kind === "paused" && run.stage.kind === "completed" && !run.revert))
+    return "passed";
+  if (phase.kind === "superseded" && run.milestones?.completed !== undefined) return "passed";
+  if (open !== null) return index < open ? "passed" : index === open ? "open" : "waiting";
+  if (phase.kind === "preparing") return "waiting";
+  if (run.stage.kind === "completed") return "open";
+  return Object.keys(counts).some((outcome) => outcome !== "pending" && outcome !== "ineligible") ? "open" : "waiting";
+}

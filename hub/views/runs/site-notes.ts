@@ -1,0 +1,63 @@
+import type { Failure, RunStatus, SiteNote, SiteSample } from "../../../shared/api/run-status.ts";
+import { isHealthy, isReportOf } from "../../../shared/messages/report.ts";
+import { suspensionsOf } from "../../../shared/messages/suspension.ts";
+import { ownValue } from "../../../shared/own-value.ts";
+import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
+import { holdOfBundle, holdReason, itemOf } from "../../rollout/facts/evidence.ts";
+import type { FleetFacts } from "./run-summary.ts";
+
+/** Returns details about a site in a run that people need to know, but that no gate depends on. */
+export type NoteOf = (site: Pick<Failure, "site" | "outcome">) => { note?: SiteNote; node?: string };
+
+export function siteNotes(bundle: string, { members, healthOf }: Pick<FleetFacts, "members" | "healthOf">): NoteOf {
+  const isTrue = (note: SiteNote, applies: boolean) => (applies ? { note } : {});
+  return ({ site: id, outcome }) => {
+    const member = members.get(id);
+    if (member === undefined) return {};
+    const { site } = member;
+    // After a restart the hub has no presence of a site that stays away, but its state is offline.
+    const isOffline = (): boolean => site.presence === "offline" || healthOf(id) === "offline";
+    const node = itemOf(site, bundle)?.awaitedNode;
+    if (node !== undefined && (outcome === "applying" || outcome === "verifying")) return { note: "node-down", node };
+    switch (outcome) {
+      case "ineligible":
+        return isTrue("drive", site.report?.imported === true);
+      case "held":
+        if (site.report?.body.owner !== undefined && holdOfBundle(site, bundle) === null) return { note: "owner" };
+        return isTrue("suspended", holdReason(site) === null && suspensionsOf(site.report?.body, bundle).length > 0);
+      case "notified":
+      case "preparing":
+        return isTrue("disconnected", isOffline() || site.heardAt === 0);
+      case "applying":
+        return isTrue("disconnected", isOffline());
+      case "verifying": {
+        const item = itemOf(site, bundle);
+        if (item !== undefined && isUnhealthy(item)) return { note: "unhealthy" };
+        return isTrue("disconnected", isOffline());
+      }
+      case "timedOut": {
+        // A site that has committed the version, and then stays unhealthy, times out too.
+        const [item, wanted] = [itemOf(site, bundle), ownValue(member.assigned, bundle)];
+        const hasCommitted = item?.state === "committed" && wanted !== undefined && isReportOf(item, wanted);
+        return isTrue("unhealthy", hasCommitted && !isHealthy(item));
+      }
+      default:
+        return {};
+    }
+  };
+}
+
+/** Adds notes to the sites that the status names. */
+export function withNotes(status: RunStatus, noteOf: NoteOf): RunStatus {
+  const noted = ({ count, first }: SiteSample) => ({
+    count,
+    first: first.map((site) => ({ ...site, ...noteOf(site) })),
+  });
+  return {
+    ...status,
+    ...("waitingFor" in status && { waitingFor: noted(status.waitingFor) }),
+    ...("held" in status && { held: noted(status.held) }),
+    ...("behind" in status && { behind: noted(status.behind) }),
+    ...("finishing" in status && { finishing: noted(status.finishing) }),
+  };
+}

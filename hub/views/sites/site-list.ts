@@ -1,0 +1,156 @@
+import type { BundleView, SiteCause, SiteView } from "../../../shared/api/fleet.ts";
+import type { SiteList, SiteRow } from "../../../shared/api/site.ts";
+import type { BehindView } from "../../../shared/api/standing.ts";
+import { matchesLabels } from "../../../shared/documents/label-selector.ts";
+import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
+import { matchesFilter, type SiteFilter } from "../../../shared/findings/site-filter.ts";
+import { versionsWithImage } from "../../../shared/image-search.ts";
+import { reasonByAssignment } from "../../../shared/texts/site-reason.ts";
+import type { SiteConnection } from "../../broker/bus.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import { releasedCauses } from "../../old-releases/released-fields.ts";
+import type { BehindReason } from "../../rollout/status/standing.ts";
+import type { KnownVersions } from "../bundles/known-versions.ts";
+import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "../bundles/version-traits.ts";
+import { fleetContext } from "../findings/detector.ts";
+import { type SiteFindings, siteFindings } from "../findings/site-findings.ts";
+import type { Snapshot } from "../snapshot.ts";
+import { leftBehindReasons } from "./left-behind.ts";
+import { runningImages } from "./running-images.ts";
+import { revertedReasons, siteReasons } from "./site-reasons.ts";
+import { siteContext, siteView } from "./site-view.ts";
+
+export interface SiteQuery extends SiteFilter {
+  selector: LabelSelector;
+  /** Selects the sites that run this bundle or should. With `version`, they must be running it. */
+  bundle?: string | undefined;
+  version?: string | undefined;
+  /** Selects the sites that run a version with this image. */
+  image?: string | undefined;
+  /** Selects the sites at which a bundle is not in the desired state. */
+  waiting: boolean;
+  /** The counts are grouped by this label. */
+  by?: string | undefined;
+  limit: number;
+  /** The page starts after the site with this id. */
+  cursor?: string | undefined;
+}
+
+type Connections = ReadonlyMap<string, SiteConnection | null>;
+
+interface Found extends SiteFindings {
+  member: FleetMember;
+}
+
+/** All sites are filtered and counted, but views are built only for the sites on the page. */
+export function siteList(snapshot: Snapshot, connections: Connections, query: SiteQuery): SiteList {
+  const { selector, waiting, cursor = "", limit, by } = query;
+  const context = fleetContext(snapshot);
+  const rowOf = siteRows(snapshot, connections);
+  const hasBundle = bundleFilter(context, query);
+  const hasImage = imageFilter(snapshot, query);
+  const found = snapshot.members
+    .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
+    .map((member): Found => ({ member, ...siteFindings(member, context) }))
+    .filter((site) => matchesFilter(site, query, snapshot.now))
+    .filter(
+      ({ member, findings }) =>
+        !waiting || releasedCauses(findings).some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),
+    );
+  const following = found.map(({ member }) => member).filter(({ id }) => id > cursor);
+  const page = following.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, limit);
+  return {
+    sites: page.map(rowOf),
+    next: following.length > limit ? (page.at(-1)?.id ?? null) : null,
+    ...countConditions(found),
+    ...(by !== undefined && { groups: groupByLabel(found, by) }),
+  };
+}
+
+/** The cause is checked too, because a missing bundle has no row that could have a `why`. */
+function isBehind({ code }: { code: SiteCause }): boolean {
+  return code === "missing" || code === "updating" || code === "delayed";
+}
+
+/** Returns a function that builds the row of a site. */
+export function siteRows(snapshot: Snapshot, connections: Connections): (member: FleetMember) => SiteRow {
+  const context = siteContext(snapshot, connections);
+  const readsLabels = digestsWith("readsLabels", snapshot);
+  const reasonOf = siteReasons(context);
+  const reverted = revertedReasons(snapshot);
+  const leftBehind = leftBehindReasons(snapshot);
+  return (member) => {
+    const view = siteView(member, context);
+    return {
+      ...view,
+      bundles: view.bundles.map((bundle) => {
+        const getsOtherValues = context.runs.some(
+          ({ run }) => run.target.bundle === bundle.bundle && getsOtherValuesOnResume(run, member),
+        );
+        const warning = getsOtherValues ? `then gets site record ${member.record}, which may have other values` : null;
+        const behind = view.behind?.find((each) => each.bundle === bundle.bundle);
+        const inRun = reasonOf(bundle, view, member);
+        const reason =
+          view.cause?.code === "not-reverted"
+            ? inRun
+            : withBehind(inRun ?? reverted(member, bundle), behind, bundle, view);
+        const reasons = [reason, warning, leftBehind(member, bundle)].filter((each) => each !== null);
+        return { ...bundle, why: reasons.join("; ") || outdatedReason(member, bundle, readsLabels) };
+      }),
+    };
+  };
+}
+
+/** The newest run does not know these reasons, so its own explanation would mislead. */
+const OF_CATCHING_UP: ReadonlySet<string> = new Set<BehindReason>([
+  "aborted",
+  "restore",
+  "upgrade",
+  "failures",
+  "stopped",
+  "ahead",
+]);
+
+function withBehind(
+  inRun: string | null,
+  behind: BehindView | undefined,
+  bundle: BundleView,
+  site: SiteView,
+): string | null {
+  if (behind === undefined || (inRun !== null && !OF_CATCHING_UP.has(behind.reason))) return inRun;
+  return [reasonByAssignment(bundle, site), behind.message].filter((each) => each !== null).join("; ");
+}
+
+function bundleFilter({ versions }: KnownVersions, { bundle, version }: SiteQuery): (member: FleetMember) => boolean {
+  if (version === undefined) {
+    if (bundle === undefined) return () => true;
+    return ({ site, assigned }) =>
+      Object.hasOwn(assigned, bundle) || site.report?.body.items.some((item) => item.bundle === bundle) === true;
+  }
+  return ({ site }) =>
+    site.report?.body.items.some(
+      (item) => (bundle === undefined || item.bundle === bundle) && versions.get(item.digest) === version,
+    ) === true;
+}
+
+function imageFilter(snapshot: Snapshot, { image }: SiteQuery): (member: FleetMember) => boolean {
+  if (image === undefined) return () => true;
+  const digests = versionsWithImage(image, runningImages(snapshot));
+  return ({ site }) => site.report?.body.items.some(({ digest }) => digests.has(digest)) === true;
+}
+
+function countConditions(sites: readonly Found[]): Pick<SiteList, "total" | "conditions"> {
+  const conditions: SiteList["conditions"] = {};
+  for (const { condition } of sites) conditions[condition] = (conditions[condition] ?? 0) + 1;
+  return { total: sites.length, conditions };
+}
+
+/** The groups are sorted by value, and sites without the label come last. */
+function groupByLabel(sites: readonly Found[], label: string): NonNullable<SiteList["groups"]> {
+  const groups = Map.groupBy(sites, ({ member: { labels } }) =>
+    Object.hasOwn(labels, label) ? (labels[label] ?? null) : null,
+  );
+  return [...groups]
+    .map(([value, members]) => ({ value, ...countConditions(members) }))
+    .toSorted((a, b) => (a.value === null ? 1 : b.value === null || a.value < b.value ? -1 : 1));
+}

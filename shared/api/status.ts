@@ -1,0 +1,123 @@
+/**
+ * These schemas describe the status of the fleet. It has counts, groups and a few names, so its
+ * size does not depend on the number of sites. Times in its texts are in UTC.
+ */
+import * as z from "zod/mini";
+import { count, dnsLabel, siteId, timestamp } from "../documents/schema-types.ts";
+import { fleetView, type SiteView } from "./fleet.ts";
+
+/** Says when the trouble began at the first and at the last of some sites. */
+const period = z.object({ first: timestamp, last: timestamp });
+
+const statement = z.object({
+  key: z.string(),
+  cause: z.string(),
+  severity: z.enum(["critical", "error", "warning", "notice", "normal"]),
+  bundle: z.optional(dnsLabel),
+  rollout: z.optional(dnsLabel),
+  run: z.optional(dnsLabel),
+  /** All sites of the entry have this label, such as `region=north`. */
+  label: z.optional(z.string()),
+  title: z.string(),
+  /** Continues the title after a comma. */
+  because: z.optional(z.string()),
+  lines: z.array(z.string()),
+  /** Is true if each line begins with its sites. */
+  linesNameSites: z.optional(z.boolean()),
+  sites: z.object({ count, first: z.array(siteId) }),
+});
+
+/** An entry is a group of findings, with its texts. */
+const statusEntry = z.extend(statement, {
+  began: z.optional(period),
+  /** If the trouble is new at some sites, the rest of the entry leaves out these other sites. */
+  older: z.optional(z.extend(period, { count })),
+  explains: z.array(statement),
+  /** Says what a person can do, with the commands between backticks. */
+  next: z.optional(z.string()),
+  /** Each step is a verb for a run, for a site, or else for the fleet. `notBy` may not use it. */
+  steps: z.array(
+    z.object({
+      verb: z.string(),
+      run: z.optional(z.object({ id: dnsLabel, rollout: dnsLabel })),
+      site: z.optional(siteId),
+      notBy: z.optional(z.string()),
+    }),
+  ),
+});
+
+/** Newer hubs may add states, so the schema accepts any string. */
+export type StageState =
+  | "done"
+  | "waiting"
+  | "rolling"
+  | "approval"
+  | "paused"
+  | "failed"
+  | "stopped"
+  | "reverting"
+  | "reverted"
+  | "aborted"
+  | "refused";
+
+/** A stage is a rollout with its last run. */
+const stage = z.object({
+  rollout: dnsLabel,
+  /** Names the run's version, `removal` or `new site records`. */
+  version: z.string(),
+  state: z.string(),
+  since: z.optional(timestamp),
+  /** The run cannot go on before this time. */
+  nextAt: z.optional(timestamp),
+  /** Counts the sites that run neither the stable version nor the candidate. */
+  behind: count,
+  /** This list is empty once the run has completed. */
+  waves: z.array(z.object({ name: dnsLabel, isOpen: z.boolean(), all: count, done: count, failed: count })),
+});
+
+/** The hub answers `GET /api/v1/status` with this view. */
+export const statusView = z.object({
+  ...z.pick(fleetView, {
+    fleet: true,
+    now: true,
+    dependencies: true,
+    problems: true,
+    paused: true,
+    freezes: true,
+    joining: true,
+    findings: true,
+  }).shape,
+  /** Counts the sites by their state, with the most sites first. */
+  states: z.array(z.object({ state: z.string(), count })),
+  /** Says how many of the sites that should be connected are offline. */
+  offline: z.object({ count, of: count }),
+  /** Counts the sites that are connected without proof of their identity. */
+  unproven: count,
+  /** Is true if runs or sites wait for a person, because the hub was restored. */
+  isRestored: z.boolean(),
+  entries: z.array(statusEntry),
+  /** The stages of one list run side by side, and each list comes `after` the list before it. */
+  bundles: z.array(z.object({ bundle: dnsLabel, stages: z.array(z.array(stage)) })),
+});
+
+export type Period = z.infer<typeof period>;
+export type Statement = z.infer<typeof statement>;
+export type StatusEntry = z.infer<typeof statusEntry>;
+export type Stage = z.infer<typeof stage>;
+export type StatusView = z.infer<typeof statusView>;
+export type BundleStages = StatusView["bundles"][number];
+
+/** The map needs only this of each site. */
+export type MapSite = Pick<SiteView, "id" | "labels" | "state">;
+
+/** This is the first event of `GET /api/v1/status/changes`. */
+export interface StatusWithMap {
+  now: string;
+  status: StatusView;
+  sites: MapSite[];
+}
+
+/** In later events, `sites` has only the sites that have changed. */
+export interface StatusChange extends StatusWithMap {
+  removed: string[];
+}

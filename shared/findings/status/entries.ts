@@ -1,0 +1,140 @@
+/** This file groups all findings into entries, so that the status tells each fact once. */
+
+import type { FindingView } from "../../api/finding.ts";
+import type { SiteView } from "../../api/fleet.ts";
+import type { StatusEntry } from "../../api/status.ts";
+import { listFirst } from "../../list-first.ts";
+import { command } from "../../texts/behind-reasons.ts";
+import { formatCount, releaseName } from "../../texts/labels.ts";
+import { isOrAre } from "../../texts/site-health.ts";
+import { type Card, cardsOf } from "../cards.ts";
+import { type EntryContext, entryOf, siteEntry } from "./entry.ts";
+import { silenceEntries } from "./silence.ts";
+
+export const BROKEN_SITES = "broken-sites";
+const MIN_BUNDLES = 3;
+const MIN_ROLLOUTS = 3;
+const MAX_NAMES = 3;
+
+export interface StatusSite extends Pick<SiteView, "id" | "labels" | "state" | "findings" | "unproven"> {
+  bundles: readonly { digest: string | null }[];
+}
+
+/** `ofFleet` holds the findings that are not about a site. */
+export function entriesOf(
+  ofFleet: readonly FindingView[],
+  sites: readonly StatusSite[],
+  context: EntryContext,
+): StatusEntry[] {
+  const broken = new Set(sites.flatMap(failuresOfBrokenSite));
+  const findings = [...ofFleet, ...sites.flatMap(ownFindings).filter((finding) => !broken.has(finding))];
+  const cards = cardsOf(findings, context.fleet, null);
+  const ofSites = Map.groupBy(
+    cards.filter((card) => card.sites.length > 0),
+    ({ cause }) => cause,
+  );
+  return [
+    ...fleetEntries(
+      cards.filter((card) => card.sites.length === 0),
+      context,
+    ),
+    ...silenceEntries(sites, context),
+    ...(broken.size === 0 ? [] : [brokenSites([...broken], context)]),
+    ...[...ofSites.values()].flatMap((same) => entriesOfCause(same, context)),
+  ];
+}
+
+/** Leaves out what only follows from a long silence, which has an entry of its own. */
+export function ownFindings({ findings = [] }: Pick<SiteView, "findings">): FindingView[] {
+  if (
+    !findings.some(
+      ({ cause, facts }) => facts?.["isOverdue"] || cause === "long-offline" || cause === "never-connected",
+    )
+  )
+    return findings;
+  // With these reasons, the hub waits for a person, whether or not the site returns.
+  const isExplained = ({ cause }: FindingView): boolean =>
+    cause === "long-offline" ||
+    (cause.startsWith("behind-") && cause !== "behind-restore" && cause !== "behind-upgrade");
+  return findings.filter((finding) => !isExplained(finding));
+}
+
+/**
+ * If most bundles of a site fail at once, the cause is probably the site. Otherwise this is empty.
+ */
+export function failuresOfBrokenSite({
+  findings = [],
+  bundles,
+}: Pick<StatusSite, "findings" | "bundles">): FindingView[] {
+  const failures = findings.filter(({ cause, explainedBy }) => cause === "unhealthy" && explainedBy === undefined);
+  return failures.length >= MIN_BUNDLES && 2 * failures.length > bundles.filter(({ digest }) => digest !== null).length
+    ? failures
+    : [];
+}
+
+function brokenSites(failures: readonly FindingView[], context: EntryContext): StatusEntry {
+  // The newest failure stands for its site, because the site as a whole broke no earlier.
+  const newest = [...Map.groupBy(failures, ({ site }) => site).values()].flatMap((ofSite) =>
+    ofSite.toSorted((a, b) => (a.since ?? "").localeCompare(b.since ?? "")).slice(-1),
+  );
+  return siteEntry(newest, context, ({ sites }) => ({
+    key: BROKEN_SITES,
+    bundle: undefined,
+    title: `Most bundles are unhealthy at ${formatCount(sites.length, "site")}`,
+    next: `Look for a fault of the site itself with \`skerry site show ${sites[0]}\`.`,
+  }));
+}
+
+/** A site that waits for its window or for a visit does so in every rollout. */
+function entriesOfCause(cards: readonly Card[], context: EntryContext): StatusEntry[] {
+  const isOneWait =
+    cards.length >= MIN_ROLLOUTS &&
+    cards.every(({ cause, severity }) => cause.startsWith("behind-") && severity === "notice");
+  if (!isOneWait) return cards.map(({ findings }) => siteEntry(findings, context));
+  return [
+    siteEntry(
+      cards.flatMap(({ findings }) => findings),
+      context,
+      ({ cause, sites, findings }) => ({
+        key: cause,
+        bundle: undefined,
+        rollout: undefined,
+        title: `${formatCount(sites.length, "site")} ${isOrAre(sites.length)} behind in ${formatCount(new Set(findings.map(({ rollout }) => rollout)).size, "rollout")}`,
+      }),
+    ),
+  ];
+}
+
+/** A revert stops its version in all rollouts. Those that had completed with it share one entry. */
+function fleetEntries(cards: readonly Card[], context: EntryContext): StatusEntry[] {
+  const kept = cards.flatMap((notice) => {
+    const run = notice.cause === "reverted-in-use" && context.fleet.runs.find(({ id }) => id === notice.run);
+    const warning = cards.find(({ cause, rollout }) => cause === "stable-stopped" && rollout === notice.rollout);
+    if (!run || !warning || run.because.kind !== "completed" || !run.verbs.includes("revert")) return [];
+    return { notice, warning, run, sites: run.because.keeping ?? { count: 0, first: [] } };
+  });
+  const merged = [...Map.groupBy(kept, ({ run }) => releaseName(run))].map(([name, group]): StatusEntry => {
+    const { notice, warning, run } = group[0] as (typeof kept)[number];
+    const count = group.reduce((sum, each) => sum + each.sites.count, 0);
+    const sites = formatCount(count, "site");
+    const names = group.flatMap((each) => each.sites.first.map(({ site }) => site));
+    const rollouts = listFirst(
+      group.map((each) => each.run.rollout),
+      MAX_NAMES,
+    );
+    const card: Card = {
+      ...warning,
+      bundle: notice.bundle,
+      title: run.removes
+        ? `The removal of ${run.bundle} was reverted, but not at ${sites}`
+        : `${name} was reverted, but still runs at ${sites}`,
+      lines: [`The revert did not include ${rollouts}, so it did not reach ${listFirst(names, MAX_NAMES, count)}.`],
+      explains: group.flatMap((each) => each.warning.explains),
+      next: `To take it back there too, run ${command(`rollout revert ${run.rollout}${group.length > 1 ? " --all-rollouts" : ""}`)}.`,
+      steps: [...group.flatMap((each) => each.notice.steps), ...warning.steps],
+    };
+    return entryOf(card, context);
+  });
+  const others = cards.filter((card) => !kept.some(({ notice, warning }) => card === notice || card === warning));
+  return [...merged, ...others.map((card) => entryOf(card, context))];
+}

@@ -1,0 +1,96 @@
+/** This file turns cards into the entries of the status, and says how old an entry is. */
+import type { Period, Statement, StatusEntry } from "../../api/status.ts";
+import { formatDuration } from "../../texts/labels.ts";
+import { type Card, cardOf } from "../cards.ts";
+import type { Overview, Step } from "../cause.ts";
+import type { AnyFinding } from "../causes.ts";
+
+const NEW_MS = 86_400_000;
+const FIRST_SITES = 4;
+
+/** `now` is the time on the hub's clock, in ms. */
+export interface EntryContext {
+  fleet: Overview;
+  now: number;
+}
+
+export function entryOf(card: Card, { fleet }: Pick<EntryContext, "fleet">): StatusEntry {
+  const below = ({ explains }: Card): Card[] => explains.flatMap((each) => [each, ...below(each)]);
+  return {
+    ...statementOf(card),
+    began: periodOf(card.findings),
+    explains: below(card).map(statementOf),
+    next: card.next,
+    steps: card.steps.flatMap((step) => stepOf(step, fleet)),
+  };
+}
+
+/**
+ * If the trouble is new at some of the sites, the entry is about those, and only counts the others.
+ * `rewrite` replaces what the table of causes says about the sites.
+ */
+export function siteEntry(
+  findings: readonly AnyFinding[],
+  context: EntryContext,
+  rewrite: (card: Card) => Partial<StatusEntry> = () => ({}),
+): StatusEntry {
+  // The hub dates a finding within a minute, so a finding without a time is new.
+  const recent = findings.filter(({ since }) => since === undefined || isRecent(since, context.now));
+  const card = cardOf(recent.length === 0 ? findings : recent, { explains: [], fleet: context.fleet, now: null });
+  const shown = new Set(card.sites);
+  const others = findings.filter(({ site = "" }) => !shown.has(site));
+  const period = periodOf(others);
+  const older = period && { ...period, count: new Set(others.map(({ site }) => site)).size };
+  return { ...entryOf(card, context), older, ...rewrite(card) };
+}
+
+function statementOf(card: Card): Statement {
+  const { key, cause, severity, bundle, rollout, run, title, because, lines, linesNameSites } = card;
+  const sites = { count: card.sites.length, first: card.sites.slice(0, FIRST_SITES) };
+  return { key, cause, severity, bundle, rollout, run, title, because, lines, linesNameSites, sites };
+}
+
+function stepOf(step: Step, { runs }: Overview): StatusEntry["steps"] {
+  if (step.kind === "resume-fleet") return [{ verb: "resume" }];
+  if (step.kind === "site") return [{ verb: step.verb, site: step.site }];
+  return runs
+    .filter(({ id }) => id === step.run)
+    .map(({ id, rollout, because }) => ({
+      verb: step.verb,
+      run: { id, rollout },
+      notBy: step.verb === "approve" && because.kind === "approval" ? (because.notBy ?? undefined) : undefined,
+    }));
+}
+
+function periodOf(findings: readonly AnyFinding[]): Period | undefined {
+  const times = findings.flatMap(({ since }) => since ?? []).toSorted();
+  const [first, last] = [times[0], times.at(-1)];
+  return first === undefined || last === undefined ? undefined : { first, last };
+}
+
+function isRecent(since: string, now: number): boolean {
+  return now - Date.parse(since) < NEW_MS;
+}
+
+/** Whether the trouble is known to have begun more than a day ago. */
+export function isOld({ began }: StatusEntry, now: number): boolean {
+  return began !== undefined && !isRecent(began.last, now);
+}
+
+/** For example: `for 4 min; 2 more for 2 to 40 d`. It is empty if no time is known. */
+export function ageText({ began, older }: StatusEntry, now: number): string {
+  return [
+    began && `for ${periodText(began, now)}`,
+    older && `${older.count.toLocaleString("en")} more for ${periodText(older, now)}`,
+  ]
+    .filter(Boolean)
+    .join("; ");
+}
+
+export function periodText({ first, last }: Period, now: number): string {
+  const age = (since: string): string => formatDuration(Math.max(0, now - Date.parse(since)) / 1000);
+  const [least, most] = [age(last), age(first)];
+  const [number, unit] = least.split(" ");
+  if (least === most || most.endsWith(" s")) return most;
+  return `${most.endsWith(` ${unit}`) ? number : least} to ${most}`;
+}

@@ -1,0 +1,35 @@
+import type { FleetView } from "../../api/fleet.ts";
+import type { StatusView } from "../../api/status.ts";
+import { isRestored } from "../../texts/freeze-text.ts";
+import { countStates } from "../site-state.ts";
+import { entriesOf, type StatusSite } from "./entries.ts";
+import { isExpected } from "./silence.ts";
+import { bundleStages } from "./stages.ts";
+
+/**
+ * The hub computes the status from the few facts that it needs. A client that has the whole fleet,
+ * for example from a hub before 0.9.0, gets the same status from this function.
+ */
+export function statusOf(view: Omit<FleetView, "sites"> & { sites: readonly StatusSite[] }): StatusView {
+  const { fleet, now, dependencies, problems, paused, freezes, joining, sites, findings = [] } = view;
+  const context = { fleet: view, now: Date.parse(now) };
+  const waitsAfterRestore = (site: StatusSite): boolean =>
+    site.findings?.some(({ facts }) => facts?.["reason"] === "restore") === true;
+  const expected = sites.filter(isExpected);
+  return {
+    fleet,
+    now,
+    dependencies,
+    problems,
+    paused,
+    freezes,
+    joining,
+    findings,
+    states: countStates(sites).map(([state, count]) => ({ state, count })),
+    offline: { count: expected.filter(({ state }) => state === "offline").length, of: expected.length },
+    unproven: sites.filter(({ unproven }) => unproven).length,
+    isRestored: isRestored({ ...view, sites: [] }) || sites.some(waitsAfterRestore),
+    entries: entriesOf(findings, sites, context),
+    bundles: bundleStages(context),
+  };
+}

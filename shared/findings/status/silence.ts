@@ -1,0 +1,142 @@
+/** One site that is away for a moment is normal. This file finds the silence that is not. */
+
+import type { FindingView } from "../../api/finding.ts";
+import type { SiteView } from "../../api/fleet.ts";
+import type { StatusEntry } from "../../api/status.ts";
+import { listFirst } from "../../list-first.ts";
+import { formatCount } from "../../texts/labels.ts";
+import { isOrAre } from "../../texts/site-health.ts";
+import type { Silence } from "../site-causes.ts";
+import { type EntryContext, siteEntry } from "./entry.ts";
+
+export const OUTAGE = "outage";
+export const LAST_SEEN_UNHEALTHY = "last-seen-unhealthy";
+/** After a restart of the hub or of a proxy, the sites are back within this time. */
+const OUTAGE_AFTER_MS = 5 * 60_000;
+const MIN_SITES = 3;
+const MAX_NAMES = 3;
+/** The hub does not expect a message from these sites. */
+const NOT_EXPECTED: ReadonlySet<string> = new Set(["retired", "visited", "never-connected"]);
+
+type Site = Pick<SiteView, "labels" | "findings">;
+
+interface SilentSite extends Silence, Pick<Site, "labels"> {
+  finding: FindingView;
+  isLong: boolean;
+}
+
+export function isExpected({ findings = [] }: Site): boolean {
+  return !findings.some(({ cause }) => NOT_EXPECTED.has(cause));
+}
+
+export function silenceEntries(sites: readonly Site[], context: EntryContext): StatusEntry[] {
+  const expected = sites.filter(isExpected);
+  const silent = expected.flatMap(({ labels, findings = [] }): SilentSite[] => {
+    const finding = findings.find(({ cause }) => cause === "offline");
+    if (finding === undefined) return [];
+    const facts: Silence = finding.facts ?? {};
+    // A week is long even if the hub was down for most of it, or is too old to count the silence.
+    const isLong = facts.isOverdue ?? findings.some(({ cause }) => cause === "long-offline");
+    return [{ ...facts, labels, finding, isLong }];
+  });
+  const lasting = silent.filter(
+    ({ finding, countedFrom = finding.since ?? "", isLong }) =>
+      isLong || context.now - Date.parse(countedFrom) >= OUTAGE_AFTER_MS,
+  );
+  const outage = outageOf(lasting, expected);
+  const others = outage.others.filter(({ isLong }) => isLong).map(({ finding }) => finding);
+  return [
+    ...(outage.sites.length === 0 ? [] : [outageEntry(outage, expected, context)]),
+    ...(others.length === 0 ? [] : [siteEntry(others, context, () => ({ severity: "warning" }))]),
+    ...lastSeenUnhealthy(silent, context),
+  ];
+}
+
+interface Outage {
+  sites: readonly SilentSite[];
+  /** This list is empty if the whole fleet is silent. */
+  labels: readonly string[];
+  others: readonly SilentSite[];
+}
+
+/** A region that is cut off may also be half of each ring, so the label that fits best wins. */
+function outageOf(silent: readonly SilentSite[], expected: readonly Site[]): Outage {
+  if (silent.length === expected.length) return { sites: silent, labels: [], others: [] };
+  const totals = countLabels(silent.length < MIN_SITES ? [] : expected);
+  const candidates = [...countLabels(silent)]
+    .map(([label, count]) => ({ label, count, total: totals.get(label) ?? 0 }))
+    .filter(({ count, total }) => isMost(count, total))
+    .toSorted((a, b) => b.count ** 2 / b.total - a.count ** 2 / a.total);
+  const byLabel = Map.groupBy(
+    silent.flatMap((site) => labelsOf(site).map((label) => ({ label, site }))),
+    ({ label }) => label,
+  );
+  const taken = new Set<SilentSite>();
+  const labels: string[] = [];
+  for (const { label, total } of candidates) {
+    const free = byLabel.get(label)?.filter(({ site }) => !taken.has(site)) ?? [];
+    if (!isMost(free.length, total)) continue;
+    labels.push(label);
+    for (const { site } of free) taken.add(site);
+  }
+  return { sites: [...taken], labels, others: silent.filter((site) => !taken.has(site)) };
+}
+
+function isMost(silent: number, total: number): boolean {
+  return silent >= MIN_SITES && 2 * silent >= total;
+}
+
+/** Sites share a latitude or a longitude only by chance. */
+function labelsOf({ labels }: Pick<Site, "labels">): string[] {
+  return Object.entries(labels).flatMap(([key, value]) => (key === "lat" || key === "lon" ? [] : `${key}=${value}`));
+}
+
+function countLabels(sites: readonly Pick<Site, "labels">[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const site of sites) for (const label of labelsOf(site)) counts.set(label, (counts.get(label) ?? 0) + 1);
+  return counts;
+}
+
+/** Some fleets switch off at night, so an outage is a fault only after the limit for alerts. */
+function outageEntry({ sites, labels }: Outage, expected: readonly Site[], context: EntryContext): StatusEntry {
+  const isFault =
+    outageOf(
+      sites.filter(({ isLong }) => isLong),
+      expected,
+    ).sites.length > 0;
+  return siteEntry(
+    sites.map(({ finding }) => finding),
+    context,
+    ({ sites: { length } }) => ({
+      key: OUTAGE,
+      severity: isFault ? "error" : "warning",
+      title:
+        labels.length === 0
+          ? "The whole fleet is offline"
+          : `${formatCount(length, "site")} with ${listFirst(labels, MAX_NAMES, labels.length, " or ")} ${isOrAre(length)} offline`,
+      label: labels.length === 1 ? labels[0] : undefined,
+      next: "Offline sites keep running what they have. Check their power, and their network path to the hub.",
+    }),
+  );
+}
+
+/** A site does not get better by falling silent, so its trouble keeps its severity and its age. */
+function lastSeenUnhealthy(silent: readonly SilentSite[], context: EntryContext): StatusEntry[] {
+  const findings = silent.flatMap(({ finding, unhealthy, unhealthySince: since }) =>
+    unhealthy === undefined
+      ? []
+      : {
+          ...finding,
+          since,
+          words: `${listFirst(unhealthy, MAX_NAMES)} ${unhealthy.length === 1 ? "was" : "were"} not healthy`,
+        },
+  );
+  if (findings.length === 0) return [];
+  return [
+    siteEntry(findings, context, ({ sites: { length } }) => ({
+      key: LAST_SEEN_UNHEALTHY,
+      severity: "error",
+      title: `${formatCount(length, "offline site")} ${length === 1 ? "was" : "were"} last seen unhealthy`,
+    })),
+  ];
+}

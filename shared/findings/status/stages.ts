@@ -1,0 +1,63 @@
+/** This file lists the rollouts of each bundle in the order in which a version passes them. */
+import type { RolloutView, RunView } from "../../api/fleet.ts";
+import type { BundleStages, Stage, StageState } from "../../api/status.ts";
+import { hasFailed, runVersion } from "../../texts/labels.ts";
+import { runCounts } from "../../texts/run-headline.ts";
+import type { EntryContext } from "./entry.ts";
+
+export function bundleStages({ fleet: { rollouts, runs }, now }: EntryContext): BundleStages[] {
+  const lastRuns = new Map(runs.map((run) => [run.rollout, run]));
+  const byBundle = Map.groupBy(rollouts, ({ name, bundle }) => lastRuns.get(name)?.bundle ?? bundle ?? name);
+  return Array.from(byBundle, ([bundle, files]) => ({
+    bundle,
+    stages: inOrder(files).map((level) => level.map((file) => stageOf(file, lastRuns.get(file.name), now))),
+  })).toSorted((a, b) => (a.bundle < b.bundle ? -1 : 1));
+}
+
+/** Files that wait for each other in a circle stand side by side. */
+function inOrder(files: readonly RolloutView[]): (readonly RolloutView[])[] {
+  const first = files.filter(({ after = [] }) => !files.some(({ name }) => after.includes(name)));
+  if (first.length === 0 || first.length === files.length) return [files];
+  return [first, ...inOrder(files.filter((file) => !first.includes(file)))];
+}
+
+function stageOf(file: RolloutView, run: RunView | undefined, now: number): Stage {
+  const { name: rollout, behind = 0, refused } = file;
+  if (run === undefined || (refused !== null && run.phase === "completed"))
+    return {
+      rollout,
+      version: file.version ?? "-",
+      state: refused === null ? "waiting" : "refused",
+      behind,
+      waves: [],
+    };
+  const state = stateOf(run, file);
+  const isComplete = run.phase === "completed";
+  // The first sites of a wave may start in a window long before the next wave opens.
+  const times =
+    state === "rolling" || state === "waiting" ? [run.opensAt, run.forecast?.nextWave?.at, run.forecast?.end] : [];
+  return {
+    rollout,
+    version: isComplete && run.recordsOnly ? run.version : runVersion(run),
+    state,
+    since: run.since,
+    nextAt: times.flatMap((at) => (at && Date.parse(at) > now ? at : [])).toSorted()[0],
+    behind,
+    waves: isComplete
+      ? []
+      : run.waves.map((wave) => ({
+          name: wave.name,
+          isOpen: wave.name === run.wave,
+          ...runCounts({ ...run, waves: [wave] }),
+        })),
+  };
+}
+
+function stateOf(run: RunView, { warnings = [] }: RolloutView): StageState {
+  const { phase, because } = run;
+  if (hasFailed(run)) return "failed";
+  if (because.kind === "approval") return "approval";
+  if (because.kind === "after" || because.kind === "queued" || phase === "planned") return "waiting";
+  if (phase === "completed") return warnings.some(({ code }) => code === "stable-stopped") ? "stopped" : "done";
+  return phase === "preparing" ? "rolling" : phase === "superseded" ? "aborted" : phase;
+}

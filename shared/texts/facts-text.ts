@@ -1,0 +1,39 @@
+import type { FactsView } from "../api/facts.ts";
+import { SET_UP_FAILOVER } from "../kubernetes/agent-failover.ts";
+import { describeDisk, type NodeFacts } from "../messages/facts.ts";
+import { formatDuration } from "./labels.ts";
+import { formatTime, type ReaderNow } from "./time-text.ts";
+
+/** People can search and compare the nodes of a fleet by these facts. */
+export const NODE_TRAITS = ["kubernetes", "os", "kernel", "architecture"] as const;
+
+/** Returns `ready` or what is wrong with the node, as a text that can follow "is". */
+export function nodeState({ notReadySince, pressure }: NodeFacts, now: ReaderNow = null): string {
+  if (notReadySince !== undefined) return `not ready since ${formatTime(notReadySince, now)}`;
+  return pressure === undefined ? "ready" : `under ${pressure.join(" and ")}`;
+}
+
+export function diskText(free: number | undefined): string {
+  return free === undefined ? "unknown" : describeDisk(free);
+}
+
+export function clockText(errorSeconds: number): string {
+  if (errorSeconds === 0) return "within a minute of the hub's";
+  return `${formatDuration(Math.abs(errorSeconds))} ${errorSeconds > 0 ? "ahead of" : "behind"} the hub's`;
+}
+
+const STAYS = `stays there if its volume does: run \`${SET_UP_FAILOVER}\` at the site`;
+
+/** Returns the facts about the whole site, as opposed to those about a single node. */
+export function siteFactRows(facts: FactsView): [title: string, text: string][] {
+  const { moreNodes, agent, diskFree, certificateEnds, clockErrorSeconds, root, forbidden } = facts;
+  return Object.entries({
+    "more nodes": moreNodes?.toString(),
+    "not shown": forbidden && `the agent may not read the ${forbidden}: run \`skerry-agent install\` at the site again`,
+    "agent runs": agent && `on node ${agent.node}, and ${agent.canMove ? "failover is set up" : STAYS}`,
+    "agent's disk": diskFree === undefined ? undefined : describeDisk(diskFree),
+    certificates: certificateEnds && `the first Kubernetes certificate expires at ${certificateEnds}`,
+    clock: clockText(clockErrorSeconds),
+    root: `${root}`,
+  }).flatMap(([title, text]): [string, string][] => (text === undefined ? [] : [[title, text]]));
+}

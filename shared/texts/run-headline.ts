@@ -1,0 +1,86 @@
+import type { RunView } from "../api/fleet.ts";
+import { listFirst } from "../list-first.ts";
+import { FAILED_OUTCOMES, hasFailed, type Tone } from "./labels.ts";
+import { isOrAre, sitesOf } from "./site-health.ts";
+
+/** A run's headline is about its own bundle. What else is wrong at its sites is only a remark. */
+
+const MAX_NAMES = 3;
+
+/**
+ * For example: `51 of 400 sites are updated, and pos is unhealthy at 2 sites.` Returns null
+ * if the hub is too old to say which bundle is unhealthy, and for an archived run.
+ */
+export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
+  const { bundle, unhealthy, removes } = run;
+  if (unhealthy === undefined) return null;
+  const own = unhealthy.find((each) => each.bundle === bundle);
+  const isElsewhere = own !== undefined && !isTakenBack(run) && hasNotReached(run, own);
+  const remark = isElsewhere ? ", which this run has not reached" : "";
+  const trouble = own && `${bundle} is unhealthy at ${listFirst(own.first, MAX_NAMES, own.sites)}${remark}`;
+  const byDrive = "byDrive" in run.because ? run.because.byDrive : undefined;
+  const { done, failed, all } = byDrive ? { done: byDrive.updated, failed: 0, all: byDrive.of } : runCounts(run);
+  const progress = removes
+    ? `${bundle} is removed from ${sitesOf(done, all)}`
+    : `${sitesOf(done, all)} ${isOrAre(done)} updated`;
+  const failures = failed === 0 ? undefined : `${failed.toLocaleString("en")} ${failed === 1 ? "has" : "have"} failed`;
+  const text = isTakenBack(run)
+    ? (trouble ?? `No site reports that ${bundle} is unhealthy`)
+    : [progress, trouble ?? failures ?? []].flat().join(", and ");
+  const isDoubtful = hasFailed(run) || isTakenBack(run) || failed > 0 || run.crashes !== undefined;
+  if (own && !isElsewhere) return { text: `${text}.`, tone: "bad" };
+  const isUnproven = done === 0 || (byDrive === undefined && 2 * (run.health?.silent ?? 0) > all);
+  return { text: `${text}.`, tone: own || isDoubtful ? "warn" : isUnproven ? "none" : "good" };
+}
+
+/**
+ * An approver must not take old trouble for a fault of the new version. If only some of the
+ * unhealthy sites are named, the run must have no site that could be one of the others.
+ */
+function hasNotReached({ waves, crashes }: RunView, unhealthy: { sites: number; first: string[] }): boolean {
+  const reached = waves.flatMap(({ sites }) => sites).filter(({ outcome }) => outcome !== "pending");
+  if (reached.some(({ site }) => unhealthy.first.includes(site))) return false;
+  const isWell =
+    crashes === undefined && reached.every(({ outcome }) => outcome === "succeeded" || outcome === "offline");
+  return unhealthy.sites === unhealthy.first.length || isWell;
+}
+
+function isTakenBack({ because }: RunView): boolean {
+  return because.kind === "reverting" || because.kind === "reverted";
+}
+
+/**
+ * A site that has become unhealthy since its update still counts as updated. After a revert, the
+ * same note is about the version that the site has returned to.
+ */
+export function runCounts(run: RunView): { done: number; failed: number; all: number } {
+  // Sites that are retired, or cannot run the version, were never meant to get it.
+  const sites = run.waves.flatMap((wave) => wave.sites).filter(({ outcome }) => outcome !== "ineligible");
+  const unhealthy = isTakenBack(run) ? 0 : sites.filter(({ note }) => note === "unhealthy").length;
+  return {
+    done: sites.filter(({ outcome }) => outcome === "succeeded").length + unhealthy,
+    failed: sites.filter(({ outcome }) => FAILED_OUTCOMES.includes(outcome)).length,
+    all: sites.length,
+  };
+}
+
+/** For example: `Apart from this rollout, cameras is unhealthy at s-7.` */
+export function otherTrouble({ bundle: own, unhealthy, health }: RunView): string | null {
+  if (unhealthy === undefined || health === undefined) return null;
+  const { silent, unknown = 0 } = health;
+  const count = (sites: number) => `${sites.toLocaleString("en")} of its sites`;
+  const others = unhealthy.filter(({ bundle }) => bundle !== own).toSorted((a, b) => b.sites - a.sites);
+  const more = others.length > MAX_NAMES ? others.splice(MAX_NAMES - 1).length : 0;
+  const clauses = [
+    ...others.map(({ bundle, sites, first }) => {
+      const names = listFirst(first, MAX_NAMES, sites);
+      return bundle === null
+        ? `${names} ${isOrAre(sites)} unhealthy for another reason`
+        : `${bundle} is unhealthy at ${names}`;
+    }),
+    ...(more === 0 ? [] : [`there are ${more} more such problems`]),
+    ...(silent === unknown ? [] : [`${count(silent - unknown)} ${isOrAre(silent - unknown)} offline`]),
+    ...(unknown === 0 ? [] : [`the state of ${count(unknown)} is unknown`]),
+  ];
+  return clauses.length === 0 ? null : `Apart from this rollout, ${clauses.join("; ")}.`;
+}

@@ -1,0 +1,165 @@
+import type { BundleView, SiteView } from "../api/fleet.ts";
+import { type SiteOutcome } from "../documents/rollout.ts";
+import { isHealthy } from "../messages/report.ts";
+import { describeSuspensions, suspensionsOf } from "../messages/suspension.ts";
+import { CODE_TEXT } from "./code-text.ts";
+import { hasWantedFailed, targetName } from "./labels.ts";
+
+/**
+ * This module explains why a site or one of its bundles is not in the desired state. The API, the
+ * web UI and `skerry` share these texts. Each text leaves out its subject, which is the site, as in
+ * `waits for wave rest of pos-3 ...`.
+ */
+
+interface RunFacts {
+  bundle: BundleView;
+  site: SiteView;
+  /** This is the version that the run rolls out. */
+  version: string;
+  run: string;
+  wave: string;
+  isOpen: boolean;
+  /** Says what the run is waiting for. */
+  status: string;
+  /** Says why the site does not run the version. */
+  cause: string | null;
+  /** Is false if the site has timed out before it applied the version. */
+  hasStarted: boolean;
+  /** Is true if the cause is a delay or a requirement that the bundle's owners have signed. */
+  isSigned: boolean;
+  /** Says when the site's next window opens, if the site waits for it. */
+  opensAt: string | null;
+}
+
+const isHeld = ({ version, site, bundle }: Pick<RunFacts, "version" | "site" | "bundle">) => {
+  if (site.owner !== undefined && !hasHold(site, bundle)) return `gets ${version} when its owner lets it start`;
+  const suspension = site.held === null ? describeSuspensions(suspensionsOf(site, bundle.bundle)) : null;
+  return suspension === null
+    ? `is held, and gets ${version} after that${detail(site.cause?.code === "cloned" ? null : site.held)}`
+    : `gets ${version} later: ${suspension}`;
+};
+const hasHold = (site: SiteView, { bundle }: BundleView) =>
+  site.held !== null || suspensionsOf(site, bundle).length > 0;
+const waits = (facts: RunFacts) => {
+  const { version, site, wave, isOpen, run, status } = facts;
+  if (hasHold(site, facts.bundle)) return isHeld(facts);
+  return `waits for ${isOpen ? "its turn in " : ""}wave ${wave} of ${run}, which brings ${version}. ${status}`;
+};
+const atRest = ({ bundle, site }: RunFacts) =>
+  reasonByAssignment(bundle, site) ??
+  (bundle.ahead && `runs a newer version than ${bundle.ahead.version} of ${bundle.ahead.run}`);
+const failed = ({ version, cause }: RunFacts) => failedWith(version, cause);
+const downloads = ({ version, bundle: { images } }: RunFacts): string | null =>
+  images?.state === "downloading" ? `downloads the images of ${version}: ${images.message}` : null;
+
+/** Explains for each outcome in a run why the site is not in the desired state. */
+export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => string | null>> = {
+  pending: waits,
+  ready: waits,
+  preparing: (facts) => downloads(facts) ?? `checks whether it can run ${facts.version}`,
+  notified: (facts) =>
+    facts.site.connection === "offline"
+      ? isAway(facts.version)
+      : (downloads(facts) ?? `has not confirmed yet that it should run ${facts.version}`),
+  applying: ({ version, bundle: { blocked, waitingOn } }) =>
+    `${blocked === undefined ? "installs" : "has not started"} ${version}${detail(waitingOn)}`,
+  verifying: ({ version, bundle }) =>
+    (bundle.state === "committed" || bundle.state === "reverted") && !isHealthy(bundle)
+      ? describeHealth(bundle)
+      : `has installed ${version}, and is not healthy yet${detail(bundle.waitingOn)}`,
+  succeeded: atRest,
+  failed,
+  reverted: failed,
+  timedOut: ({ version, cause, hasStarted }) =>
+    `${hasStarted ? "was not healthy with" : "did not start"} ${version} in time${detail(cause)}`,
+  offline: ({ version }) => isAway(version),
+  held: isHeld,
+  deferred: ({ version, run, cause, isSigned, opensAt, bundle: { blocked, scaled, version: running } }) =>
+    running === version && scaled?.some(({ untested }) => untested)
+      ? `has ${version}, but is not counted in its wave${detail(cause)}`
+      : blocked === undefined && !isSigned
+        ? `waits for the next window of ${run}, which brings ${version}${opensAt === null ? "" : `; the window opens at ${opensAt}`}`
+        : `has not started ${version}${detail(cause)}`,
+  ahead: atRest,
+  skipped: ({ version, run }) => `was taken out of ${run}, which brings ${version}`,
+  ineligible: ({ version, cause }) => `cannot run ${version}${detail(cause)}`,
+};
+
+export function describePin(version: string, { id }: SiteView): string {
+  return `was sent back from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
+}
+
+/** `rollout` is given if a revert of that rollout would take the version back at this site. */
+export function staysOnReverted(version: string, run: string, rollout: string | undefined): string {
+  const fix =
+    rollout === undefined ? "release a fix" : `\`skerry rollout revert ${rollout} --reason TEXT\` takes it back here`;
+  return `stays on ${version}, which was reverted in run ${run}; ${fix}`;
+}
+
+/**
+ * Says why a site still waits in a rollback. Returns null once `version` is assigned to the site.
+ */
+export function reasonDuringRollback(
+  outcome: SiteOutcome,
+  version: string,
+  bundle: BundleView,
+  site: SiteView,
+): string | null {
+  if (outcome === "held") return isHeld({ version, site, bundle });
+  return outcome === "pending" ? `waits for its turn to go back to ${version}` : null;
+}
+
+/** Explains how the running version differs from the assignment, without looking at any run. */
+export function reasonByAssignment(bundle: BundleView, site: SiteView): string | null {
+  const { wanted, state, failed: last, refused, waitingOn } = bundle;
+  const isSame = wanted?.digest === bundle.digest && wanted.values === bundle.values;
+  const isCurrent = wanted === null || (isSame && !hasWantedFailed(bundle));
+  if (isCurrent) {
+    if (state === "failed") return failedWith(nameOf(bundle), last?.words ?? waitingOn);
+    if (state === "stuck") return `is stuck with ${nameOf(bundle)} until a person acts${detail(waitingOn)}`;
+    return state === "none" || isHealthy(bundle) ? null : describeHealth(bundle);
+  }
+  const name = nameOf(wanted);
+  const refusal = hasWantedFailed(bundle) ? last : refused.find((entry) => entry.digest === wanted.digest);
+  if (refusal != null) return failedWith(name, causeOf(refusal));
+  if (site.connection === "offline") return isAway(name);
+  if (hasHold(site, bundle)) return isHeld({ version: name, site, bundle });
+  return `has not started ${name}${detail(site.barred ?? waitingOn)}`;
+}
+
+/** `next` is the version that the site lacks, if there is one. */
+export function reasonAtLastVisit(bundle: BundleView, site: SiteView, next: string | null): string | null {
+  const { state, failed: last } = bundle;
+  if (state === "reverted" && last != null) return failedWith(nameOf(last), causeOf(last));
+  return reasonByAssignment({ ...bundle, wanted: null }, site) ?? (next && `gets ${next} by USB drive`);
+}
+
+function describeHealth(bundle: BundleView): string {
+  return `runs ${nameOf(bundle)}, but ${notHealthy(bundle)}${detail(bundle.waitingOn)}`;
+}
+
+function notHealthy({ objects }: BundleView): string {
+  return objects === null
+    ? "it is not healthy"
+    : `${objects.total - objects.healthy} of ${objects.total} objects are not healthy`;
+}
+
+function isAway(version: string): string {
+  return `gets ${version} when it connects`;
+}
+
+function failedWith(version: string, cause: string | null): string {
+  return `failed with ${version}${detail(cause)}`;
+}
+
+function causeOf({ code, words }: BundleView["refused"][number]): string {
+  return words ?? CODE_TEXT[code];
+}
+
+function nameOf({ version, digest, removes }: Pick<BundleView, "version" | "digest" | "removes">): string {
+  return targetName({ version: version ?? digest?.slice(0, 12) ?? "it", removes });
+}
+
+function detail(text: string | null): string {
+  return text === null || text === "" ? "" : `: ${text}`;
+}
