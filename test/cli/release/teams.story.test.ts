@@ -114,10 +114,10 @@ test("two people upgrade the agents after `init`, and the second one becomes an 
   const [first = "", second = ""] = blocks("sites/upgrade.md", "sh");
   const { stderr } = attempt("ada", first.replace(/sha256:\S+/, `sha256:${"a1".repeat(32)}`));
   expect(stderr).toContain(
-    "agent@0.9.0 has 1 of 2 required signatures; bob runs `git pull`, then `skerry release agent`",
+    "agent@0.10.0 has 1 of 2 required signatures; bob runs `git pull`, then `skerry release agent`",
   );
   run("bob", `git clone ${ADDRESS} && cd shops && ${second} cd .. && rm -rf shops`);
-  expect(pushed("main:rollouts/agent.yaml")).toContain("version: 0.9.0");
+  expect(pushed("main:rollouts/agent.yaml")).toContain("version: 0.10.0");
   expect(JSON.parse(pushed("trust:root/4.json")).bundles).toContainEqual(
     expect.objectContaining({ keys: ["release", "bob"], threshold: 2, kinds: ["Deployment.apps"] }),
   );
