@@ -202,6 +202,7 @@ actions:
 
 reconcile:
   - evaluate.ts
+  - hub-contact.ts
   - loop.ts
   - waiting-updates.ts
 

@@ -23,6 +23,8 @@ export const SINCE = {
   movedObjects: "0.7.0",
   /** The agent keeps Helm releases, and undoes takeovers and `recreate`. */
   restoredObjects: "0.9.0",
+  /** Older hubs cannot read a version with this check either. */
+  hubCheck: "0.10.0",
 
   // Hubs know these settings of a rollout file.
   pauseForCrashes: "0.7.0",

@@ -15,6 +15,8 @@ export interface Link {
   askForFile?(request: FileRequest): Promise<FileAnswer>;
   /** Ends the connection and tries the next address, if the site has more than one. */
   moveOn?(): void;
+  /** Replaces the connection at once, and retries often for `forMs`. */
+  renew?(forMs: number): void;
   readonly connected: boolean;
   /** The bytes sent and received over all connections of this link. */
   readonly bytes: { up: number; down: number };

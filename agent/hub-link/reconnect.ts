@@ -70,10 +70,13 @@ export function keepConnected(
   let failures = 0;
   let dialedAt = 0;
   let lostAt: number | undefined;
+  let isRenewing = false;
+  let hurriesUntil = Number.NEGATIVE_INFINITY;
   let closing: { promise: Promise<void>; resolve: () => void } | undefined;
   let cancelAttempt = clock.after(nextDelay(0, random(), options.backoff), dial);
 
   function dial(): void {
+    isRenewing = false;
     dialedAt = clock.monotonic();
     current = open({ onUp, onMessage, onEnd });
   }
@@ -128,12 +131,14 @@ export function keepConnected(
 
   /** `upMs` says how long the last connection lasted, and is undefined after a failed attempt. */
   function delayAfter(upMs: number | undefined): number {
+    if (isRenewing) return 0;
     const { backoff, beginsRound = () => true } = options;
     const [now, chance] = [clock.monotonic(), random()];
     // A hub that lets an attempt wait, or drops a connection at once, does not need more attempts.
     const isHubBusy = upMs === undefined ? now - dialedAt > TAKEOVER_ROUND_MS : upMs < backoff.baseMs;
     const expectsStandby = lostAt !== undefined && now - lostAt < TAKEOVER_MS && !isHubBusy;
-    const longest = expectsStandby ? takeoverDelay(beginsRound(), chance, backoff) : backoff.maxMs;
+    const longest =
+      expectsStandby || now < hurriesUntil ? takeoverDelay(beginsRound(), chance, backoff) : backoff.maxMs;
     // The whole fleet may have lost its hub, so the reconnects are spread again.
     const spread = upMs === undefined ? 0 : nextDelay(0, chance, backoff);
     return Math.max(spread, Math.min(longest, nextDelay(failures, chance, backoff)));
@@ -156,6 +161,16 @@ export function keepConnected(
       }
       await current.publish(topic, frame, retain);
       files?.onAcknowledged();
+    },
+    renew(forMs) {
+      if (closing !== undefined) return;
+      hurriesUntil = Math.max(hurriesUntil, clock.monotonic() + forMs);
+      isRenewing = upSince !== undefined;
+      if (isRenewing) current?.leave();
+      else if (current === undefined) {
+        cancelAttempt();
+        dial();
+      }
     },
     askForFile: async (request) => files?.ask(request) ?? USE_HTTPS,
     get connected() {

@@ -39,7 +39,7 @@ export function historyOf(state: BundleState, leaving: () => RenderedBundle | nu
     toRestore: takeovers.filter((takeover) => !takeover.isCommitted || isUndone(takeover, state)),
     newReleases: state.state === "committed" ? [] : newReleases,
     recreatedSince: goesBack ? [...recreated, ...byRule.map(({ ref }) => identityOf(ref))] : [],
-    isFirstVersion: committed === null,
+    isFirstVersion: committed === null && state.canUndo !== true,
   };
 }
 

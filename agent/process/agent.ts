@@ -385,6 +385,7 @@ export class Agent {
       fingerprint,
       live,
       hubSession,
+      hub: this.hub,
       backupSync,
       holdTracker: hold.tracker,
       ownerState: this.owner?.state,

@@ -17,6 +17,7 @@ import {
 } from "../hub-link/open-connection.ts";
 import { HUB_ANNOTATION, SECRET } from "../identity/backup-secret.ts";
 import type { LinkProgress } from "../network/settings-trial.ts";
+import type { HubConnection } from "../reconcile/hub-contact.ts";
 import { RootFetcher } from "../sources/fetch-roots.ts";
 import type { HubWebAddress } from "../sources/open-hub-mirror.ts";
 import type { Trust } from "../sources/trust.ts";
@@ -41,9 +42,11 @@ interface HubAccessDeps {
  * If a newer agent ends without returning the connection, this agent takes it back after this time.
  */
 const LEND_MS = 90_000;
+/** A working link needs less than this to replace its connection. */
+const RENEWAL_MS = 10_000;
 
 /** The connection to a hub that the root names. A newer agent may borrow it for a moment. */
-export class HubAccess {
+export class HubAccess implements HubConnection {
   readonly silence: HubSilence;
   private readonly deps: HubAccessDeps;
   private readonly counter: PasswordCounter;
@@ -57,6 +60,9 @@ export class HubAccess {
    */
   private problem: string | null = null;
   private attempts = { isAnswered: false, failures: 0 };
+  /** Counts the connections. `answered` is the last one on which the hub has answered. */
+  private readonly connections = { opened: 0, answered: 0 };
+  private renewedAt = Number.NEGATIVE_INFINITY;
   private readonly rootFetcher: RootFetcher;
   /**
    * The hub address that the installer has left in the backup Secret, and the resource version of
@@ -113,7 +119,26 @@ export class HubAccess {
   /** Call this for each signed acknowledgement of the hub. */
   onAck(): void {
     this.silence.onAck();
-    if (this.connected) this.attempts = { isAnswered: true, failures: 0 };
+    if (!this.connected) return;
+    this.attempts = { isAnswered: true, failures: 0 };
+    this.connections.answered = this.connections.opened;
+  }
+
+  isInReach(): boolean {
+    return this.connected || this.deps.site.clock.monotonic() - this.renewedAt < RENEWAL_MS;
+  }
+
+  /** An open connection proves nothing, because it needs no DNS, and firewalls let it live. */
+  reconnect(forMs: number): () => string | null {
+    const { opened } = this.connections;
+    if (this.connected) this.renewedAt = this.deps.site.clock.monotonic();
+    this.link?.renew?.(forMs);
+    return () => {
+      if (this.connections.answered > opened) return null;
+      // The first failure is only the end of the old connection.
+      const cause = this.problem !== null && this.attempts.failures > 1 ? ` (${this.problem})` : "";
+      return `the hub has not answered on a new connection since the update${cause}`;
+    };
   }
 
   /** Replaces the connection, because the network settings have changed. */
@@ -226,6 +251,7 @@ export class HubAccess {
     const link: Link = openHubConnection(config, site, this.address, session, this.counter, {
       onUp: (url) => {
         this.url = url;
+        this.connections.opened += 1;
         setProblem(null);
         onUp();
       },

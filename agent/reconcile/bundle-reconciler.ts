@@ -26,6 +26,7 @@ import { ownChecks, podToAsk, withCheckHealth } from "./check-health.ts";
 import { ClaimTracker } from "./claim-tracker.ts";
 import { type Evaluation, evaluate } from "./evaluate.ts";
 import { Handover, type HandoverInput } from "./handover.ts";
+import { type HubConnection, HubContact } from "./hub-contact.ts";
 import { PlanApplier, type PlanApplierDeps } from "./plan-applier.ts";
 import {
   afterDecision,
@@ -46,6 +47,7 @@ export interface BundleReconcilerDeps extends PlanApplierDeps {
   site: string;
   unseal: Unseal;
   trial: TrialState;
+  hub?: HubConnection | undefined;
   /** Only an agent in the cluster has an image loop. */
   imageLoop?: Pick<ImageLoop, "stateOf" | "want" | "stop"> | undefined;
 }
@@ -72,6 +74,7 @@ export class BundleReconciler {
   private readonly causes: CauseTracker;
   private readonly claims: ClaimTracker;
   private readonly handover: Handover;
+  private readonly hubContact: HubContact;
   /** The kinds in these immutable lists are already watched, and a watch never ends. */
   private readonly watched = new WeakSet<RenderedBundle | readonly InventoryRow[]>();
 
@@ -89,6 +92,7 @@ export class BundleReconciler {
     this.causes = new CauseTracker(deps);
     this.claims = new ClaimTracker(deps, recordEvent);
     this.handover = new Handover(deps.trial);
+    this.hubContact = new HubContact(deps);
   }
 
   /** Repeats until nothing is left to do now. Returns null if no version of the bundle runs. */
@@ -96,11 +100,13 @@ export class BundleReconciler {
     const { store, clock } = this.deps;
     const { trust } = context;
     for (let round = 0; ; round += 1) {
+      const awaitsConfirmation = this.hubContact.awaitsConfirmation(this.bundle, clock.monotonic(), round === 0);
       const state = store.bundleState(this.bundle);
-      const evaluation = state && this.evaluate(state, context);
+      const ofCluster = state && this.evaluate(state, context);
       const now = clock.monotonic();
-      const isDownloading = this.images.isFirstDownload(state, trust);
-      this.progress = afterEvaluation(this.progress, evaluation, { now, isDownloading });
+      const isWaiting = this.images.isFirstDownload(state, trust) || awaitsConfirmation;
+      this.progress = afterEvaluation(this.progress, ofCluster, { now, isWaiting });
+      const evaluation = state && ofCluster && this.hubContact.withCheck(state, ofCluster, this.progress, now);
       this.view = withEvaluation(this.view, evaluation, this.progress.beganAt);
       if (round === MAX_ROUNDS) return state && this.reportInput(state, evaluation, null, trust);
 
@@ -110,12 +116,13 @@ export class BundleReconciler {
       this.view = withDecision(this.view, desired, decision);
       recordTargetRefusal(store, this.bundle, { decision, desired, trust }, clock.now(), this.recordEvent);
 
-      if (this.saveDecision(state, decision)) {
+      if (this.saveDecision(state, decision, trust)) {
         if (changesRevision(decision)) this.progress = newProgress(clock.monotonic());
         continue;
       }
       if (state === null) return null;
       if (evaluation !== null && this.saveObservations(state, evaluation, now)) continue;
+      if (awaitsConfirmation) return this.reportInput(state, evaluation, decision, trust);
       // The disk may be an old copy, whose version must not be written over a newer one.
       if (!context.versionMarksKnown) return this.reportInput(state, evaluation, decision, trust);
       if (evaluation && (await this.claims.check(state, evaluation, () => this.earlier(state, trust)))) continue;
@@ -263,12 +270,17 @@ export class BundleReconciler {
   }
 
   /** Returns false if the decision changes nothing now. */
-  private saveDecision(state: BundleState | null, decision: Decision): boolean {
+  private saveDecision(state: BundleState | null, decision: Decision, trust: Trust): boolean {
     const { store, clock, log } = this.deps;
     const transition = transitionOf(this.bundle, state, decision, formatTimestamp(clock.now()));
     // While the disk cannot store a decision, the running version is still healed.
     if (transition === null || store.diskFailure() !== null) return false;
-    const { effect, next, event } = transition;
+    const { effect, event } = transition;
+    let { next } = transition;
+    if (decision.do === "start") {
+      const checks = this.resolver.content(next.running, trust)?.manifest.health.checks;
+      next = this.hubContact.begin(state, next, checks);
+    }
     const { digest, version } = next.running;
     if (event !== null) {
       const { kind, ...details } = event;

@@ -1,4 +1,4 @@
-import type { HealthCheck } from "../../shared/documents/health-check.ts";
+import { asksService, type HealthCheck } from "../../shared/documents/health-check.ts";
 import type { HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { formatRef, type LiveView, type ObjectRef, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
@@ -19,7 +19,7 @@ interface CheckContext {
  * so it is left out while a moving Service is with another bundle.
  */
 export function ownChecks({ name, health }: Evaluation["manifest"], moves: Moves, live: LiveView): HealthCheck[] {
-  return (health.checks ?? []).filter(({ http, service }) => {
+  return (health.checks ?? []).filter(asksService).filter(({ http, service }) => {
     const owner = http && moves.get(`v1 Service ${service}`);
     return (
       owner === undefined || (owner === name && (live.objects.get(`v1 Service ${service}`)?.bundle ?? name) === name)

@@ -81,9 +81,10 @@ export function evaluate(
   const newAgent = newAgentOf(rendered, context.trial);
   const hasOwnAgent = rendered.objects.some(({ ref }) => isAgentIn(ref, context.trial.deployment));
   // The agent that `skerry-agent install` started keeps running. So a failed successor has no
-  // version to roll back to, and its Deployment is deleted.
-  const isFailedAgent = newAgent !== null && state.state === "failed";
-  const desired = isFailedAgent ? { ...rendered, objects: [] } : ownedPart(rendered, context.moves);
+  // version to roll back to, and its Deployment is deleted. So is a first version that may have
+  // cut the site off from its hub.
+  const isUndone = state.state === "failed" && (newAgent !== null || (state.canUndo && state.awaitsHub) === true);
+  const desired = isUndone ? { ...rendered, objects: [] } : ownedPart(rendered, context.moves);
   const recorded = { run: state.up === true, records: state.jobs ?? [] };
   const jobs = updates ? withReruns(recorded, desired, state, context.committed) : recorded;
   // A new version must use API versions that the cluster serves. A rollback has no choice.
@@ -118,9 +119,9 @@ export function evaluate(
     caBundles,
     unserved,
     ownDeployment: context.trial.deployment,
-    pruneShare: isRollback || isFailedAgent || removesBundle ? 1 : percentToFraction(manifest.prune.share),
+    pruneShare: isRollback || isUndone || removesBundle ? 1 : percentToFraction(manifest.prune.share),
     allow: manifest.prune.allow ?? [],
-    removesBundle: removesBundle || isFailedAgent,
+    removesBundle: removesBundle || isUndone,
   });
   const isApplied = result.notApplied === null;
   const health = isSettled(state) ? withUnapplied(observed, result) : observed;

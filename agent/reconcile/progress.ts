@@ -14,7 +14,7 @@ const RECOVERY_MS = 120_000;
  */
 export interface Progress {
   readonly beganAt: number;
-  /** The deadline counts from this time. It excludes downloads, and the wait for a node. */
+  /** The deadline counts from this time. It excludes the waits for images, a node or the hub. */
   readonly deadlineFrom: number;
   /** How much of the deadline earlier processes have used. */
   readonly spentBeforeMs: number;
@@ -47,12 +47,12 @@ export function newProgress(now: number, spentBeforeMs = 0): Progress {
 export function afterEvaluation(
   progress: Progress,
   evaluation: Pick<Evaluation, "isApplied" | "summary" | "crashedAt" | "recoveryTimes" | "awaitedNode"> | null,
-  { now, isDownloading }: { now: number; isDownloading: boolean },
+  { now, isWaiting }: { now: number; isWaiting: boolean },
 ): Progress {
   const isHealthy = evaluation?.isApplied === true && evaluation.summary.verdict.health === "healthy";
   return {
     ...progress,
-    ...((isDownloading || evaluation?.awaitedNode != null) && { deadlineFrom: now, spentBeforeMs: 0 }),
+    ...((isWaiting || evaluation?.awaitedNode != null) && { deadlineFrom: now, spentBeforeMs: 0 }),
     healthySince: isHealthy ? Math.max(progress.healthySince ?? now, evaluation.crashedAt) : null,
     recoveryTimes: evaluation?.recoveryTimes ?? [],
     // The new plan contains the steps that the last plan did not get to.

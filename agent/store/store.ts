@@ -307,6 +307,13 @@ export interface BundleState {
    * minute.
    */
   spentMs?: number;
+  /** The update has a `hub` check, and the site reached the hub before it. */
+  awaitsHub?: true;
+  /**
+   * No version has been committed yet, and the site has noted which objects existed before. So it
+   * can remove a failed version that has a `hub` check.
+   */
+  canUndo?: true;
   /** The last objects that the site has deleted, the oldest first. */
   pruned?: readonly DeletedObject[];
   /** The `caBundle` fields that other clients have filled in, by object and webhook. */

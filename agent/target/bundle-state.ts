@@ -80,7 +80,7 @@ export function passIrreversiblePhase(before: BundleState, phase: string): Bundl
 
 /** Call this when the running revision has been healthy for long enough. */
 export function commit(before: BundleState, since: string): BundleState {
-  const { passed: _, spentMs: _spent, ...rest } = before;
+  const { passed: _, spentMs: _spent, awaitsHub: _hub, canUndo: _undo, ...rest } = before;
   const { running, committed } = before;
   if (before.state === "reverting") return { ...rest, state: "reverted", since };
   const failed = before.failed.filter((revision) => !isSameRevision(running, revision)).map(withoutCause);
@@ -112,7 +112,8 @@ export function giveUp(state: BundleState, reason: GiveUpReason, since: string):
   if (reason.needsPerson || reason.awaitedJob !== undefined || passed !== undefined)
     return { ...before, state: "stuck", since, failed };
   if (committed === null) return { ...before, state: "failed", since, failed };
-  return { ...before, running: committed, state: "reverting", since, failed, up: false };
+  const { awaitsHub: _hub, ...rest } = before;
+  return { ...rest, running: committed, state: "reverting", since, failed, up: false };
 }
 
 function withFailure({ running, failed }: BundleState, reason: GiveUpReason): BundleState["failed"] {

@@ -1,4 +1,5 @@
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import { hubCheckOf } from "../../shared/documents/health-check.ts";
 import { SINCE } from "../../shared/features.ts";
 import { removesObject } from "../../shared/render/overlays.ts";
 import { compareSemver, parseSemver } from "../../shared/semver.ts";
@@ -24,6 +25,7 @@ export function minAgentForKeys({
   secretVariables,
 }: Pick<BundleManifest, "actions" | "drift" | "health" | "logs" | "repair" | "secretVariables">): string | undefined {
   return highestMinAgent(
+    hubCheckOf(health.checks) && SINCE.hubCheck,
     actions && SINCE.actions,
     drift.ignore?.find(({ only }) => only !== undefined) && SINCE.ignoredDigests,
     secretVariables && SINCE.secretVariables,

@@ -23,17 +23,20 @@ const query = z
 const healthCheck = z
   .strictObject({
     name: dnsLabel,
-    service: textPattern(
-      "must be the namespace and name of a Service, such as shop/till",
-      /^[a-z0-9-]{1,63}\/[a-z0-9-]{1,63}$/,
-    ).check(z.refine((text) => !text.startsWith(`${AGENT_NAMESPACE}/`), "must not be in the agent's namespace")),
-    port: z.union([positiveInteger, dnsLabel], "must be the number or name of a port of the Service"),
+    service: z.optional(
+      textPattern(
+        "must be the namespace and name of a Service, such as shop/till",
+        /^[a-z0-9-]{1,63}\/[a-z0-9-]{1,63}$/,
+      ).check(z.refine((text) => !text.startsWith(`${AGENT_NAMESPACE}/`), "must not be in the agent's namespace")),
+    ),
+    port: z.optional(z.union([positiveInteger, dnsLabel], "must be the number or name of a port of the Service")),
     http: z.optional(
       z.strictObject({
         path: textPattern("must be a path such as /healthz, in ASCII and without spaces", /^\/[!-~]{0,999}$/),
       }),
     ),
     prometheus: z.optional(query),
+    hub: z.optional(z.strictObject({})),
     initialDelay: z.optional(duration),
     interval: z.optional(
       duration.check(z.refine((text) => durationMs(text) >= 1e3 && durationMs(text) <= 36e5, "must be from 1s to 1h")),
@@ -42,19 +45,32 @@ const healthCheck = z
   })
   .check(
     z.refine(
-      ({ http, prometheus }) => (http === undefined) !== (prometheus === undefined),
-      "must have either http or prometheus",
+      ({ http, prometheus, hub }) => [http, prometheus, hub].filter(Boolean).length === 1,
+      "must have exactly one of http, prometheus and hub",
     ),
+    z.refine(({ hub, service, port }) => Boolean(hub ?? (service && port)), "must have a service and a port"),
+    z.refine((check) => !check.hub || Object.keys(check).length === 2, "must have only a name next to hub"),
   );
 
-/** The requests that a site sends to find out whether an application works. */
+/** The requests that a site sends to find out whether a version works. */
 export const healthChecks = z.array(healthCheck).check(
   z.maxLength(MAX_CHECKS),
   uniqueBy<{ name: string }>("check", ({ name }) => name),
 );
 
-export type HealthCheck = z.infer<typeof healthCheck>;
+export type Check = z.infer<typeof healthCheck>;
+/** A check of the application, which asks a Service. */
+export type HealthCheck = Check & { service: string; port: number | string };
 export type PrometheusQuery = z.infer<typeof query>;
+
+export function asksService(check: Check): check is HealthCheck {
+  return check.hub === undefined;
+}
+
+/** Returns the check that the site still reaches its hub after an update. */
+export function hubCheckOf(checks: readonly Check[] = []): Check | undefined {
+  return checks.find(({ hub }) => hub !== undefined);
+}
 
 /** By default, a query is delayed until its range contains no samples from the previous version. */
 export function initialDelayMs({ initialDelay, prometheus }: HealthCheck): number {

@@ -35,6 +35,7 @@ examples:
             prometheus: { query: "rate(till_errors_total[1m])", min: 0, max: 0.1, allowNoData: true }
             initialDelay: 2m
             failureThreshold: 5
+          - { name: link, hub: {} }
       logs: { sites: { ring: lab } }
       repair: { sites: {}, restart: true, suspendAtMost: 4h }
       actions:
@@ -233,13 +234,16 @@ keys:
   health.checks[].name: >-
     The name of a [check of the application](../bundles/health.md#check-the-application). At most 16 checks. They need hub and
     agent 0.3.0.
-  health.checks[].service: The Service to ask. With `http`, it must be part of the bundle.
+  health.checks[].service: The Service that `http` or `prometheus` asks. With `http`, it must be part of the bundle.
   health.checks[].port: The number or name of a port of the Service.
   health.checks[].http.path: The check passes if a GET of this path answers with a status from 200 to 299.
   health.checks[].prometheus.query: A PromQL query that gives an instant vector or a scalar.
   health.checks[].prometheus.min: The check fails if a value is below this.
   health.checks[].prometheus.max: The check fails if a value is above this.
   health.checks[].prometheus.allowNoData: If `true`, the check passes if the result is empty or NaN.
+  health.checks[].hub: >-
+    The site keeps an update only if it [still reaches the hub](../bundles/health.md#check-the-link-to-the-hub). Such a check
+    has no other key than `name`. It needs hub and agent 0.10.0.
   health.checks[].initialDelay: How long an update waits with the first run, after all objects are healthy.
   health.checks[].interval: The time between two runs.
   health.checks[].failureThreshold: >-
@@ -282,6 +286,8 @@ defaults:
   scope[].after: '`"0"`'
   phases[].objects: all that no other phase selects
   phases[].noReturn: "`false`"
+  health.checks[].service: required without `hub`
+  health.checks[].port: required without `hub`
   health.checks[].prometheus.allowNoData: "`false`"
   health.checks[].initialDelay: "`0`; for a query its longest range, at least `1m`"
   health.checks[].interval: "`10s`"

@@ -70,7 +70,7 @@ export function keysOf(schema: Schema, named: readonly NamedType[], path = "", r
     ...(defaultValue !== undefined && { default: defaultValue }),
   });
   const { type, shape = {}, element, valueType, options = [] } = definitionOf(inner);
-  if (isObject(inner, named)) {
+  if (isObject(inner, named) && Object.keys(shape).length > 0) {
     const within = path === "" || isRequired ? (requiredIn ?? "") : path;
     const prefix = path === "" ? "" : `${path}.`;
     return Object.entries(shape).flatMap(([key, value]) => keysOf(value, named, `${prefix}${key}`, within));
@@ -110,6 +110,8 @@ function typeOf(schema: Schema, named: readonly NamedType[]): string {
       return sized("text");
     case "number":
       return sized(format === undefined ? "number" : "whole number");
+    case "object":
+      return "`{}`";
     case "boolean":
       return "`true`, `false`";
     case "enum":

@@ -1,5 +1,5 @@
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { initialDelayMs, lookBackMs } from "../../../shared/documents/health-check.ts";
+import { asksService, initialDelayMs, lookBackMs } from "../../../shared/documents/health-check.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
@@ -20,6 +20,7 @@ export function withPortNumbers(health: Health, files: readonly ObjectFile[]): H
         objectsAt(objectAt(object, "spec"), "ports").some(({ name }) => name === port),
     );
   const checks = health.checks?.map((check) => {
+    if (!asksService(check)) return check;
     const { service, port } = check;
     const isNumber = typeof port === "string" && /^\d+$/.test(port) && !isName(service, port);
     return isNumber ? { ...check, port: Number(port) } : check;
@@ -35,6 +36,7 @@ export function* healthCheckErrors(
 ): Generator<AppError> {
   const services = new Set(files.flatMap(({ object }) => serviceNameOf(object) ?? []));
   for (const [index, check] of checks.entries()) {
+    if (!asksService(check)) continue;
     const error = (key: string, message: string, fix: string): AppError =>
       new AppError("schema", message, { where: where(`/health/checks/${index}${key}`), fix });
     const { service, http, prometheus } = check;
@@ -58,8 +60,9 @@ export function* healthCheckErrors(
 
 /** This runs for each rendered object, because overlays and variables can change a Service. */
 export function* checkedServiceErrors({ checks = [] }: Health, object: KubeObject): Generator<AppError> {
-  for (const [index, { service, port }] of checks.entries()) {
-    if (service !== serviceNameOf(object)) continue;
+  for (const [index, check] of checks.entries()) {
+    if (!asksService(check) || check.service !== serviceNameOf(object)) continue;
+    const { service, port } = check;
     const found = servicePort(object, port);
     if ("port" in found) continue;
     yield new AppError("schema", `Service ${service} ${found.problem}`, {

@@ -1,4 +1,5 @@
 /** These warnings concern objects with which k3s or Flux installs or configures other software. */
+import { asksService } from "../../../shared/documents/health-check.ts";
 import { installsRelease, isSuspended, releaseOf, UNMANAGED } from "../../../shared/kubernetes/helm-releases.ts";
 import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
 import {
@@ -39,7 +40,7 @@ export function installerWarnings(before: BundleVersion | null, after: BundleVer
           ofOldAgents.add(`a rollback deletes what they take over from ${nameOf(object)}`);
         continue;
       }
-      if (!after.manifest.health.checks?.length && hasUnseenEffect(object, next))
+      if (!after.manifest.health.checks?.some(asksService) && hasUnseenEffect(object, next))
         warnings.add(
           `Sites cannot see the health of what ${name} installs or configures, so a wave can pass although that is broken. Add a check under health.checks in bundle.yaml.`,
         );

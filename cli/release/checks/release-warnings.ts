@@ -1,11 +1,13 @@
 import { join } from "node:path";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { hubCheckOf } from "../../../shared/documents/health-check.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { matchesAnyPattern } from "../../../shared/documents/schema-types.ts";
 import { sealedValuesOf } from "../../../shared/documents/site-secrets.ts";
 import { SINCE, supports } from "../../../shared/features.ts";
 import { agentVersionOf, isAgentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { isHubOlderThan } from "../../agents/ask-hub.ts";
 import { warnOfNewerBundles, warnOfOldAgents } from "../../agents/old-agents.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { readHistory } from "../../git/bundle-history.ts";
@@ -17,6 +19,7 @@ import type { ReleasePlan } from "../plan-release.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
 import { immutableChanges, recreatesWorkload } from "./immutable-changes.ts";
 import { installerWarnings } from "./installer-warnings.ts";
+import { linkWarnings } from "./link-warnings.ts";
 import { stepWarnings } from "./step-warnings.ts";
 import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
 
@@ -37,7 +40,11 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
     return scope.some(({ sites }) => matchesLabels(sites, record.labels));
   };
   const { warnings, ofOldAgents } = installerWarnings(before, built);
-  context.printNotes("warning", warnings);
+  context.printNotes("warning", [...warnings, ...linkWarnings(before, built)]);
+  if (hubCheckOf(built.manifest.health.checks) !== undefined && (await isHubOlderThan(context, SINCE.hubCheck)))
+    context.printNotes("warning", [
+      `The hub is older than ${SINCE.hubCheck}, so it cannot roll out a version with a \`hub\` check. Upgrade the hub first.`,
+    ]);
   if (before !== null && recreatesWorkload(before, built))
     ofOldAgents.push("a revert of this version fails there, because it would have to recreate a workload");
   if (ofOldAgents.length > 0)

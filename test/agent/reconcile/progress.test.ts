@@ -26,9 +26,9 @@ const UNHEALTHY: Seen = {
 };
 
 /** An update that begins at 0, and is evaluated at these times. */
-function seenAt(...evaluations: [now: number, seen: Seen | null, isDownloading?: boolean][]): Progress {
+function seenAt(...evaluations: [now: number, seen: Seen | null, isWaiting?: boolean][]): Progress {
   return evaluations.reduce(
-    (progress, [now, seen, isDownloading = false]) => afterEvaluation(progress, seen, { now, isDownloading }),
+    (progress, [now, seen, isWaiting = false]) => afterEvaluation(progress, seen, { now, isWaiting }),
     newProgress(0),
   );
 }
@@ -63,7 +63,7 @@ it("the first permanent failure stays", () => {
     (before, permanentFailure) => afterPlan(before, { permanentFailure, isPlanUnfinished: false }),
     newProgress(0),
   );
-  const later = afterEvaluation(progress, HEALTHY, { now: 10, isDownloading: false });
+  const later = afterEvaluation(progress, HEALTHY, { now: 10, isWaiting: false });
   expect(updateProgress(later, null, 10).permanentFailure?.message).toBe("first");
 });
 
@@ -85,6 +85,6 @@ describe("the next wake-up", () => {
   it("is at once after a plan ran out of time, and only once if its last step took that long", () => {
     const unfinished = afterPlan(newProgress(0), { permanentFailure: null, isPlanUnfinished: true });
     expect(dueIn(unfinished, now)).toEqual([0]);
-    expect(dueIn(afterEvaluation(unfinished, HEALTHY, { now: 100, isDownloading: false }), now)).toEqual([]);
+    expect(dueIn(afterEvaluation(unfinished, HEALTHY, { now: 100, isWaiting: false }), now)).toEqual([]);
   });
 });

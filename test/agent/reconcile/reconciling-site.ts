@@ -33,6 +33,7 @@ export interface SiteOptions {
   signers?: Parameters<typeof signedBundle>[2];
   trial?: TrialState;
   imageLoop?: BundleReconcilerDeps["imageLoop"];
+  hub?: BundleReconcilerDeps["hub"];
 }
 
 const FORCED = { manager: "tester", force: true, dryRun: false };
@@ -47,6 +48,7 @@ export function reconcilingSite<K extends Kube>(
     signers = { pos: keys.pos, site: keys.site },
     trial = newTrialState(null),
     imageLoop,
+    hub,
     store = inMemoryAgentStore(journal),
   }: SiteOptions = {},
 ) {
@@ -76,6 +78,7 @@ export function reconcilingSite<K extends Kube>(
       counters: newCounters(),
       trial,
       imageLoop,
+      hub,
     };
     reconciler = new BundleReconciler("pos", deps);
   }

@@ -38,6 +38,7 @@ test.each([
     "0.3.0",
     { health: { checks: [HTTP, { prometheus: { min: 0.5 } }] } },
   ],
+  [checks([{ hub: {} }]), "0.10.0", { health: { checks: [{ hub: {} }] } }],
   ["logs: { sites: { ring: lab } }\n", "0.3.0", { logs: { sites: { ring: "lab" } } }],
   ["health: { checks: [] }\n", undefined, { health: expect.not.objectContaining({ checks: [] }) }],
 ])("only a bundle that uses checks or logs needs a new agent: %#", async (keys, minAgent, signed) => {
@@ -62,7 +63,9 @@ test.each<Record<string, object>>([
     "must be the namespace and name of a Service": { ...HTTP, service: "http://bank.example.com" },
     "must not be in the agent's namespace": { ...HTTP, service: "skerry-system/skerry-agent" },
     "must be a path": { ...HTTP, http: { path: "/a b" } },
-    "must have either http or prometheus": { ...HTTP, http: undefined },
+    "must have exactly one of http, prometheus and hub": { ...HTTP, http: undefined },
+    "must have a service and a port": { ...HTTP, port: undefined },
+    "must have only a name next to hub": { hub: {}, interval: "5s" },
     "must be from 1s to 1h": { ...HTTP, interval: "0s" },
     "must have min, max, or both": query({ query: "up" }),
     "must not be above max": query({ query: "up", min: 2, max: 1 }),

@@ -1,16 +1,12 @@
 import { expect, it } from "vitest";
 import { installerWarnings } from "../../../cli/release/checks/installer-warnings.ts";
-import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "../../agent/reconcile/lab-site.ts";
 import { helmChart } from "../../agent/reconcile/next-to-k3s.ts";
 import { map } from "../../agent/reconcile/order.ts";
 import { withPod } from "../../agent/reconcile/recovery.ts";
+import { version } from "./sample-version.ts";
 
-const version = (objects: KubeObject[], manifest: object = {}) => ({
-  manifest: { prune: {}, health: {}, ...manifest } as BundleManifest,
-  files: objects.map((object, index) => ({ path: `${index}.json`, bytes: Buffer.from(JSON.stringify(object)) })),
-});
 const CHART = helmChart("ledger", "shop");
 const RELEASE = helmChart("ledger", "shop", { apiVersion: "helm.toolkit.fluxcd.io/v2", kind: "HelmRelease" });
 const annotated = (annotations: JsonObject): KubeObject => ({ ...CHART, metadata: { ...CHART.metadata, annotations } });

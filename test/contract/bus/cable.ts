@@ -13,6 +13,8 @@ export interface Cable {
   cut(): void;
   /** Drops all data without closing, like a NAT that lost the connection. */
   silence(): void;
+  /** Refuses new connections and leaves the open ones alone, as a stateful firewall does. */
+  refuse(isRefusing: boolean): void;
   /** Ends the silence, and closes the connections, because they have lost data. */
   repair(): void;
   end(): Promise<void>;
@@ -22,6 +24,7 @@ export async function cable(target: () => number): Promise<Cable> {
   const sockets = new Set<Socket>();
   const carried = { up: 0, down: 0 };
   let silent = false;
+  let refuses = false;
 
   function carry(from: Socket, to: Socket, direction: "up" | "down"): void {
     sockets.add(from);
@@ -40,6 +43,7 @@ export async function cable(target: () => number): Promise<Cable> {
   }
 
   const server = createServer({ allowHalfOpen: true }, (site) => {
+    if (refuses) return void site.destroy();
     const hub = connect({ host: "127.0.0.1", port: target(), allowHalfOpen: true });
     carry(site, hub, "up");
     carry(hub, site, "down");
@@ -54,6 +58,9 @@ export async function cable(target: () => number): Promise<Cable> {
     },
     silence() {
       silent = true;
+    },
+    refuse(isRefusing) {
+      refuses = isRefusing;
     },
     repair() {
       silent = false;

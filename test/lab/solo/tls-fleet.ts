@@ -5,11 +5,12 @@ import { readConfig as readAgentConfig } from "../../../agent/config.ts";
 import { runAgent } from "../../../agent/main.ts";
 import type { Agent } from "../../../agent/process/agent.ts";
 import { type HubConfig, readConfig as readHubConfig } from "../../../hub/config.ts";
-import { type RunningHub } from "../../../hub/process/run-hub.ts";
+import type { RunningHub } from "../../../hub/process/run-hub.ts";
 import { runWithFailover } from "../../../hub/process/run-with-failover.ts";
 import { formatAgeIdentity } from "../../../shared/crypto/age-key.ts";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import type { RootDocument } from "../../../shared/documents/root.ts";
 import { type Clock, type Log, noJournal, type SignedDocument } from "../../../shared/ports.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
@@ -49,12 +50,13 @@ export interface TlsFleet {
   dir: string;
   gitUrl: string;
   hubPort: number;
+  cluster: Awaited<ReturnType<typeof startLabCluster>>;
   /** Publishes root `number` with these hubs. */
   publishRoot(number: number, ...hubs: RootDocument["hubs"]): SignedDocument;
   /** Publishes version `seq` of `pos`. */
   publish(seq: number): void;
-  /** Publishes version `seq` of `pos`, and rolls it out to all sites. */
-  rollOut(seq: number, greeting?: string): void;
+  /** Publishes version `seq` of `pos`, and rolls it out to all sites with `more` rollout keys. */
+  rollOut(seq: number, greeting?: string, changes?: Partial<BundleManifest>, more?: string): void;
   /** Starts the hub of this fleet, after the last one has stopped. */
   startHub(certificate: KeyAndCertificate, root: SignedDocument, dataDir?: string, port?: number): Promise<RunningHub>;
   /** Starts a hub that leads or stands by, and waits until its Pod would be ready. */
@@ -110,9 +112,9 @@ export async function tlsFleet(
   commitFiles(bare, recordBranch(sha256Hex(Buffer.from("s-1"))), signedFiles("sites/s-1.json", signedSite()), "s-1");
   const roots: Record<string, string | Uint8Array> = {};
   const world = { journal: noJournal, clock, random: Math.random, gitChild: GIT_CHILD };
-  const publish = (seq: number, greeting = `v${seq}`) => {
+  const publish = (seq: number, greeting = `v${seq}`, changes: Partial<BundleManifest> = {}) => {
     const version = `1.${seq}.0`;
-    const bundle: SignedBundle = signedBundle({ seq, version }, [configMap("till", { greeting })]);
+    const bundle: SignedBundle = signedBundle({ seq, version, ...changes }, [configMap("till", { greeting })]);
     commitFiles(bare, "bundles/pos", filesOfBundle(bundle), version);
   };
   const environment = { ...world, log: quiet, assets: join(dir, "ui") };
@@ -157,6 +159,7 @@ ${more}`,
     writeAgentConfig,
     gitUrl: `${git.url}/fleet.git`,
     hubPort,
+    cluster,
     api,
     publishRoot: (number, ...hubs) => {
       const root = signedRoot({ number, hubs });
@@ -165,11 +168,11 @@ ${more}`,
       return root;
     },
     publish,
-    rollOut: (seq, greeting) => {
-      publish(seq, greeting);
+    rollOut: (seq, greeting, changes, more = "") => {
+      publish(seq, greeting, changes);
       const version = `1.${seq}.0`;
       const rollout = `kind: Rollout/v1\nbundle: pos\nversion: ${version}\nsites: {}\nwaves: [{ name: all, soak: 1s }]\n`;
-      commitFiles(bare, "main", { "rollouts/pos.yaml": rollout }, version);
+      commitFiles(bare, "main", { "rollouts/pos.yaml": rollout + more }, version);
     },
     startHub: async (certificate, root, dataDir = "hub", port = hubPort) => {
       const hub = await startWholeHub(dir, hubConfig(certificate, root, dataDir, port), clock);
