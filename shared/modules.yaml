@@ -98,6 +98,7 @@ kubernetes:
   - object-selector.ts
   - quantity.ts
   - replicas.ts
+  - runs-pods.ts
   - service-port.ts
   - service-reservations.ts
   - sops-secret.ts
@@ -332,6 +333,7 @@ waves:
   - plan.ts
   - remote-sites.ts
   - start-times.ts
+  - stratify.ts
   - time-zone.ts
   - undo-recreate.ts
 

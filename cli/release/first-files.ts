@@ -6,6 +6,11 @@ import { versionInYaml } from "../checkout/edit-yaml.ts";
 
 /** In a smaller fleet, people try things out and do not want to wait. */
 const SOAK_FROM_SITES = 10;
+/**
+ * A site that will fail keeps its slot until its deadline, while healthy sites finish sooner. So
+ * a ramp alone reaches most of a fleet before the first failure, and only `concurrent` limits that.
+ */
+const MIN_CONCURRENT = 10;
 
 export interface FleetOfNewRollout {
   sites: number;
@@ -21,7 +26,9 @@ version: ${versionInYaml(version)}
 sites: {} # all sites in the scope of the bundle that have it in their record
 waves: # the remaining sites form the last wave; the first failure pauses the run
   - { name: canary, take: 5%, soak: ${sites < SOAK_FROM_SITES ? '"0"' : "10m"} } # soak: how long they must stay healthy
-pace: { ramp: 2 } # two sites may update for each one that is healthy on the version
+pace:
+  ramp: 2 # two sites may update for each one that is healthy on the version
+  concurrent: ${Math.max(MIN_CONCURRENT, Math.ceil(sites / 50))} # so many can fail before the first failure shows; keep it near 2% of a large fleet
 ${hasOldHub ? "# " : ""}crashes: pause # also pause if the version crashes more than before; the hub and each skerry need ${SINCE.pauseForCrashes}
 `;
 }

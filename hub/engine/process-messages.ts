@@ -1,11 +1,11 @@
 import { AppError, type ErrorCode, formatError, isRefusal } from "../../shared/errors.ts";
-import { type SiteEvent } from "../../shared/messages/event.ts";
+import type { SiteEvent } from "../../shared/messages/event.ts";
 import type { Ack, Answer, Hello } from "../../shared/messages/protocol.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { applyMessage } from "../fleet/apply-message.ts";
 import { cloneProblem, recordBoot } from "../fleet/clones.ts";
 import { countRows, DAILY_LIMIT } from "../fleet/daily-limit.ts";
-import { recordConnect } from "../fleet/reconnects.ts";
+import { recordConnect, recordRestart } from "../fleet/reconnects.ts";
 import type { Site } from "../fleet/site.ts";
 import { openAckProof, requireAssignmentProof } from "../messages/hello-proof.ts";
 import type { ReceivedMessage, VerifiedMessage } from "../messages/open-message.ts";
@@ -121,7 +121,7 @@ class MessageProcessor {
         return;
       case "hello": {
         after = this.detectClone(this.state.passwords.recordIn(after), message.body);
-        after = recordConnect(after, this.now, this.hubUptimeMs);
+        after = recordConnect(recordRestart(after, before, this.now), this.now, this.hubUptimeMs);
         this.detectRestore(message.body, before);
         this.withoutHello.delete(site);
         this.acks.set(site, { boot: message.body.boot, full: message.body.report > (before.report?.body.number ?? 0) });

@@ -2,13 +2,15 @@ import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
+import { runsPods } from "../../shared/kubernetes/runs-pods.ts";
+import { ownValue } from "../../shared/own-value.ts";
 import { hashValues } from "../../shared/render/values-hash.ts";
 import { withLocation } from "../../shared/repository/open-rollout-file.ts";
 import { type AuthorizedContent, refuseOlderAuthorization } from "../../shared/verify/rollout-authorization.ts";
 import { compareVersions } from "../../shared/version-order.ts";
 import { checkHubValues } from "../../shared/waves/hub-values.ts";
 import type { Target } from "../../shared/waves/plan.ts";
-import type { BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
+import type { AcceptedVersion, BundleVersion, RepositoryState, RolloutFile } from "../repository/repository-state.ts";
 import { comesAfter } from "../rollout/facts/lineage.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
 import type { Run } from "../rollout/model/run.ts";
@@ -128,6 +130,7 @@ function changeOf(name: string, file: RolloutFile, context: FileContext): Rollou
       ...(startedBy !== null && { startedBy }),
       ...(author !== null && { author }),
       ...(committedAt !== undefined && { committedAt }),
+      ...(file.author?.isOfApply && { isOfApply: true as const }),
     };
     const version = seen?.version ?? "";
     const before = bundles.get(target.bundle)?.get(version);
@@ -207,7 +210,12 @@ function resolveTarget(spec: Rollout, bundles: RepositoryState["bundles"], where
   } catch (error) {
     throw withLocation(error, where);
   }
-  return { ...targetOf(bundle, version, published), given: spec.values, values: hashValues(spec.values) };
+  return {
+    ...targetOf(bundle, version, published),
+    ...podsOf(published, spec.values),
+    given: spec.values,
+    values: hashValues(spec.values),
+  };
 }
 
 /** Maps short digests to all versions in the fleet repository. The targets have no values. */
@@ -229,5 +237,14 @@ function targetOf(bundle: string, version: string, published: Extract<BundleVers
     ...(scope?.every(({ sites }) => Object.keys(sites).length > 0) && { scope }),
     ...(scope?.some(({ after }) => after !== undefined) && { delays: { scope, createdAt: publication.createdAt } }),
   };
-  return { bundle, version, digest, pair, floor, given: {}, values: "", ...limits };
+  return { bundle, version, digest, pair, floor, given: {}, values: "", ...limits, ...podsOf(published, {}) };
+}
+
+/** Until the hub has read the files of a version, only its images suggest that it has Pods. */
+function podsOf(
+  { replicas, images = [], variables }: AcceptedVersion,
+  given: Target["given"],
+): Pick<Target, "hasPods"> {
+  if (replicas === undefined) return images.length > 0 ? { hasPods: true } : {};
+  return { hasPods: runsPods(replicas, (name) => ownValue(given, name) ?? ownValue(variables, name)?.default) };
 }

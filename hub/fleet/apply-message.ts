@@ -6,6 +6,7 @@ import { convertOldReport, withBlocksOfOldEvents } from "../old-releases/old-age
 import { rememberCommits } from "./commits.ts";
 import { rememberCrashes } from "./earlier-crashes.ts";
 import { withKnownCrashes } from "./known-crashes.ts";
+import { rememberOutages } from "./outages.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
 import { unhealthySince } from "./unhealthy-since.ts";
@@ -66,7 +67,10 @@ function applyReport(site: Site, sent: Report, at: number): Site {
     ...(since && { unhealthySince: since }),
   };
   const refusals = (site.refusals ?? []).filter((refusal) => isStillReported(refusal, body));
-  const known = withoutOutdatedRequest(rememberCrashes(rememberCommits(site, body), body, at), body);
+  const known = withoutOutdatedRequest(
+    rememberCrashes(rememberCommits(rememberOutages(site, body, at), body), body, at),
+    body,
+  );
   // A connected site needs no drive, and each of its reports would write these records again.
   const connected = known.earlierRecords === undefined ? known : { ...known, earlierRecords: undefined };
   return withRefusals({ ...connected, boot: body.boot, heardAt: at, presence: "online", report }, refusals);

@@ -24,3 +24,20 @@ export function reconnectSeconds({ connects = [] }: Site, now: number): number |
   if (connects.length < CONNECTS || Math.abs(now - last) >= CALM_MS) return null;
   return Math.ceil((last - first) / (CONNECTS - 1) / 1000);
 }
+
+/** An upgrade of the agent or of its machine takes fewer restarts than this. */
+const RESTARTS = 4;
+
+/** `before` is the site before the hello that has led to `site`. */
+export function recordRestart(site: Site, before: Site, now: number): Site {
+  if (before.boot === null || before.boot === site.boot) return site;
+  return { ...site, restarts: [...(site.restarts ?? []), now].slice(-RESTARTS) };
+}
+
+/** Returns the mean time between the starts of an agent that keeps restarting, or null. */
+export function restartSeconds({ restarts = [], cloned }: Site, now: number): number | null {
+  const [first = 0, last = 0] = [restarts[0], restarts.at(-1)];
+  const isLoop = restarts.length === RESTARTS && first <= last && last - first < (RESTARTS - 1) * CALM_MS;
+  if (!isLoop || cloned !== undefined || Math.abs(now - last) >= CALM_MS) return null;
+  return Math.ceil((last - first) / (RESTARTS - 1) / 1000);
+}

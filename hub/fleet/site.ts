@@ -43,6 +43,8 @@ export interface Site {
   earlierRecords?: readonly EarlierRecord[] | undefined;
   /** Keeps by bundle the crash counts of earlier versions. Use `earlierCrashesOf` to read them. */
   earlierCrashes?: Readonly<Record<string, readonly StoredCrashCounts[]>>;
+  /** Lists the bundles that were healthy at the site, and have not been healthy since. */
+  outages?: readonly Outage[] | undefined;
   /** This is the highest event number that is stored. */
   event: number;
   /**
@@ -58,6 +60,8 @@ export interface Site {
   boots?: readonly string[];
   /** Says when the site has connected recently, newest last. */
   connects?: readonly number[];
+  /** Says when the agent has recently started again, newest last. */
+  restarts?: readonly number[];
   /** Is set if two machines connect as this site. The site is held until a person releases it. */
   cloned?: { since: number; connectedAt: number };
   /** Is set if people hold the site from the hub. It gets no new version until they release it. */
@@ -73,6 +77,16 @@ export interface Site {
   sameLabels?: { from: number; to: number };
   /** Says for each bundle when the hub saw that change. Hubs before 0.6.0 did not keep the time. */
   valuesChangedAt?: Readonly<Record<string, number>>;
+}
+
+export interface Outage {
+  bundle: string;
+  /** After the bundle's own update, this is when its rollback turned out not to help. */
+  since: number;
+  /** Says for the recently updated bundles how many ms before the outage their update had ended. */
+  after: Readonly<Record<string, number>>;
+  /** Is set while the bundle's own update or rollback explains the outage. */
+  isOwn?: true;
 }
 
 export interface SiteOrder {

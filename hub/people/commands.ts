@@ -23,7 +23,10 @@ export interface RunCommand {
   recordsOnly?: true | undefined;
   /** The person has no role without limits for this verb. */
   isLimited?: boolean;
-  /** Some sites with the bundle are outside the person's role, so `resume` accepts no crashes. */
+  /**
+   * Some sites of the bundle are outside the person's role. So `resume` accepts no crashes, and
+   * `revert` and `abort` stop the version in no other rollout.
+   */
   lacksSites?: boolean;
   origin?: Origin;
 }

@@ -43,9 +43,18 @@ export function limitRun(seen: RunWithStatus, limits: RunLimits): RunWithStatus 
   const allowed = { verbs: verbs.map(({ verb, blocker }) => ({ verb, blocker: blocker ?? whyNot(verb) })) };
   const isVisibleSite = (site: string) =>
     grants.some((grant) => coversLabels(grant, members.get(site)?.labels ?? null));
+  const isVisibleBundle = (bundle: string, site: string) =>
+    grants.some((grant) => covers(grant, { bundle, labels: members.get(site)?.labels ?? null }));
   const status = isVisible("") ? seen.status : withoutOtherRollouts(seen.status, seen.blockers ?? []);
   const statusOf = (visible: Run) =>
-    limitStatus(status, { whole: run, run: visible, runs: limits.runs, isVisibleRollout, isVisibleSite });
+    limitStatus(status, {
+      whole: run,
+      run: visible,
+      runs: limits.runs,
+      isVisibleRollout,
+      isVisibleSite,
+      isVisibleBundle,
+    });
   if (isWhole) return { ...seen, ...allowed, status: statusOf(run) };
   const ids = new Set(sites.map(([site]) => site));
   const { plan } = run;

@@ -1,3 +1,4 @@
+import type { Harm } from "../../shared/api/run-status.ts";
 import {
   type Failure,
   type NotCounted,
@@ -28,6 +29,7 @@ interface StatusLimits {
   isVisibleRollout(name: string): boolean;
   /** An empty name stands for all sites. */
   isVisibleSite(site: string): boolean;
+  isVisibleBundle(bundle: string, site: string): boolean;
 }
 
 type Status<Kind extends RunStatus["kind"]> = Extract<RunStatus, { kind: Kind }>;
@@ -49,10 +51,23 @@ function limitCounts(status: RunStatus, limits: StatusLimits): RunStatus {
   if (status.kind === "after") return isVisibleRollout(status.rollout) ? status : { ...status, rollout: ANOTHER };
   if (status.kind === "queued") return limitQueued(status, limits);
   if (status.kind === "quorum" && status.returning) return limitReturning(status, limits);
+  if (status.kind === "moving" && status.harm) {
+    const seen = limitHarm(status.harm, status.waitingFor.first, limits);
+    if (seen === null) return status;
+    const counts = { healthy: 0, of: seen.sites.length, needed: 0, ...countSites(run, null).notCounted };
+    return {
+      ...status,
+      ...counts,
+      harm: seen.harm,
+      waitingFor: { count: seen.sites.length, first: seen.sites },
+      ...PARTIAL,
+    };
+  }
   // These figures cover all waves, and so may count sites of others.
   if ("byDrive" in status && status.byDrive && !seesAll(limits, null))
     return { ...status, byDrive: undefined, ...PARTIAL };
-  if (seesAll(limits, "wave" in status ? status.wave : null)) return status;
+  const isForHarm = status.kind === "paused" && [status.why, ...(status.also ?? [])].some((why) => "harm" in why);
+  if (!isForHarm && seesAll(limits, "wave" in status ? status.wave : null)) return status;
   switch (status.kind) {
     case "preparing": {
       const sites = countSites(run, null);
@@ -78,6 +93,7 @@ function limitCounts(status: RunStatus, limits: StatusLimits): RunStatus {
       return { ...status, ...counts, waitingFor, ...sites.notCounted, ...PARTIAL };
     }
     case "quorum": {
+      if (status.silent) return withVisibleOffline(status, (site) => run.sites.has(site));
       const sites = countSites(run, status.wave);
       const of = sites.counted + sites.of(...UNAVAILABLE).count;
       return {
@@ -176,15 +192,34 @@ function limitQueued(status: Status<"queued">, limits: StatusLimits): RunStatus 
  * This status counts the sites of the whole fleet, and names a few sites that are still offline.
  */
 function limitReturning(status: Status<"quorum">, { isVisibleSite }: StatusLimits): RunStatus {
-  if (isVisibleSite("")) return status;
-  const first = status.offline.first.filter(({ site }) => isVisibleSite(site));
+  return isVisibleSite("") ? status : withVisibleOffline(status, isVisibleSite);
+}
+
+function withVisibleOffline(status: Status<"quorum">, isVisible: (site: string) => boolean): RunStatus {
+  const first = status.offline.first.filter(({ site }) => isVisible(site));
   const count = first.length;
   return { ...status, counted: 0, of: count, needed: count, offline: { count, first }, ...PARTIAL };
+}
+
+/** Harm is about another bundle, in the whole fleet. Returns null if the person sees all of it. */
+function limitHarm(
+  { bundle = "" }: Harm,
+  harmed: readonly Failure[],
+  limits: StatusLimits,
+): { harm: Harm; sites: Failure[] } | null {
+  const { run, isVisibleBundle } = limits;
+  if (isVisibleBundle(bundle, "") && seesAll(limits, null)) return null;
+  const sites = harmed.filter(({ site }) => run.sites.has(site) && isVisibleBundle(bundle, site));
+  return { harm: sites.length === 0 ? {} : { bundle }, sites };
 }
 
 /** Returns the same object if the reason concerns only visible sites. */
 function limitReason(why: PauseReason, limits: StatusLimits): PauseReason {
   if (why.kind === "person" || why.kind === "file") return why;
+  if (why.kind === "cannotPass" && why.harm) {
+    const seen = limitHarm(why.harm, why.failed, limits);
+    return seen === null ? why : { ...why, harm: seen.harm, failed: seen.sites, counted: seen.sites.length, needed: 0 };
+  }
   const wave = "wave" in why ? why.wave : null;
   if (seesAll(limits, wave)) return why;
   const { run } = limits;

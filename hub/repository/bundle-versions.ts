@@ -1,6 +1,8 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import type { Json, KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { replicasOfWorkloads } from "../../shared/kubernetes/runs-pods.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { BlobChunk, Source, VersionRef } from "../../shared/source/source.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
@@ -58,43 +60,49 @@ export async function readVersions(
 
 /**
  * Compares all files of a version with its signed manifest. Returns the reason for refusing the
- * version, or null.
+ * version, or else the replicas of its workloads.
  */
 export async function checkFiles(
   source: Source,
   name: string,
   version: { ref: VersionRef; digest: string },
   root: TrustedRoot,
-): Promise<AppError | null> {
+): Promise<AppError | Json[]> {
   const { ref, digest } = version;
   const document = await source.manifest(ref);
   if (sha256Hex(document.body) !== digest) {
     return new AppError("digest", "the source changed the content of an id", { where: `${ref.branch} ${ref.id}` });
   }
-  const { files } = verifyManifest(document, name, root).manifest;
+  const { files, overlays = [] } = verifyManifest(document, name, root).manifest;
   const expected = new Map(files.map((file) => [file.path, startFile(file)]));
+  const replicas: Json[] = [];
   for await (const chunk of source.blobs(ref, files)) {
-    const refused = addFileChunk(expected, chunk);
-    if (refused !== null) return refused;
+    const object = addFileChunk(expected, chunk);
+    if (object instanceof AppError) return object;
+    if (object !== null && !overlays.some(({ patch }) => patch === chunk.path))
+      replicas.push(...replicasOfWorkloads([object]));
   }
   const [missing] = expected.keys();
-  if (missing === undefined) return null;
+  if (missing === undefined) return replicas;
   return new AppError("digest", "this file is missing", { where: `bundles/${name} files/${missing}` });
 }
 
-function addFileChunk(expected: Map<string, FileDownload>, { path, bytes, last }: BlobChunk): AppError | null {
+/** Returns the object of a file with its last chunk, and null with the earlier chunks. */
+function addFileChunk(
+  expected: Map<string, FileDownload>,
+  { path, bytes, last }: BlobChunk,
+): AppError | KubeObject | null {
   const incoming = expected.get(path);
   if (incoming === undefined)
     return new AppError("malformed", "the source sent a file that is not in the manifest", { where: path });
   try {
     addChunk(incoming, bytes);
     if (!last) return null;
-    parseKubeObject(finishFile(incoming), path);
+    expected.delete(path);
+    return parseKubeObject(finishFile(incoming), path);
   } catch (error) {
     return refusalOrThrow(error);
   }
-  expected.delete(path);
-  return null;
 }
 
 async function readVersion(

@@ -1,5 +1,6 @@
 import { delegationFor } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
+import type { Json } from "../../shared/kubernetes/kube-object.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { signedDocuments, siteOfPath } from "../../shared/repository/document-files.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
@@ -275,23 +276,24 @@ export class RepositoryReader {
       const published = this.bundles.get(bundle)?.get(version);
       if (published?.kind !== "accepted" || published.filesChecked) continue;
       const what = `bundles/${bundle} ${published.ref.id}`;
-      let refused: AppError | null;
+      let result: AppError | Json[];
       try {
-        refused = await this.fetch((source) => checkFiles(source, bundle, published, root));
+        result = await this.fetch((source) => checkFiles(source, bundle, published, root));
       } catch (error) {
-        refused = refusalOrThrow(error);
+        result = refusalOrThrow(error);
         // Other errors may come from the connection, so the next poll tries again.
-        if (refused.code !== "not-found") {
-          this.refuse(what, refused);
+        if (result.code !== "not-found") {
+          this.refuse(what, result);
           continue;
         }
       }
-      const checked: BundleVersion =
-        refused === null ? { ...published, filesChecked: true } : { kind: "refused", error: refused };
+      const checked: BundleVersion = Array.isArray(result)
+        ? { ...published, filesChecked: true, replicas: result }
+        : { kind: "refused", error: result };
       this.bundles.get(bundle)?.set(version, checked);
       this.readVersionsByBundle.get(bundle)?.set(published.ref.id, { ...checked, version });
-      if (refused === null) this.refusals.delete(what);
-      else this.refuse(what, refused);
+      if (Array.isArray(result)) this.refusals.delete(what);
+      else this.refuse(what, result);
       this.hasChanged = true;
     }
   }

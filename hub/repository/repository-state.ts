@@ -3,6 +3,7 @@ import type { Rollout } from "../../shared/documents/rollout.ts";
 import type { LabelSelector, VersionOrder } from "../../shared/documents/schema-types.ts";
 import type { VariableDeclaration } from "../../shared/documents/variable.ts";
 import type { AppError } from "../../shared/errors.ts";
+import type { Json } from "../../shared/kubernetes/kube-object.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
 import type { Source, VersionRef } from "../../shared/source/source.ts";
 import type { VerifiedFleetHead } from "../../shared/verify/fleet-head.ts";
@@ -29,6 +30,8 @@ export interface FileCommit {
   at?: number;
   /** The merges that a commit of `skerry apply` names as its cause. */
   causes?: string[];
+  /** Is set if the commit has the trailer of `skerry apply`. */
+  isOfApply?: true;
 }
 
 /** The verified content of the fleet repository. It is always the full state, not a difference. */
@@ -115,6 +118,8 @@ export type BundleVersion =
       logSites?: LabelSelector | null;
       actions?: BundleManifest["actions"];
       filesChecked: boolean;
+      /** The replicas of each workload. They are known once the files are checked. */
+      replicas?: readonly Json[];
       publication: Publication;
     }
   | { kind: "refused"; error: AppError };

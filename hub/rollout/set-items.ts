@@ -11,6 +11,7 @@ import { isChange, offeredVersion } from "./desired/offered-version.ts";
 import type { BundleFacts } from "./facts/bundle-facts.ts";
 import { retryName } from "./facts/dry-run.ts";
 import { isSent, originOf, type SiteState, siteState } from "./facts/evidence.ts";
+import { mustStayAlive, signOfLifeSeconds } from "./gates/silent-waves.ts";
 import { soakOf } from "./gates/wave-gate.ts";
 import type { Revision } from "./model/revision.ts";
 import { isUnderWay, openWave, type Run, rulesOf } from "./model/run.ts";
@@ -231,6 +232,7 @@ function reportInterval(run: Run, site: string): string | undefined {
   const { reportEvery } = run.spec.site;
   const progress = run.sites.get(site);
   if (run.revert !== undefined) return progress?.rollbackTo == null ? undefined : reportEvery;
+  if (progress !== undefined && mustStayAlive(run, progress.wave)) return `${signOfLifeSeconds(run)}s`;
   const wave = progress?.wave === openWave(run) ? run.plan.waves[progress.wave] : undefined;
   if (wave === undefined || soakOf(run, wave) === 0) return wave && reportEvery;
   // Only a report can end a soak, so sites report more often during a short soak.

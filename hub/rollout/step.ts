@@ -8,6 +8,7 @@ import { siteState, valuesSince } from "./facts/evidence.ts";
 import type { SiteCounts } from "./facts/site-counts.ts";
 import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
 import type { ReconnectStatus } from "./gates/reconnect-status.ts";
+import { withChangedRun, withoutEndedFailures } from "./gates/shared-failures.ts";
 import { withoutProof } from "./model/purpose.ts";
 import { hasPause, isFinal, openWave, type Run, servesOnlyLateSites, withPause } from "./model/run.ts";
 import { pendingProgress, type SiteProgress, UPDATING } from "./model/site-progress.ts";
@@ -86,9 +87,8 @@ function advanceRuns(
   let facts = first;
   let next = nextChange({ facts, fleet, reconnecting }, evaluator);
   while ("run" in next) {
-    const changed = next.run;
-    const runs = [...facts.runs.values()].map(({ run }) => (run.id === changed.id ? changed : run));
-    facts = bundleFacts(bundle, runs, hub, now, facts);
+    const runs = [...facts.runs.values()].map(({ run }) => run);
+    facts = bundleFacts(bundle, withChangedRun(runs, next.run), hub, now, facts);
     next = nextChange({ facts, fleet, reconnecting }, evaluator);
   }
   return { facts, states: next.states };
@@ -120,7 +120,9 @@ function nextChange(context: GateContext, evaluator: SiteEvaluator): { run: Run 
       blockers: seen.blockers,
     });
   }
-  return { states };
+  // This comes after the gates, because a run that a person has resumed may pause again at once.
+  const freed = context.reconnecting === null ? withoutEndedFailures(facts) : undefined;
+  return freed === undefined ? { states } : { run: freed };
 }
 
 /** Neither a new version in the repository nor the wait after a start concerns a settled site. */

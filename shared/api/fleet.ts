@@ -371,13 +371,18 @@ export const runView = z.object({
   because: runStatus,
   /**
    * Lists what keeps the run from giving its version to further sites. The kinds are `person`,
-   * `gate`, `crashes`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`, `mirror`,
-   * `after` and `queued`, and newer hubs may add kinds. It is left out for archived runs, and by
-   * hubs before 0.6.0.
+   * `gate`, `elsewhere`, `crashes`, `restore`, `fleet`, `freeze`, `file`, `staging`, `stopped`,
+   * `mirror`, `after` and `queued`, and newer hubs may add kinds. It is left out for archived runs,
+   * and by hubs before 0.6.0.
    */
   blockers: z.exactOptional(z.array(z.object({ kind: z.string() }))),
   /** It is left out for archived runs, and by hubs before 0.6.0. */
   verdict: z.exactOptional(verdict),
+  /**
+   * Is set if a person has paused the run, and a new version from `skerry apply` keeps that pause.
+   * At hubs before 0.10.0, every new version ends it.
+   */
+  keepsPause: z.exactOptional(z.literal(true)),
   /** Lists the sites whose takeover waits for an approval. It is left out if there are none. */
   unapproved: z.exactOptional(z.array(siteId)),
   /** Says when the next window opens, if sites of the run wait for one. */

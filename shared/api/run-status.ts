@@ -41,6 +41,16 @@ const conflict = z.exactOptional(z.literal(true));
  */
 const excused = z.exactOptional(ordered(siteId));
 
+/**
+ * Is set if another bundle has turned unhealthy at the listed sites after their update. The counts
+ * next to it then cover the updated sites of all waves. `others` compares with the rest of the
+ * fleet. A person with a limited role gets only what that role may see.
+ */
+const harm = z.object({
+  bundle: z.exactOptional(dnsLabel),
+  others: z.exactOptional(z.object({ unhealthy: count, of: count })),
+});
+
 /** Says why a run waits for a person or a Git commit. */
 const pauseReason = z.discriminatedUnion("kind", [
   // More than `over` of the `ended` sites failed, in this wave or an earlier one.
@@ -53,24 +63,33 @@ const pauseReason = z.discriminatedUnion("kind", [
     counted: count,
     needed: count,
     broken,
+    harm: z.exactOptional(harm),
   }),
   // Before the first wave: fewer than `needed` of the `counted` sites can become ready.
   z.object({ kind: z.literal("notReady"), failed: ordered(failure), counted: count, needed: count }),
   // All sites of the wave are ahead, skipped or ineligible. Before the first wave, this refers to
   // all sites of the run. With `unhealthyBefore`, the wave instead lacks its quorum, because it
   // does not count these sites. With `lostClaims`, the cause is that these sites have lost data.
+  // With `stopsPods`, it is that the version has no Pod, although the bundle had some.
   z.object({
     kind: z.literal("nobody"),
     wave: z.nullable(dnsLabel),
     sites: count,
     unhealthyBefore: excused,
     lostClaims: z.optional(ordered(siteId)),
+    stopsPods: z.exactOptional(z.literal(true)),
   }),
   // More than `atMost` of the sites are offline.
   z.object({ kind: z.literal("silent"), sites: ordered(siteId), of: count, atMost: z.string() }),
-  // A pause for crashes is not a kind of its own, because released versions of `skerry` refuse
-  // kinds that they do not know.
-  z.object({ kind: z.literal("person"), who: z.string(), reason: z.string(), crashes: z.optional(z.literal(true)) }),
+  // A pause for crashes, or for failures in another rollout, is not a kind of its own, because
+  // released versions of `skerry` refuse kinds that they do not know.
+  z.object({
+    kind: z.literal("person"),
+    who: z.string(),
+    reason: z.string(),
+    crashes: z.optional(z.literal(true)),
+    elsewhere: z.exactOptional(z.literal(true)),
+  }),
   // The rollout file is invalid or deleted.
   z.object({ kind: z.literal("file"), words: z.string() }),
 ]);
@@ -130,7 +149,7 @@ export const runStatus = z.discriminatedUnion("kind", [
     ...away,
   }),
   // Fewer than `needed` of the `of` sites that count are healthy.
-  z.object({ kind: z.literal("moving"), needed: count, broken, conflict, ...waiting }),
+  z.object({ kind: z.literal("moving"), needed: count, broken, conflict, harm: z.exactOptional(harm), ...waiting }),
   // `needed` sites have been healthy for at least `shortestSeconds` of `soakSeconds`.
   z.object({ kind: z.literal("soaking"), needed: count, shortestSeconds: count, soakSeconds: z.number(), ...waiting }),
   // Fewer than `needed` sites count.
@@ -143,6 +162,8 @@ export const runStatus = z.discriminatedUnion("kind", [
     needed: count,
     /** The hub has restarted, and waits for the sites that were connected before. */
     returning: z.optional(z.literal(true)),
+    /** The wave has passed earlier, and its sites in `offline` have fallen silent since. */
+    silent: z.exactOptional(z.literal(true)),
     byDrive,
     excused,
     ...away,
@@ -200,6 +221,7 @@ export type WaveProgress = Omit<Extract<RunStatus, { kind: "moving" }>, "kind">;
 export type NotCounted = Pick<WaveProgress, "offline" | "held" | "deferred">;
 export type SiteSample = z.infer<typeof some>;
 export type Failure = z.infer<typeof failure>;
+export type Harm = z.infer<typeof harm>;
 export type PauseReason = z.infer<typeof pauseReason>;
 export type FinishedJob = z.infer<typeof ranJob>;
 export type BlockingRun = z.infer<typeof blockingRun>;

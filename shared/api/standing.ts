@@ -28,6 +28,7 @@ export const ROLLOUT_WARNINGS = [
   "catch-up-paused", // the stable version has failed at too many late sites
   "stable-stopped", // the stable version was reverted or aborted
   "after-stopped", // the candidate waits for a rollout in `after` that has stopped the version
+  "stopped-elsewhere", // a person with a limited role has stopped the version in another rollout
   "outrun", // several runs in a row were superseded before their last wave
   "file-deleted", // the rollout has no file any more, but still serves sites
 ] as const;

@@ -62,7 +62,7 @@ function waitingRuns(fleet: FleetState): Finding[] {
     const cause = causeOfRun(run, fleet.paused);
     if (cause === null) return [];
     const { id, rollout, bundle, since } = run;
-    const explainedBy = explanationOfPause(run, fleet);
+    const explainedBy = run.because.kind === "paused" ? explanationOfPause(run, fleet) : undefined;
     return { cause, run: id, rollout, bundle, since, ...(explainedBy !== undefined && { explainedBy }) };
   });
 }
@@ -74,11 +74,13 @@ function revertedVersionsInUse({ runs }: FleetState): Finding[] {
   );
 }
 
-/** Returns null if the run does not need a person. */
+/** Returns null if the run does not need a person, and does not wait for sites in trouble. */
 export function causeOfRun(
   run: Pick<Run, "because" | "blockers">,
   paused?: FleetState["paused"],
-): "run-failed" | "run-conflict" | "run-paused" | "approval" | null {
+): "run-failed" | "run-conflict" | "run-harms" | "run-silent" | "run-paused" | "approval" | null {
+  if ("harm" in run.because) return "run-harms";
+  if ("silent" in run.because) return "run-silent";
   const verdict = judgeRun({ status: run.because, blockers: blockersOf(run, paused) });
   if (!verdict.needsPerson) return null;
   if (run.because.kind === "approval") return "approval";

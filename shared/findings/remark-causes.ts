@@ -1,4 +1,5 @@
 /** These causes are remarks about a site. They do not change the site's state. */
+import { formatDuration } from "../format-duration.ts";
 import { describeDisk } from "../messages/facts.ts";
 import type { BundleFlag } from "../messages/report.ts";
 import { describeScaled, type ScaledWorkload, scaleBackCommand } from "../messages/scaled-workloads.ts";
@@ -153,6 +154,25 @@ export const REMARK_CAUSES = {
   }),
   "scaled-to-zero": scaledRow("warning", "scaled to zero", "stopped"),
   scaled: scaledRow("notice", "scaled by hand", "scaled"),
+  "offline-reverted": siteRow<Release>({
+    severity: "warning",
+    label: "offline with a reverted version",
+    alert: { title: "Sites are offline with a reverted version", afterMinutes: 60 },
+    what: (found) => `went offline with ${nameOf(found)}, which was reverted`,
+    title: ({ sites, first }) => `${sites} went offline with ${nameOf(first)}, which was reverted`,
+    next: ({ first }) =>
+      `A site rolls back when it connects. If the version has cut it off, somebody must run \`skerry-agent adopt --back ${first.bundle}\` at the site.`,
+  }),
+  restarting: siteRow<{ seconds: number }>({
+    severity: "warning",
+    label: "restarting often",
+    alert: { title: "Sites keep restarting", afterMinutes: 30 },
+    what: ({ facts }) => `its agent starts again about every ${formatDuration(facts.seconds)}`,
+    title: ({ sites, either }) => `${sites} ${either("keeps", "keep")} restarting`,
+    differsBySite: true,
+    next: ({ first }) =>
+      `Each restart begins a soak again. To see what changed before the first one, run \`skerry site show ${first.site}\`.`,
+  }),
   reconnecting: siteRow<{ seconds: number }>({
     severity: "warning",
     label: "reconnecting often",

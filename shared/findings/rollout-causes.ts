@@ -29,7 +29,13 @@ function runRow(
       const run = runs.find((each) => each.id === id);
       if (run === undefined) return { title: `Run ${id} ${state}` };
       const hasSeveral = runs.some(({ bundle, rollout }) => bundle === run.bundle && rollout !== run.rollout);
-      const title = `${subjectOf(run)} ${state}${hasSeveral ? ` in rollout ${run.rollout}` : ""}`;
+      // The headline names no rollout, and must not just call a version paused that still spreads.
+      const goesOn =
+        run.phase === "paused" &&
+        runs.some(
+          (each) => each.digest === run.digest && !each.recordsOnly && ["preparing", "rolling"].includes(each.phase),
+        );
+      const title = `${subjectOf(run)} ${state}${hasSeveral ? ` in rollout ${run.rollout}` : ""}${goesOn ? " but goes on in another rollout" : ""}`;
       return { title, lines: [run.words], next: run.next, ...more(run) };
     },
   };
@@ -47,7 +53,7 @@ function failureText(run: RunView): Partial<FleetText> {
   // The brief text has only the failure, and a pause of the fleet has a card of its own.
   const isOnlyCause = blockersOf(run).every(({ kind }) => ["gate", "fleet", "freeze"].includes(kind));
   const why = run.because.kind === "paused" && isOnlyCause ? run.because.why : null;
-  if (why?.kind !== "failures" && why?.kind !== "cannotPass") return { lines, steps };
+  if ((why?.kind !== "failures" && why?.kind !== "cannotPass") || "harm" in why) return { lines, steps };
   // The reason has the counts from the moment of the pause, and more sites may have failed since.
   const results = run.waves.find(({ name }) => name === why.wave)?.sites ?? [];
   const failed = results.filter(({ outcome }) => FAILED_OUTCOMES.includes(outcome));
@@ -129,6 +135,17 @@ export const ROLLOUT_CAUSES = {
     "conflicts with another bundle",
     (run) => ({ steps: stepsOf(run, "revert") }),
   ),
+  /** A reboot has the same effect for some minutes, so only a later pause sends an alert. */
+  "run-harms": runRow({ severity: "error", label: "harms another bundle" }, "may harm another bundle", (run) => ({
+    steps: stepsOf(run, "revert", "pause"),
+  })),
+  "run-silent": runRow(
+    { severity: "warning", label: "updated wave is silent", alert: "paused" },
+    "waits for a wave that has fallen silent",
+    (run) => ({
+      steps: stepsOf(run, "revert", "promote"),
+    }),
+  ),
   "run-paused": runRow({ severity: "warning", label: "paused run", alert: "paused" }, "is paused", (run) => ({
     steps: stepsOf(run, "revert", "resume"),
   })),
@@ -151,6 +168,11 @@ export const ROLLOUT_CAUSES = {
   ),
   "stable-stopped": warningRow("stable-stopped", { severity: "warning", label: "stable version is stopped" }, "start"),
   "after-stopped": warningRow("after-stopped", { severity: "warning", label: "waits for a stopped version" }),
+  "stopped-elsewhere": warningRow(
+    "stopped-elsewhere",
+    { severity: "warning", label: "stopped in another rollout" },
+    "revert",
+  ),
   outrun: warningRow("outrun", { severity: "warning", label: "releases outrun the soak" }),
   "file-deleted": warningRow("file-deleted", { severity: "warning", label: "rollout file was deleted" }, "abort"),
 };

@@ -17,3 +17,13 @@ export function causesOf(message: string, path: string): string[] {
     .flatMap(([, rollout, merge = ""]) => (path === `rollouts/${rollout}.yaml` ? merge : []))
     .slice(0, MAX_CAUSES);
 }
+
+/**
+ * `skerry apply` marks its commits with this trailer. Such a commit follows from a merge, and is no
+ * decision of the person who has paused a run, so it does not end that pause.
+ */
+export const APPLY_TRAILER = "Skerry-Command: apply";
+
+export function isOfApply(message: string): boolean {
+  return message.split("\n").some((line) => line.trim() === APPLY_TRAILER);
+}

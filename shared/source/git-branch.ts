@@ -8,14 +8,14 @@ import { join } from "node:path";
 import { deflateSync } from "node:zlib";
 import * as git from "isomorphic-git";
 import { AppError, type ErrorCode } from "../errors.ts";
-import { causesOf } from "./cause-trailer.ts";
+import { causesOf, isOfApply } from "./cause-trailer.ts";
 import type { Download, GitCommit } from "./git-calls.ts";
 import { damaged, type GitObject, wrapped } from "./git-object.ts";
 import type { PackLimits } from "./git-pack.ts";
 import { PackFolder } from "./git-pack-folder.ts";
 import { indexPack } from "./git-pack-index.ts";
 import type { RecentObjects } from "./git-pack-reader.ts";
-import { type Wanted } from "./git-protocol.ts";
+import type { Wanted } from "./git-protocol.ts";
 import { MAIN_LIMITS } from "./source.ts";
 
 /**
@@ -150,7 +150,16 @@ export class GitBranch {
         if (before.get(path) !== files.get(path)) {
           const causes = causesOf(message, path);
           const at = committer.timestamp * 1000;
-          changes.push([path, { commit: id, ...authorOf(author), at, ...(causes.length > 0 && { causes }) }]);
+          changes.push([
+            path,
+            {
+              commit: id,
+              ...authorOf(author),
+              at,
+              ...(causes.length > 0 && { causes }),
+              ...(isOfApply(message) && { isOfApply: true }),
+            },
+          ]);
         }
       }
       remaining = remaining.filter((path) => before.get(path) === files.get(path));

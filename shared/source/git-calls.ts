@@ -36,6 +36,8 @@ export interface GitCommit {
   at?: number;
   /** The merges that the commit names as the cause of this change. Only `changed` sets them. */
   causes?: string[];
+  /** Is set if the commit has the trailer of `skerry apply`. */
+  isOfApply?: true;
 }
 
 export interface GitCalls {

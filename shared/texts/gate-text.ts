@@ -25,6 +25,10 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
           `Wave ${wave} cannot pass while its sites have the same objects in another bundle.`,
           ...notCounted(because),
         ];
+      if ("harm" in because)
+        return [
+          `${because.harm.bundle ?? "Another bundle"} must be healthy again at ${formatCount(needed - healthy, "more site")} before the run goes on.`,
+        ];
       if ("broken" in because) {
         return [
           `Wave ${wave} had passed, but now has only ${formatCount(healthy, "healthy site")} of the ${of} that count.`,
@@ -47,6 +51,10 @@ export function gateSentences(run: Pick<RunView, "because" | "waves">): string[]
       ];
     }
     case "quorum":
+      if (because.silent)
+        return [
+          `Wave ${because.wave} had passed, but the hub now hears only ${because.counted} of its ${formatCount(because.of, "updated site")}, and needs ${because.needed}.`,
+        ];
       if (because.byDrive) return ["Reports from USB drives pass no gate, so a person must promote the wave."];
       return [
         `${because.counted} of ${formatCount(because.of, "site")} can be counted now; ${because.needed} ${isOrAre(because.needed)} needed to decide.`,

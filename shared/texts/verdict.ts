@@ -4,7 +4,7 @@ import type { PauseReason, RunStatus } from "../api/run-status.ts";
 type Blockers = readonly { kind: string }[];
 
 /** These blockers mean that something has gone wrong, and not that somebody has chosen to wait. */
-const FAILING: ReadonlySet<string> = new Set(["gate", "crashes", "file", "staging", "stopped"]);
+const FAILING: ReadonlySet<string> = new Set(["gate", "elsewhere", "crashes", "file", "staging", "stopped"]);
 const ENDING_BY_THEMSELVES: ReadonlySet<string> = new Set(["freeze", "mirror", "after", "queued"]);
 const TAKEN_BACK: ReadonlySet<RunStatus["kind"]> = new Set(["reverting", "reverted", "aborted"]);
 

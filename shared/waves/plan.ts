@@ -1,6 +1,6 @@
-import { type BundleManifest } from "../documents/bundle-manifest.ts";
-import { type Labels, type VariableValues, type VersionOrder } from "../documents/schema-types.ts";
-import { type ReportItem } from "../messages/report.ts";
+import type { BundleManifest } from "../documents/bundle-manifest.ts";
+import type { Labels, VariableValues, VersionOrder } from "../documents/schema-types.ts";
+import type { ReportItem } from "../messages/report.ts";
 
 /** A site as the planner sees it, with its signed record and its last report. */
 export interface PlanSite {
@@ -59,6 +59,8 @@ export interface Target {
   requires?: NonNullable<BundleManifest["requires"]>;
   /** The version deletes the bundle. */
   removes?: true;
+  /** Says whether any workload has a Pod. Runs from hubs before 0.10.0 lack it. */
+  hasPods?: boolean;
 }
 
 /**

@@ -20,6 +20,7 @@ import { checkHubValues } from "../../../shared/waves/hub-values.ts";
 import type { Plan, Target } from "../../../shared/waves/plan.ts";
 import { planForecast, plannedTarget } from "../../../shared/waves/plan-forecast.ts";
 import { remoteSiteNotes } from "../../../shared/waves/remote-sites.ts";
+import { spreadWarnings } from "../../../shared/waves/stratify.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
@@ -60,7 +61,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
       } catch (error) {
         throw withLocation(error, where);
       }
-      context.printNotes("warning", approvalWarnings(spec, plan));
+      context.printNotes("warning", [...approvalWarnings(spec, plan), ...spreadWarnings(spec, plan, members)]);
       const ahead = sitesWithHigherVersion(plan, members, target, fleet.versions).map(({ id }) => id);
       if (ahead.length > 0) context.printNotes("warning", [downgradeWarning(ahead, spec, removes)]);
       const now = Math.max(context.now, Date.parse(fleet.at));

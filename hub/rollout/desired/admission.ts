@@ -133,7 +133,7 @@ function isForLackOfSites(blocker: Blocker): boolean {
   return (
     blocker.kind === "gate" &&
     blocker.verdict.kind === "nobody" &&
-    (blocker.verdict.unhealthyBefore ?? blocker.verdict.lostClaims) === undefined
+    (blocker.verdict.unhealthyBefore ?? blocker.verdict.lostClaims ?? blocker.verdict.stopsPods) === undefined
   );
 }
 

@@ -1,3 +1,4 @@
+import { waitsForOtherRollout } from "../facts/blockers.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { type Run, rulesOf } from "../model/run.ts";
 import { UPDATING } from "../model/site-progress.ts";
@@ -41,7 +42,7 @@ export function freeSlots(own: CountedRun, others: readonly CountedRun[], now: n
  * paused run, a site may stay `preparing` until a person resumes, so it takes no slot either.
  */
 function sitesOnTheirWay({ run, counts }: CountedRun): number {
-  const isPaused = run.pauses.length > 0;
+  const isPaused = run.pauses.length > 0 || waitsForOtherRollout(run);
   return counts.count(null, isPaused ? UPDATING : [...UPDATING, "preparing"], [
     run.revert === undefined ? "out" : "rollback",
   ]);

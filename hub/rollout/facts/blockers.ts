@@ -108,18 +108,33 @@ export function isResumable(blocker: Blocker): boolean {
 }
 
 function ownBlockers(run: Run, facts: BlockerFacts): Blocker[] {
+  const stops = stoppedVersion(run, facts);
   const all = [
     ...storedPauses(run.pauses, "person"),
     ...storedPauses(run.pauses, "gate"),
+    ...(stops.length === 0 ? failuresElsewhere(run) : []),
     ...storedPauses(run.pauses, "crashes"),
     ...storedPauses(run.pauses, "restore"),
     ...pausesOfFleet(rulesOf(run), facts.fleetPauses),
     ...invalidFile(run, facts),
     ...precedingRollouts(run, facts),
-    ...stoppedVersion(run, facts),
+    ...stops,
     ...unavailableVersion(run, facts),
   ];
   return all.filter(({ id }) => !run.passes.includes(id));
+}
+
+/** The id is the same for all rollouts, so that they pause a run only until its first `resume`. */
+const FAILED_ELSEWHERE = "elsewhere";
+
+export function waitsForOtherRollout({ failedIn = [], passes }: Run): boolean {
+  return failedIn.length > 0 && !passes.includes(FAILED_ELSEWHERE);
+}
+
+/** The message names no rollout, because people with limited roles see it. */
+function failuresElsewhere({ failedIn = [], target: { bundle, version } }: Run): Blocker[] {
+  if (failedIn.length === 0) return [];
+  return [{ kind: "elsewhere", id: FAILED_ELSEWHERE, message: `${bundle} ${version} has failed in another rollout` }];
 }
 
 function storedPauses(pauses: readonly Pause[], kind: Pause["kind"]): Blocker[] {

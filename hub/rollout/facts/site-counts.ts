@@ -47,6 +47,8 @@ export class SiteCounts {
   readonly deadlines = new DeadlineHeap();
   /** Counts the sites that are offline for the purpose of `offlineAtMost`. */
   offline = 0;
+  /** Holds the indexes of the updated sites at which another bundle has an outage. */
+  readonly withOutages = new Set<number>();
   readonly #waves: WaveCounts[];
   /**
    * Holds the index at which each wave of the plan begins. The last entry is the index of the first
@@ -135,6 +137,7 @@ export class SiteCounts {
     if (progress.since > this.#lateAfter) this.#updateLate(index, outcome);
     const kind = kindOf(outcome, roleOf(progress));
     const isHealthy = outcome === "succeeded" && member !== undefined;
+    this.withOutages[isHealthy && member.site.outages !== undefined ? "add" : "delete"](index);
     const soakStep = isHealthy ? counts.soakStep(itemOf(member.site, bundle)?.healthyFor ?? 0) : -1;
     const before = this.#kinds[index] ?? NOT_COUNTED;
     const soakStepBefore = this.#soakStepOf[index] ?? -1;

@@ -25,7 +25,10 @@ export function stopsBy(run: AnyRun): Omit<Stop, "rollouts" | "liftedIn">[] {
   const passed = run.alsoReverted.map(({ target, isLocal = false }) => {
     return { id: `${stopId(run)} ${versionKey(target)}`, run, target, isLocal };
   });
-  return [{ id: stopId(run), run, target: run.target, isLocal: run.revert?.isLocal === true }, ...passed];
+  return [
+    { id: stopId(run), run, target: run.target, isLocal: (run.revert ?? run.abort)?.isLocal === true },
+    ...passed,
+  ];
 }
 
 /** A revert after an abort is a new stop. */

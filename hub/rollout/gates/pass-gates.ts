@@ -9,17 +9,20 @@ import { type BundleFacts, isFromBackup, type RunFacts } from "../facts/bundle-f
 import { preparesFirst } from "../facts/dry-run.ts";
 import { stopsOf } from "../facts/history.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
-import { type GateStatus } from "../model/gate-status.ts";
+import type { GateStatus } from "../model/gate-status.ts";
 import { hasSafeguard } from "../model/purpose.ts";
 import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from "../model/run.ts";
 import { NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
 import { missingApproval } from "../requests/approvals.ts";
 import { withRevert } from "../requests/record-revert.ts";
 import { countByDrive, driveGate } from "./drive-gate.ts";
+import { afterHarm, findHarm, statusOfHarm } from "./harm-gate.ts";
 import { pausedForLostClaims } from "./lost-claims.ts";
+import { pausedWithoutPods } from "./no-pods.ts";
 import { passedGate } from "./passed-gate.ts";
 import { readyGate } from "./ready-gate.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
+import { silentWave } from "./silent-waves.ts";
 import { type GateVerdict, soakOf, tooManyFailures, tooManyOffline, waveGate } from "./wave-gate.ts";
 import { waveSites } from "./wave-sites.ts";
 
@@ -43,6 +46,8 @@ export interface GateContext {
 export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
   const mayBegin = run.stage.kind === "planned" && blockers.length === 0;
   if (!mayBegin || reconnecting !== null || missingApproval(run, 0) !== null) return null;
+  const paused = pausedWithoutPods(run, null);
+  if (paused !== run) return paused;
   const { now } = facts;
   return preparesFirst(run) ? { ...run, begunAt: now, stage: { kind: "preparing" } } : enterWave(run, 0, now);
 }
@@ -62,7 +67,7 @@ function withExcusedSites(status: GateStatus, { plan }: Run, counts: SiteCounts)
 function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext): Transition {
   const { run, blockers } = seen;
   const { stage, revert } = run;
-  const { facts, reconnecting } = context;
+  const { facts, fleet, reconnecting } = context;
   if (revert !== undefined) {
     const restore = run.pauses.find(({ kind }) => kind === "restore");
     const isWaiting = restore !== undefined && isFromBackup(revert.term, run.rollout, facts);
@@ -74,16 +79,20 @@ function nextTransition(seen: RunFacts, counts: SiteCounts, context: GateContext
   const verdict = isJudged ? (driveGate(run, stage.wave, counts, facts) ?? judgeWaves(seen, stage.wave, counts)) : null;
   const judged = verdict?.kind === "pause" ? afterFailures(run, verdict.because, context) : run;
   if (judged !== run) return { run: judged };
-  const paused = isJudged ? pausedForLostClaims(run, counts) : run;
+  const harm = isJudged ? findHarm(run, counts, fleet) : null;
+  const paused = isJudged
+    ? pausedWithoutPods(pausedForLostClaims(afterHarm(run, harm, facts.now), counts), verdict)
+    : run;
   if (paused !== run) return { run: paused };
   if (blockers.length > 0) return { status: blockedStatus(seen, counts, facts) };
   if (reconnecting !== null)
     return { status: awaitedApproval(seen, counts, facts) ?? waitingForSites(reconnecting, run) };
   if (stage.kind === "preparing") return leavePreparing(run, counts, facts);
+  if (harm !== null) return { status: statusOfHarm(harm, counts) };
   const next = stage.kind === "rolling" ? stage.wave + 1 : 0;
   const status = verdict?.kind === "wait" ? verdict.because : missingApproval(run, next);
   const isStuck = status === null ? next === run.plan.waves.length : status.kind === "quorum";
-  const shown = (isStuck ? missingTakeovers(run, counts) : null) ?? status;
+  const shown = (isStuck ? missingTakeovers(run, counts) : null) ?? status ?? silentWave(run, counts, fleet, facts.now);
   return shown === null ? { run: enterWave(run, next, facts.now) } : { status: shown };
 }
 

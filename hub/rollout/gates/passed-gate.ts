@@ -1,8 +1,8 @@
 import { minCount } from "../../../shared/waves/percent.ts";
 import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import { SAMPLE_SIZE, type SiteCounts } from "../facts/site-counts.ts";
-import { hasSafeguard } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
+import { isWayOut } from "../model/run.ts";
 import { FAILURES } from "../model/site-progress.ts";
 import { type GateVerdict, notCounted, quorumOf, tooFewWitnesses } from "./wave-gate.ts";
 import { waveSites } from "./wave-sites.ts";
@@ -13,9 +13,7 @@ import { waveSites } from "./wave-sites.ts";
  * that. Sites that are offline or still updating count neither for the wave nor against it.
  */
 export function passedGate(run: Run, index: number, counts: SiteCounts): GateVerdict {
-  // An emergency run is how people get away from a broken version.
-  if (!hasSafeguard(run, "passedWaves") || run.spec.lane === "emergency" || run.promotedWaves.includes(index))
-    return PASS;
+  if (isWayOut(run) || run.promotedWaves.includes(index)) return PASS;
   const { name: wave, success } = run.plan.waves[index] as PlannedWave;
   const sites = waveSites(index, counts);
   const { counted: witnesses, quorum } = quorumOf(sites, run.spec);

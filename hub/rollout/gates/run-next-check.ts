@@ -4,6 +4,7 @@ import { completedAt, type History } from "../facts/history.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { changeOnWholeMinutes } from "../facts/windows.ts";
 import { type Run, rulesOf } from "../model/run.ts";
+import { pauseForHarmAt } from "./harm-gate.ts";
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;
@@ -13,7 +14,14 @@ const MINUTE_MS = 60_000;
  * use of `now` in a step needs a matching time here, or the step will come too late.
  */
 export function nextRunCheck(run: Run, counts: SiteCounts, history: History, now: number): number {
-  return Math.min(counts.deadlines.next(), nextFreeSlot(run, now), endOfSoaks(run, history, now), nextWindow(run, now));
+  const harmPause = pauseForHarmAt(run) > now ? pauseForHarmAt(run) : Number.POSITIVE_INFINITY;
+  return Math.min(
+    counts.deadlines.next(),
+    harmPause,
+    nextFreeSlot(run, now),
+    endOfSoaks(run, history, now),
+    nextWindow(run, now),
+  );
 }
 
 /** Returns the next time at which a rollout in `after` has been completed for its soak time. */

@@ -57,8 +57,6 @@ const SAFEGUARDS = {
   mirror: { release: true, return: false, records: false },
   /** With `prepare`, sites try the version before the first wave. */
   prepare: { release: true, return: false, records: false },
-  /** The waves that have passed must stay healthy. */
-  passedWaves: { release: true, return: false, records: true },
   /** Failures revert the run if its file asks for that. Otherwise they only pause it. */
   automaticRevert: { release: true, return: false, records: true },
 } as const satisfies Record<string, Record<Purpose["kind"], boolean>>;

@@ -36,6 +36,11 @@ export interface Run extends Order, Interventions {
   /** Lists when sites took a slot in the last minute, if the pace has `perMinute`. */
   slotsTakenAt: readonly number[];
 
+  /** Says since when the run has waited because it harms another bundle. */
+  harmsSince?: number | undefined;
+  /** Is set if the version takes all Pods away, until the run has paused for that. */
+  stopsPods?: true | undefined;
+
   /** Holds the sites of the plan and the sites that joined later. */
   sites: ProgressMap;
   /** Summarizes these facts for people. The phase is stored because it records when it started. */
@@ -51,6 +56,8 @@ export interface Order {
   commit: string;
   /** This is the time that `commit` itself states. It is left out if unknown. */
   committedAt?: number;
+  /** Is set if `skerry apply` has made the commit. */
+  isOfApply?: true;
   /** This is the rollout file as it was when the run was planned. */
   spec: Rollout;
   target: Target;
@@ -75,10 +82,17 @@ interface Interventions {
    * Lists the ids of the blockers, such as a freeze, that a person has allowed this run to pass.
    */
   passes: readonly string[];
+  /** Names the other rollouts whose failures with the same version have paused this run. */
+  failedIn?: readonly string[];
+  /**
+   * Harm that began before this time does not count, because a person or a completed run has
+   * accepted it. Without the field, the time is the start of the run.
+   */
+  harmCountsFrom?: number;
   revert?: Revert;
   /** A file that stepped back from this run has also reverted these earlier versions. */
   alsoReverted: readonly { target: Target; isLocal?: true }[];
-  abort?: { who: string; reason: string; at: number };
+  abort?: { who: string; reason: string; at: number } & Pick<Revert, "isLocal">;
   requests: readonly PastRequest[];
 }
 
@@ -141,7 +155,7 @@ export type Pause =
 export type PauseCause =
   | Pause
   | { kind: "fleet" | "freeze"; who: string; reason: string }
-  | { kind: "file" | "mirror"; message: string }
+  | { kind: "file" | "mirror" | "elsewhere"; message: string }
   /** `rollout` has stopped the version, or precedes this rollout and has stopped the content. */
   | { kind: "stopped" | "staging"; rollout: string; message: string };
 
@@ -163,7 +177,10 @@ export interface Revert {
   isAborted?: true;
   /** Says when no site was rolling back any more. Offline and held sites roll back later. */
   finishedAt?: number;
-  /** Is set if the file only stepped back to other values, which concerns no other rollout. */
+  /**
+   * Is set if no other rollout is concerned: the file only stepped back to other values, or the
+   * person's role does not cover all sites of the bundle.
+   */
   isLocal?: true;
 }
 
@@ -275,6 +292,20 @@ export function hasPause({ pauses }: Pick<Run, "pauses">, kind: Pause["kind"]): 
 /** Returns true if the run waits for `resume` after a restore. Nobody can resume a final run. */
 export function isPausedByRestore(run: Pick<Run, "pauses" | "abort" | "superseded">): boolean {
   return hasPause(run, "restore") && !isFinal(run);
+}
+
+/** Returns true if the run's own gate has paused it because the version does not work. */
+export function isPausedByFailures({ pauses }: Pick<Run, "pauses">): boolean {
+  return pauses.some((pause) => pause.kind === "gate" && isFailure(pause.verdict));
+}
+
+export function harmCountsFrom(run: Run): number {
+  return run.harmCountsFrom ?? run.startedAt;
+}
+
+/** Returns and emergency runs are how people get away from a broken version. */
+export function isWayOut(run: Pick<Run, "purpose" | "spec">): boolean {
+  return isReturn(run) || run.spec.lane === "emergency";
 }
 
 export function withPause(run: Run, pause: Pause): Run {

@@ -34,6 +34,12 @@ export function standingsOf(facts: BundleFacts, { behind, served, steps }: Sites
     const serves = served.get(rollout);
     const stepRuns = [...new Set(steps.get(rollout)?.values())].toSorted();
     const hasStop = ({ target }: Pick<Run, "target">) => stopsOf(history, versionKey(target), rollout).length > 0;
+    const isStoppedElsewhere = history.stops
+      .get(versionKey(newest.target))
+      ?.some(
+        ({ run, isLocal, rollouts, liftedIn }) =>
+          isLocal && run.revert?.because.kind !== "file" && !rollouts.includes(rollout) && liftedIn.size === 0,
+      );
     return {
       rollout,
       bundle,
@@ -53,6 +59,7 @@ export function standingsOf(facts: BundleFacts, { behind, served, steps }: Sites
       isStopped:
         hasStop(newest) ||
         (!isAboutRecords(newest) && (isStopped(newest) || (!isFinal(newest) && blockers.some(isStop)))),
+      ...(isStoppedElsewhere && { isStoppedElsewhere }),
       behind: behind.get(rollout) ?? new Map(),
     };
   });

@@ -24,8 +24,10 @@ const OF_SITE: (keyof Site)[] = [
   "event",
   "heardAt",
   "offlineAt",
+  "outages",
   "passwords",
   "presence",
+  "restarts",
   "today",
 ];
 const OF_REPORT: (keyof Report)[] = ["items", "assignment", "at", "boot", "facts", "head", "network", "number"];

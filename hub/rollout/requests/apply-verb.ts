@@ -5,6 +5,7 @@ import { isGuardedTakeover } from "../desired/wait-for-takeover.ts";
 import { type Blocker, isResumable } from "../facts/blockers.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { nextRetry, siteState } from "../facts/evidence.ts";
+import { stopsBy } from "../facts/stops.ts";
 import { withConfirmation } from "../model/purpose.ts";
 import { enterWave, hasPause, isUnrevertedReturn, openWave, type Run, withoutPauses, withPause } from "../model/run.ts";
 import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
@@ -35,7 +36,10 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
   const blockers = facts.runs.get(id)?.blockers ?? [];
   // `promote` and `retry` end the pause of a gate. Without such a pause, they act like `resume`.
   const pastItsGate = () =>
-    hasPause(run, "gate") ? withoutPauses(run, "gate") : withoutFirstBlocker(run, blockers, facts, fleet);
+    hasPause(run, "gate") ? withoutGatePause(run, now) : withoutFirstBlocker(run, blockers, facts, fleet);
+  // A limited role must not narrow a stop that already reaches all rollouts.
+  const isLocal = command.lacksSites === true && stopsBy(run)[0]?.isLocal !== false;
+  const reach = isLocal ? { isLocal } : {};
   switch (command.verb) {
     case "pause": {
       const pause = { kind: "person", who, reason } as const;
@@ -81,7 +85,10 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
       return {
         run: withRevert(
           run,
-          run.revert?.covers === "rollout" ? { because, covers: "rollout" } : scopeOfPerson(run, because),
+          {
+            ...(run.revert?.covers === "rollout" ? { because, covers: "rollout" } : scopeOfPerson(run, because)),
+            ...reach,
+          },
           facts,
           fleet,
         ),
@@ -90,7 +97,7 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
     case "abort": {
       const rest = { ...withoutUnaccepted(run, now), purpose: withConfirmation(run.purpose, null) };
       const revert = run.revert && { revert: { ...run.revert, isAborted: true } as const };
-      return { run: { ...rest, ...revert, abort: { who, reason, at: now } }, news: null };
+      return { run: { ...rest, ...revert, abort: { who, reason, at: now, ...reach } }, news: null };
     }
   }
 }
@@ -104,7 +111,15 @@ function promoted(run: Run, now: number): Run {
   if (open === null) return enterWave(run, 0, now);
   const broken = [...run.sites].filter(([, { wave, isBroken }]) => isBroken && wave < open);
   const sites = run.sites.with(broken.map(([site, progress]) => [site, { ...progress, isWaived: true }]));
-  return enterWave({ ...run, sites, promotedWaves: [...run.promotedWaves, open] }, open + 1, now);
+  return enterWave(
+    {
+      ...(run.harmsSince === undefined ? run : withAcceptedHarm(run, now)),
+      sites,
+      promotedWaves: [...run.promotedWaves, open],
+    },
+    open + 1,
+    now,
+  );
 }
 
 /**
@@ -114,9 +129,19 @@ function withoutFirstBlocker(run: Run, blockers: readonly Blocker[], facts: Bund
   const kind = blockers.find(isResumable)?.kind;
   if (kind === undefined) return run;
   if (kind === "restore") return withoutRestorePause(run, facts, fleet);
-  if (kind === "person" || kind === "gate" || kind === "crashes") return withoutPauses(run, kind);
+  if (kind === "gate") return withoutGatePause(run, facts.now);
+  if (kind === "person" || kind === "crashes") return withoutPauses(run, kind);
   const ids = blockers.filter((blocker) => blocker.kind === kind).map(({ id }) => id);
   return { ...run, passes: [...run.passes, ...ids] };
+}
+
+function withoutGatePause(run: Run, now: number): Run {
+  const isForHarm = run.pauses.some((pause) => pause.kind === "gate" && "harm" in pause.verdict);
+  return withoutPauses(isForHarm ? withAcceptedHarm(run, now) : run, "gate");
+}
+
+function withAcceptedHarm(run: Run, now: number): Run {
+  return { ...run, harmCountsFrom: now + 1 };
 }
 
 function retried(

@@ -68,7 +68,7 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
   const { revert } = last;
   const isSameContent = target.digest === last.target.digest;
   // A version that a person or a failure has stopped stays stopped for all rollouts.
-  const isLocal = isSameContent && (!isStopped(last) || revert?.isLocal === true);
+  const isLocal = isSameContent && (!isStopped(last) || (revert ?? last.abort)?.isLocal === true);
   const isReverted = revert?.covers === "rollout" && !isAutomatic(revert) && revert.isAborted !== true;
   const isCurrent = isReverted && (revert.term === facts.hub.term || revert.because.kind === "file");
   if (isCurrent && isLocal === (revert.isLocal === true)) return last;

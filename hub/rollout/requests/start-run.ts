@@ -23,6 +23,7 @@ import {
 import { nextRunId } from "../model/run-id.ts";
 import { stepsBack } from "./file-change.ts";
 import { withBrokenSitesKept } from "./keep-broken-sites.ts";
+import { withDoubts } from "./kept-doubts.ts";
 import { planOwnSites } from "./planned-sites.ts";
 import { keptPauses, successionOf, withKeptSkips, withSuccession } from "./succession.ts";
 
@@ -73,7 +74,9 @@ export function startRun(
     : (continued?.lifts ?? []);
   // The pauses are in the newest run, even if that run only brings site records.
   const edited = order.reason === undefined ? own : undefined;
-  const pauses = edited ? keptPauses({ ...(lastRunOf(facts, rollout) as Run), target: edited.target }, order) : [];
+  const pauses = edited
+    ? keptPauses({ ...(lastRunOf(facts, rollout) as Run), target: edited.target }, { ...order, purpose })
+    : [];
   const sites = initialProgress(plan, now);
   const run: Run = {
     ...order,
@@ -90,7 +93,8 @@ export function startRun(
     sites: edited ? withKeptSkips(sites, edited, order) : sites,
   };
   const earlier = [...facts.runs.values()].flatMap((each) => (each.run.rollout === rollout ? each.run : []));
-  return withSuccession(withInherited(run, earlier), succession, facts);
+  const doubted = withDoubts(run, [own ?? [], succession.predecessors].flat(), facts);
+  return withSuccession(withInherited(doubted, earlier), succession, facts);
 }
 
 /**

@@ -13,7 +13,7 @@ import { completionsOf } from "../facts/history.ts";
 import { comesAfter, withInherited } from "../facts/lineage.ts";
 import type { ProgressMap } from "../model/progress-map.ts";
 import { isReturn, repeatsFor, withRepeats } from "../model/purpose.ts";
-import { hasEnded, isStopped, type Pause, type Run } from "../model/run.ts";
+import { hasEnded, isStopped, isWayOut, type Pause, type Run } from "../model/run.ts";
 
 type Successor = Pick<Run, "rollout" | "spec" | "target">;
 
@@ -113,12 +113,17 @@ function withStopOf(stopped: Run, run: Run): Run {
 }
 
 /**
- * Another version ends all pauses. New values end only a gate's pause, because they may fix the
- * failures but do not address a person's reason to pause. Crashes pause each run anew, because the
- * file may no longer ask for that.
+ * Another version ends all pauses, but a merge does not overrule the person who has paused. New
+ * values end only a gate's pause, because they may fix the failures but do not address a person's
+ * reason to pause. Crashes pause each run anew, because the file may no longer ask for that.
  */
-export function keptPauses({ pauses, target, revert, abort }: Run, next: Pick<Run, "target">): Pause[] {
-  if (target.digest !== next.target.digest || revert !== undefined || abort !== undefined) return [];
+export function keptPauses(
+  { pauses, target, revert, abort }: Run,
+  next: Pick<Run, "target" | "spec" | "purpose" | "isOfApply">,
+): Pause[] {
+  if (revert !== undefined || abort !== undefined) return [];
+  if (target.digest !== next.target.digest)
+    return next.isOfApply && !isWayOut(next) ? pauses.filter(({ kind }) => kind === "person") : [];
   return pauses.filter(({ kind }) => kind !== "crashes" && (kind !== "gate" || target.values === next.target.values));
 }
 

@@ -23,6 +23,8 @@ export interface VerbCommand extends Pick<Approval, "who" | "aliases" | "reason"
   verb: RunVerb;
   wave?: string | undefined;
   site?: string | undefined;
+  /** Is true if some sites of the bundle are outside the person's role. */
+  lacksSites?: boolean;
 }
 
 /** Says what people may ask of a run at the moment. */

@@ -29,6 +29,8 @@ export function apiReason(cause: PauseCause): PauseReason {
       return { kind: "person", who: cause.who, reason: cause.reason };
     case "crashes":
       return { kind: "person", who: "hub", reason: cause.message, crashes: true };
+    case "elsewhere":
+      return { kind: "person", who: "hub", reason: cause.message, elsewhere: true };
     case "restore":
     case "mirror":
       return { kind: "person", who: "hub", reason: cause.message };
@@ -44,7 +46,7 @@ export function isForCrashes(why: PauseReason): boolean {
 }
 
 export function personOf(why: PauseReason): string | null {
-  return why.kind === "person" && !isForCrashes(why) ? why.who : null;
+  return why.kind === "person" && !isForCrashes(why) && !why.elsewhere ? why.who : null;
 }
 
 /** The API names this as the successor of a run whose rollout has ended. */

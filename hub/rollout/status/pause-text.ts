@@ -1,4 +1,4 @@
-import type { Failure, PauseReason, SentenceView } from "../../../shared/api/run-status.ts";
+import type { Failure, Harm, PauseReason, SentenceView } from "../../../shared/api/run-status.ts";
 import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";
 import { aboutSites } from "./sentences.ts";
@@ -63,9 +63,12 @@ const PAUSES: { [Kind in PauseReason["kind"]]: PauseText<Extract<PauseReason, { 
     next: (_, rollout) => `When the sites are back, run \`skerry rollout resume ${rollout} --reason TEXT\``,
   },
   person: {
-    cause: ({ who, reason, crashes }) => (crashes ? `because ${reason}` : `by ${who}: ${reason}`),
-    next: ({ crashes }, rollout) =>
-      `To ${crashes ? "accept the crashes so far and continue" : "continue"}, run \`skerry rollout resume ${rollout} --reason TEXT\``,
+    cause: ({ who, reason, crashes, elsewhere }) =>
+      crashes || elsewhere ? `because ${reason}` : `by ${who}: ${reason}`,
+    next: ({ crashes, elsewhere }, rollout) =>
+      elsewhere
+        ? `Release a fix, or go on here anyway with \`skerry rollout resume ${rollout} --reason TEXT\``
+        : `To ${crashes ? "accept the crashes so far and continue" : "continue"}, run \`skerry rollout resume ${rollout} --reason TEXT\``,
   },
   file: {
     cause: ({ words }) => `because its file cannot be used: ${words}`,
@@ -90,7 +93,34 @@ const LOST_CLAIMS: typeof TOO_FEW_WITNESSES = {
     `To see which claim it was, run \`skerry fleet events --site ${site}\`, and restore its data. If the version did not cause the loss, run \`skerry rollout resume ${rollout} --reason TEXT\``,
 };
 
+const NO_PODS: typeof TOO_FEW_WITNESSES = {
+  cause: ({ wave }, version) =>
+    `because ${version} has no Pods, and ${wave === null ? "would stop the application" : `has stopped the application in wave "${wave}"`}`,
+  next: (_, rollout) =>
+    `If that is a mistake, run \`skerry rollout revert ${rollout} --reason TEXT\`. To stop the application at all sites, run \`skerry rollout resume ${rollout} --reason TEXT\``,
+};
+
+const HARM: PauseText<Extract<PauseReason, { kind: "cannotPass" }>> = {
+  cause: ({ harm = {}, failed, counted }, version) =>
+    `because ${describeHarm(harm, sitesOf(failed.length, counted), version)}`,
+  briefly: () => "because another bundle turned unhealthy at too many updated sites",
+  sites: ({ failed }) => [
+    aboutSites(idsOf(failed), (names) => `It did not recover in time at ${names}`) ?? {
+      text: "Your role does not show where",
+    },
+  ],
+  next: (_, rollout) =>
+    `Release a fix, or run \`skerry rollout revert ${rollout} --reason TEXT\`. If this version is not the cause, run \`skerry rollout resume ${rollout} --reason TEXT\``,
+};
+
+export function describeHarm({ bundle = "another bundle", others }: Harm, sites: string, version: string): string {
+  const counts = others && others.of > 0 && [others.unhealthy, others.of].map((count) => count.toLocaleString("en"));
+  return `${bundle} turned unhealthy at ${sites} after the update to ${version}${counts ? `, and at ${counts.join(" of ")} elsewhere` : ""}`;
+}
+
 function textOf(why: PauseReason): PauseText<PauseReason> {
+  if ("harm" in why) return HARM as PauseText<PauseReason>;
+  if ("stopsPods" in why) return NO_PODS as PauseText<PauseReason>;
   if ("lostClaims" in why) return LOST_CLAIMS as PauseText<PauseReason>;
   return ("unhealthyBefore" in why ? TOO_FEW_WITNESSES : PAUSES[why.kind]) as PauseText<PauseReason>;
 }

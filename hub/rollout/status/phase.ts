@@ -24,7 +24,8 @@ export function withPhase(run: Run, status: GateStatus, now: number): Run {
 
 function phaseOf(run: Run, status: GateStatus, now: number): Phase {
   const { stage, phase, superseded } = run;
-  if (run.abort !== undefined) return { kind: "aborted", ...run.abort };
+  if (run.abort !== undefined)
+    return { kind: "aborted", who: run.abort.who, reason: run.abort.reason, at: run.abort.at };
   if (superseded !== undefined && status.kind !== "completed")
     return { kind: "superseded", by: superseded.by ?? NO_SUCCESSOR, at: superseded.at };
   if (status.kind === "paused") return { kind: "paused", because: apiReason(status.why), since: now };
@@ -36,7 +37,7 @@ function phaseOf(run: Run, status: GateStatus, now: number): Phase {
   // No gate is evaluated while a hub waits for its sites after a start.
   const isJudged = status.kind in STEPS && !("returning" in status);
   const lastStep = phase.kind === "rolling" && phase.wave === wave ? phase.step : "opening";
-  const step = "broken" in status ? "gating" : STEPS[status.kind as keyof typeof STEPS];
+  const step = "broken" in status || "harm" in status ? "gating" : STEPS[status.kind as keyof typeof STEPS];
   return { kind: "rolling", wave, step: isJudged ? step : lastStep, since: now };
 }
 

@@ -7,7 +7,7 @@ import { formatProgress } from "../../../shared/texts/time-text.ts";
 import type { Revert, Run } from "../model/run.ts";
 import { NO_PODS } from "../model/site-progress.ts";
 import { NO_SUCCESSOR } from "./api-status.ts";
-import { describePause, describeRevert, pauseDetails } from "./pause-text.ts";
+import { describeHarm, describePause, describeRevert, pauseDetails } from "./pause-text.ts";
 import { aboutSites, joinSentences, MAX_NAMES, type Sentence } from "./sentences.ts";
 
 type StatusOf<Kind> = Extract<RunStatus, { kind: Kind }>;
@@ -40,12 +40,19 @@ const SENTENCES: { [Kind in RunStatus["kind"]]: (status: StatusOf<Kind>, details
     sitesAre(sites.notReady, withCode, "not ready"),
     ...notCounted(sites),
   ],
-  moving: (status, details) => (status.broken ? brokenWave(status, details) : openWave(status, details)),
+  moving: (status, details) => (status.harm ? harmedSites : status.broken ? brokenWave : openWave)(status, details),
   soaking: (status, details) => [
     `Wave "${status.wave}" has soaked for ${formatProgress(status.shortestSeconds, status.soakSeconds)}`,
     ...waveProgress(status, "", details),
   ],
-  quorum: ({ wave, counted, of, needed, returning, byDrive, partial, ...sites }) => {
+  quorum: ({ wave, counted, of, needed, returning, silent, byDrive, partial, ...sites }, { version }) => {
+    if (silent) {
+      return [
+        `In the earlier wave "${wave}", ${partial ? "too many sites" : sitesOf(of - counted, of)} fell silent with ${version}`,
+        `No further wave opens, and the run does not complete, until the hub hears from ${partial ? "enough sites" : formatCount(needed, "site")} of that wave`,
+        sitesAre(sites.offline, withNote, "silent"),
+      ];
+    }
     if (byDrive) {
       return [
         `Wave "${wave}" is open for USB drives`,
@@ -147,6 +154,16 @@ function openWave(status: StatusOf<"moving">, details: Details): Sentence[] {
   return [
     status.partial && `In wave "${status.wave}", too few sites are updated and healthy`,
     ...waveProgress(status, gateNeeds(status.needed, status.of), details),
+  ];
+}
+
+function harmedSites(
+  { harm = {}, of, waitingFor: harmed, partial }: StatusOf<"moving">,
+  { version }: Details,
+): Sentence[] {
+  return [
+    `The run waits, because ${describeHarm(harm, partial ? "too many sites" : sitesOf(harmed.count, of), version)}`,
+    aboutSample(harmed, withNote, (names) => `It is still unhealthy at ${names}`),
   ];
 }
 

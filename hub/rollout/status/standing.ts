@@ -19,6 +19,8 @@ export interface Standing {
   candidate: { run: string; target: Target } | null;
   /** Is true if the version in the file is stopped, so that `start` would lift a stop. */
   isStopped: boolean;
+  /** Is set if a person has stopped that version in another rollout, without stopping it here. */
+  isStoppedElsewhere?: true;
   /** The keys are site ids. */
   behind: ReadonlyMap<string, Behind>;
 }

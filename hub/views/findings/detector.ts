@@ -5,6 +5,7 @@ import { causeOfRun, crashingVersions } from "../../../shared/findings/fleet-fin
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import type { Release } from "../../../shared/texts/labels.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import { followsUpdate } from "../../rollout/facts/evidence.ts";
 import { isFinal, type Run } from "../../rollout/model/run.ts";
 import { type KnownVersions, versionsAndRemovals } from "../bundles/known-versions.ts";
 import { crashViews } from "../failures/crash-views.ts";
@@ -36,7 +37,8 @@ export interface FleetContext extends KnownVersions {
   /**
    * Gives the key of the finding that explains trouble at sites. It is looked up by the id of a run
    * that failures have stopped, by the `versionKey` of a version whose crashes have risen, or by
-   * `BUNDLE at SITE` for a late site whose failure has paused the catching up.
+   * `BUNDLE at SITE` for a late site whose failure has paused the catching up, and for a bundle
+   * that a run has harmed.
    */
   explanations: ReadonlyMap<string, string>;
 }
@@ -114,6 +116,13 @@ function explanationsOf(snapshot: Snapshot): Map<string, string> {
     const cause = causeOfRun({ because: status, blockers: [...blockers] });
     const isStoppedBySites = cause === "run-conflict" || blockers.some(({ kind }) => kind === "gate");
     if (cause !== null && isStoppedBySites) explanations.set(run.id, groupKey({ cause, run: run.id }));
+    const because = status.kind === "paused" ? status.why : status;
+    if (cause === null || !("harm" in because)) continue;
+    for (const { id, site } of snapshot.members) {
+      const outage = site.outages?.find(({ bundle }) => bundle === because.harm?.bundle);
+      if (outage !== undefined && run.sites.has(id) && followsUpdate(outage, run))
+        explanations.set(`${outage.bundle} at ${id}`, groupKey({ cause, run: run.id }));
+    }
   }
   return explanations;
 }

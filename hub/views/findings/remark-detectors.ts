@@ -1,9 +1,10 @@
 /** These detectors find what is worth saying about a site, whatever its state is. */
+
 import { delegationFor } from "../../../shared/documents/root.ts";
-import { compareVersionOrder, formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
-import { versionKey } from "../../fleet/commits.ts";
-import { reconnectSeconds } from "../../fleet/reconnects.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
+import { reconnectSeconds, restartSeconds } from "../../fleet/reconnects.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
 import { type LaggingRollout, lagOf } from "../sites/behind.ts";
 import { settingsView } from "../sites/network-settings.ts";
@@ -17,6 +18,7 @@ export const REMARK_DETECTORS: readonly Detector[] = [
   wrongClock,
   endingCertificate,
   longOffline,
+  revertsOutOfReach,
   hold,
   ownerWaits,
   suspensions,
@@ -66,6 +68,21 @@ function longOffline({ member, connection, context }: SiteFacts): readonly Findi
   const since = offlineSince(member.site);
   if (connection !== "offline" || context.now - since <= LONG_OFFLINE_MS) return NOTHING;
   return [{ cause: "long-offline", since: formatTimestamp(since) }];
+}
+
+/** The reverted version may be the reason why the site is offline, and then it stays offline. */
+function revertsOutOfReach({ member, connection, context }: SiteFacts): readonly Finding[] {
+  if (connection !== "offline" || member.site.report?.imported) return NOTHING;
+  const runs = context.rollbacks.filter(({ target, sites }) => {
+    const { rollbackTo } = sites.get(member.id) ?? {};
+    const item = itemOf(member.site, target.bundle);
+    return rollbackTo != null && isSameVersion(item, target) && !isSameVersion(item, rollbackTo);
+  });
+  return Array.from(new Map(runs.map(({ target }) => [target.bundle, target.digest])), ([bundle, digest]) => ({
+    cause: "offline-reverted",
+    bundle,
+    facts: releaseOf(shortenDigest(digest), context),
+  }));
 }
 
 /** The hub holds a copied machine by itself, and the finding `cloned` says so. */
@@ -130,6 +147,8 @@ function newerVersions({ member: { id, site }, context: { runs, unusualAt } }: S
 }
 
 function reconnects({ member, context }: SiteFacts): readonly Finding[] {
+  const restarts = restartSeconds(member.site, context.now);
+  if (restarts !== null) return [{ cause: "restarting", facts: { seconds: restarts } }];
   const seconds = reconnectSeconds(member.site, context.now);
   return seconds === null ? NOTHING : [{ cause: "reconnecting", facts: { seconds } }];
 }
@@ -180,7 +199,7 @@ const CAUSE_ITSELF: Readonly<Partial<Record<Finding["cause"], readonly Finding["
   "behind-ahead": ["ahead"],
 };
 /** With these causes, the site gets no version at all, or the finding has the reason already. */
-const INCLUDES_LAG: ReadonlySet<Finding["cause"]> = new Set(["missing", "first-version", "barred"]);
+const INCLUDES_LAG: ReadonlySet<Finding["cause"]> = new Set(["missing", "first-version", "barred", "offline-reverted"]);
 
 function lags({ member, context, found }: SiteFacts): readonly Finding[] {
   return (context.laggingAt.get(member.id) ?? []).flatMap((rollout) => {

@@ -13,6 +13,7 @@ import {
 import { forbidden } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
+import { isFinal } from "../../rollout/model/run.ts";
 import type { HubPort, Snapshot } from "../snapshot.ts";
 
 /**
@@ -46,13 +47,14 @@ export function checkRunCommand(command: RunCommand, hub: HubPort, grants: reado
     throw forbidden("start needs a role for all sites of the rollout");
 }
 
-/** An acceptance of crashes ends their entry for all sites. `snapshot` must be unfiltered. */
-export function mayAcceptCrashes(bundle: string, { members }: Snapshot, grants: readonly Grant[]): boolean {
-  const allowing = grantsFor(grants, "resume");
-  return members.every(
-    ({ site, labels }) =>
-      itemOf(site, bundle) === undefined || allowing.some((grant) => covers(grant, { bundle, labels })),
+/** Asks about the sites that run the bundle or are to get it. The snapshot must be unfiltered. */
+export function coversAllSites(bundle: string, { members, runs }: Snapshot, grants: readonly Grant[]): boolean {
+  const open = runs.filter(
+    ({ run }) => run.target.bundle === bundle && !isFinal(run) && run.stage.kind !== "completed",
   );
+  return members
+    .filter(({ id, site }) => itemOf(site, bundle) !== undefined || open.some(({ run }) => run.sites.has(id)))
+    .every(({ labels }) => grants.some((grant) => covers(grant, { bundle, labels })));
 }
 
 /**

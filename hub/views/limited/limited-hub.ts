@@ -10,10 +10,10 @@ import type { HubPort } from "../snapshot.ts";
 import { type LimitedMembers, limitSnapshot } from "./limit-snapshot.ts";
 import {
   checkRunCommand,
+  coversAllSites,
   limitLogCommand,
   limitOperationCommand,
   limitSiteCommand,
-  mayAcceptCrashes,
 } from "./limited-commands.ts";
 
 const EVENTS_PER_READ = 1000;
@@ -77,7 +77,9 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
       const seen = await findRun(command.run);
       if (seen === undefined) throw new AppError("not-found", `there is no run ${command.run}`);
       checkRunCommand(command, hub, grants);
-      const lacksSites = command.verb === "resume" && !mayAcceptCrashes(seen.run.target.bundle, hub.read(), grants);
+      const lacksSites =
+        ["resume", "revert", "abort"].includes(command.verb) &&
+        !coversAllSites(seen.run.target.bundle, hub.read(), grantsFor(grants, command.verb));
       return hub.act({ ...command, isLimited: isLimitedFor(command.verb), ...(lacksSites && { lacksSites }) });
     },
     driveContent: async (site) => forDrives().driveContent(site),

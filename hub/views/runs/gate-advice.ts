@@ -67,6 +67,10 @@ export function stepForBrokenWave({ rollout, spec }: Run): string {
   return `If these sites stay unhealthy for ${spec.site.deadline}, the run ${stop}. To take the version back now, run \`skerry rollout revert ${rollout} --reason TEXT\``;
 }
 
+export function stepForHarm({ rollout, spec }: Run): string {
+  return `The run goes on by itself if these sites recover within ${spec.site.deadline}, and otherwise pauses. To revert the version now, run \`skerry rollout revert ${rollout} --reason TEXT\``;
+}
+
 /** Says how to go on if the version is not the reason why sites are unhealthy. */
 export function stepPastUnhealthySites(status: RunStatus, run: Run): string | null {
   const open = openWave(run);
@@ -75,7 +79,7 @@ export function stepPastUnhealthySites(status: RunStatus, run: Run): string | nu
 }
 
 function isStoppedByUnhealthySites(status: RunStatus, { sites }: Run, open: number): boolean {
-  if (status.kind !== "paused") return "broken" in status;
+  if (status.kind !== "paused") return "broken" in status || "silent" in status;
   const { why } = status;
   if (!("failed" in why)) return "unhealthyBefore" in why;
   const progresses = why.failed.map(({ site }) => sites.get(site));

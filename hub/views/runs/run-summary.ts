@@ -31,8 +31,15 @@ import { fleetContext } from "../findings/detector.ts";
 import { siteFindings } from "../findings/site-findings.ts";
 import type { RunSnapshot, Snapshot } from "../snapshot.ts";
 import { describeDowngrades } from "./downgrades.ts";
-import { brokenLater, excusedSentences, stepForBrokenWave, stepPastUnhealthySites } from "./gate-advice.ts";
+import {
+  brokenLater,
+  excusedSentences,
+  stepForBrokenWave,
+  stepForHarm,
+  stepPastUnhealthySites,
+} from "./gate-advice.ts";
 import { type ForecastFacts, runForecast } from "./run-forecast.ts";
+import { interruptedSoak, reachOfVersion, whatSitesWaitFor } from "./site-sentences.ts";
 import { nextOpening } from "./window-openings.ts";
 
 /**
@@ -90,6 +97,9 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
       : statusSentences(status, detailsOf(run, health, fleet))),
     ...(status.kind === "paused" ? recoveredSites(status, run, fleet) : []),
     ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
+    whatSitesWaitFor(status, run, fleet.members),
+    interruptedSoak(status, run, fleet.members),
+    reachOfVersion(seen, fleet),
     brokenLater(status, run),
     ...excusedSentences(status, run, fleet.versions),
     aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),
@@ -227,7 +237,12 @@ export function nextStep(
     case "moving":
       if (status.conflict)
         return "Remove the objects from one of the bundles, or move them. The run then goes on by itself";
+      if (status.harm) return stepForHarm(run);
       return status.broken ? stepForBrokenWave(run) : null;
+    case "quorum":
+      return status.silent
+        ? `The run goes on by itself when the sites are back. If the version has cut them off, run \`skerry rollout revert ${rollout} --reason TEXT\``
+        : null;
     case "approval":
       if (status.takeovers) return stepForTakeovers(run);
       return `An approver must run \`skerry rollout approve ${rollout}${status.wave === null ? "" : ` --wave ${status.wave}`} --reason TEXT\``;
@@ -254,7 +269,7 @@ export function nextStep(
         return stepAfterDeletion(run, runs);
       // The reasons of these two pauses already end with the command that lifts them.
       if (kind === "stopped" || kind === "restore") return null;
-      return run.target.removes && isFailure(status.why)
+      return run.target.removes && isFailure(status.why) && !("harm" in status.why)
         ? `Repair these sites and run \`skerry rollout retry ${rollout} --reason TEXT\`, or bring the bundle back with \`skerry rollout revert ${rollout} --reason TEXT\``
         : stepAfterPause(status.why, rollout);
     }
@@ -289,6 +304,7 @@ function adviceForFailure(
   const member = failure && members.get(failure.site);
   if (failure === undefined || member === undefined) return null;
   const { site, code } = failure;
+  if ("harm" in why) return `To see what is wrong, run \`skerry site show ${site}\``;
   if (hasNotStarted(failure)) return `To see what ${site} waits for, run \`skerry site show ${site}\``;
   // Without its image, the version has not started, so it has no logs.
   if (code === "image")
@@ -307,7 +323,7 @@ function adviceForFailure(
 function withPresentFailures(status: RunStatus, { plan, sites }: Run): RunStatus {
   if (status.kind !== "paused") return status;
   const { why } = status;
-  if (why.kind !== "failures" && why.kind !== "cannotPass") return status;
+  if ((why.kind !== "failures" && why.kind !== "cannotPass") || "harm" in why) return status;
   const wave = plan.waves.findIndex(({ name }) => name === why.wave);
   const isLeftOut = (site: string) => sites.get(site)?.isWaived === true || status.excused?.includes(site) === true;
   const results = [...sites].filter(([site, progress]) => progress.wave === wave && !isLeftOut(site));

@@ -7,7 +7,7 @@ import type { Preview } from "../../preview/preview.ts";
 import { siteState, valuesSince } from "../../rollout/facts/evidence.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../../rollout/model/archived-run.ts";
 import { isReturn, keepsVersions } from "../../rollout/model/purpose.ts";
-import { isFinal, type Run } from "../../rollout/model/run.ts";
+import { hasPause, isFinal, type Run } from "../../rollout/model/run.ts";
 import { approvalsFor } from "../../rollout/requests/approvals.ts";
 import { finalStatus, phaseSince } from "../../rollout/status/phase.ts";
 import { describeStatus } from "../../rollout/status/run-status.ts";
@@ -45,6 +45,7 @@ export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
     left: run.plan.left.filter(({ site }) => !run.sites.has(site)).map(({ site, why }) => ({ site, why })),
     because: status,
     ...(blockers && { blockers: blockers.map(({ kind }) => ({ kind })), verdict: judgeRun(snapshot) }),
+    ...(run.phase.kind === "paused" && hasPause(run, "person") && { keepsPause: true }),
     ...runSummary({ ...snapshot, status }, fleet, olderValues),
     reasons: failureReasons(run, members),
     ...(inCommon.length > 0 && { inCommon }),

@@ -21,7 +21,9 @@ const MAX_SERVED_NAMES = 5;
 
 export function standingView(standing: Standing, snapshot: Snapshot): StandingView {
   // The advice of the other warnings needs a file.
-  const checks = standing.serves ? [pausedCatchUp, deletedFile] : [pausedCatchUp, stoppedStable, stoppedBefore, outrun];
+  const checks = standing.serves
+    ? [pausedCatchUp, deletedFile]
+    : [pausedCatchUp, stoppedStable, stoppedBefore, stoppedElsewhere, outrun];
   return {
     stable: versionView(standing.stable),
     candidate: versionView(standing.candidate),
@@ -137,6 +139,19 @@ function stoppedBefore(standing: Standing, { runs, standings = [] }: Snapshot): 
     title: `Rollout ${standing.rollout} waits for a stopped version`,
     message: `${bundle} ${version} must first complete in rollout ${other}, where it is stopped.`,
     next: `Release a fix, or try the version again with ${command(`rollout start ${other}`)}.`,
+  };
+}
+
+/** The warning names no rollout and no person, because these may be another customer's. */
+function stoppedElsewhere(standing: Standing): Warning {
+  const { rollout, candidate, stable } = standing;
+  const target = (candidate ?? stable)?.target;
+  if (!standing.isStoppedElsewhere || standing.isStopped || target === undefined) return null;
+  return {
+    code: "stopped-elsewhere",
+    title: `Rollout ${rollout} has ${releaseName(target)}, which another rollout has stopped`,
+    message: "The person who reverted or aborted it has no role for these sites, so they still get it.",
+    next: `If the version is bad here too, run ${command(`rollout revert ${rollout}`)}.`,
   };
 }
 

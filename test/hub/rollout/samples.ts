@@ -1,4 +1,5 @@
 import { rememberCommits } from "../../../hub/fleet/commits.ts";
+import { rememberOutages } from "../../../hub/fleet/outages.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
@@ -112,5 +113,8 @@ export function reportOf(item: Partial<ReportItem>, assignment: [number, number]
 
 export function withReport(member: FleetMember, report: Report, at: number): FleetMember {
   const body = withBlockCodes(report);
-  return { ...member, site: { ...rememberCommits(member.site, body), heardAt: at, report: { body, at } } };
+  return {
+    ...member,
+    site: { ...rememberCommits(rememberOutages(member.site, body, at), body), heardAt: at, report: { body, at } },
+  };
 }

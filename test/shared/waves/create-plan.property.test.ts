@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { createPlan } from "../../../shared/waves/create-plan.ts";
 import type { Plan } from "../../../shared/waves/plan.ts";
+import { spreadWarnings } from "../../../shared/waves/stratify.ts";
 import { memberOf, specOf, targetOf } from "../../hub/rollout/samples.ts";
 import { fc } from "../../support/property.ts";
 
@@ -32,6 +33,10 @@ function spreadWave(numbers: readonly number[], first: number, seed: string) {
   const spec = specOf({ waves: [{ name: "a", take: `${first}%`, spread: ["region", "model"] }] });
   const sites = new Set(createPlan(spec, targetOf(2), fleet, seed).waves[0]?.sites);
   return { fleet, taken: fleet.filter(({ id }) => sites.has(id)), of: sites.size };
+}
+
+function valuesOf(members: readonly FleetMember[]): string[] {
+  return [...new Set(members.flatMap(({ labels }) => Object.values(labels)))];
 }
 
 function countByLabels(members: readonly FleetMember[]): Map<string, number> {
@@ -91,13 +96,38 @@ describe("plan", () => {
     );
   });
 
-  it("gives each combination of labels its share of a spread wave, to within one site", () => {
+  it("gives each value a site in a spread wave that has room for that", () => {
     fc.assert(
       fc.property(ids, percentages, seeds, (numbers, first, seed) => {
         const { fleet, taken, of } = spreadWave(numbers, first, seed);
+        expect(of).toBe(Math.ceil((first * fleet.length) / 100));
+        expect(valuesOf(taken).length).toBeGreaterThanOrEqual(Math.min(of, valuesOf(fleet).length));
+      }),
+    );
+  });
+
+  it.each([
+    ["5%", 1, []],
+    [1, 0, [expect.stringContaining("has a site with model=b;")]],
+  ])("with take: %s, gives a rare model %i sites, and otherwise warns", (take, sites, warnings) => {
+    const fleet = Array.from({ length: 300 }, (_, index) => memberOf(`s-${index}`, { model: index < 6 ? "b" : "a" }));
+    const spec = specOf({ waves: [{ name: "canary", take, spread: ["model"] }] });
+    const plan = createPlan(spec, targetOf(2), fleet, "seed");
+    expect(plan.waves[0]?.sites.filter((site) => /^s-[0-5]$/.test(site))).toHaveLength(sites);
+    expect(spreadWarnings(spec, plan, fleet)).toEqual(warnings);
+  });
+
+  it("gives each combination of labels its share of a spread wave, to within one site and the rare values", () => {
+    fc.assert(
+      fc.property(ids, percentages, seeds, (numbers, first, seed) => {
+        const { fleet, taken, of } = spreadWave(numbers, first, seed);
+        const withShare = [...countByLabels(fleet)].flatMap(([key, size]) =>
+          size * of >= fleet.length ? key.split(" ") : [],
+        );
+        const rare = valuesOf(fleet).filter((value) => !withShare.includes(value)).length;
         for (const [key, size] of countByLabels(fleet)) {
           const proportional = (size * of) / fleet.length;
-          expect(Math.abs((countByLabels(taken).get(key) ?? 0) - proportional)).toBeLessThan(1);
+          expect(Math.abs((countByLabels(taken).get(key) ?? 0) - proportional)).toBeLessThan(1 + rare);
         }
       }),
     );

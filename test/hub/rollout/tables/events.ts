@@ -1,10 +1,11 @@
 /** This file lists what can happen in a row of the tables. */
+
 import { versionKey } from "../../../../hub/fleet/commits.ts";
 import { askAgain, revertSite } from "../../../../hub/rollout/requests/site-requests.ts";
 import { durationMs, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import type { BlockReason } from "../../../../shared/messages/blocked.ts";
 import type { OwnerWait } from "../../../../shared/messages/owner.ts";
-import type { ReportedState } from "../../../../shared/messages/report.ts";
+import type { ReportedState, ReportItem } from "../../../../shared/messages/report.ts";
 import type { RunVerb } from "../../../../shared/run-verbs.ts";
 import { reportOf } from "../samples.ts";
 import { ScenarioSite } from "../scenario-site.ts";
@@ -106,6 +107,15 @@ const OF_SITE: Events<TableSite> = {
     );
     site.report();
   },
+  "sees (\\w+) (healthy|unhealthy|verifying|reverting|stuck)": (site, bundle, state) => {
+    const item = site.otherBundles.find((each) => each.bundle === bundle) as ReportItem;
+    site.otherBundles[site.otherBundles.indexOf(item)] = {
+      ...item,
+      state: state.endsWith("healthy") ? "committed" : (state as ReportedState),
+      objects: { total: 1, healthy: state === "healthy" ? 1 : 0, drifted: 0 },
+    };
+    site.report();
+  },
   "loses its disk": (site) => {
     site.disk = new ScenarioSite();
     site.report();
@@ -136,6 +146,11 @@ const OF_FLEET: Events<TableFleet> = {
       for (const event of events.split(" and ")) dispatch(OF_FLEET, fleet, event);
     }),
   "([a-f]) (.+)": (fleet, id, event) => dispatch(OF_SITE, fleet.site(id), event),
+  "each of ([a-f]+) (.+)": (fleet, ids, event) => {
+    for (const id of ids) dispatch(OF_SITE, fleet.site(id), event);
+  },
+  "apply gives (\\w+) (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
+    hub.commitFile(rollout, name, settings.split(" ").slice(1), { isOfApply: true }),
   "(v\\S+) (.+)": ({ hub }, name, property) => hub.publish({ ...hub.version(name), ...lookUp(PROPERTIES, property) }),
   "(\\w+) names (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
     hub.commitFile(rollout, name, settings.split(" ").slice(1)),
@@ -161,7 +176,7 @@ const OF_FLEET: Events<TableFleet> = {
     wave,
     site,
     who = "ada",
-  ) => hub.command(run, { verb: verb as RunVerb, who, reason: "test", wave, site }),
+  ) => hub.command(run, { verb: verb as RunVerb, who, reason: "test", wave, site, lacksSites: who === "customer" }),
   "the fleet is (paused|frozen)": ({ hub }, state) => {
     const pause = { who: "bob", reason: "sale", ...(state === "frozen" && { isFreeze: true as const }) };
     hub.overrides.fleetPauses = [...hub.state().fleetPauses, pause];

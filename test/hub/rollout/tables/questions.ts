@@ -41,6 +41,7 @@ const OF_RUN: Readonly<Record<string, (state: RunState & { hub: TableHub; standi
   is: ({ run }) => run.phase.kind,
   "is a return": ({ run }) => (isReturn(run) ? "yes" : "no"),
   "is stopped": ({ standing }) => (standing.isStopped ? "yes" : "no"),
+  "is stopped elsewhere": ({ standing }) => (standing.isStoppedElsewhere ? "yes" : "no"),
   "is blocked by": ({ blockers }) => words(blockers.map(({ kind }) => kind)),
   "has reached": ({ run }) => words(Object.keys(run.milestones ?? {})),
   status: ({ status }) => status.kind,

@@ -56,12 +56,19 @@ export class TableHub extends FakeHub {
     return decision?.cache.steps.get("pos")?.standings ?? [];
   }
 
-  commitFile(name: string, version: string, settings: readonly string[]): void {
+  commitFile(name: string, version: string, settings: readonly string[], order: Partial<Start["order"]> = {}): void {
     const target = this.version(version);
     const file = { sites: { region: name }, version: target.version, values: target.given };
     const spec = specOf(Object.assign(file, ...settings.map((setting) => lookUp(SETTINGS, setting))));
     const seen = { name, commit: `${this.now}`, sha256: "seed", version: target.version, refused: null };
-    const start: Start = { kind: "start", seen, target, order: { spec }, wentUp: false, where: (pointer) => pointer };
+    const start: Start = {
+      kind: "start",
+      seen,
+      target,
+      order: { ...order, spec },
+      wentUp: false,
+      where: (pointer) => pointer,
+    };
     this.#changeFile(start);
   }
 

@@ -8,11 +8,12 @@ import { type DriveVersions, versionsForDrive } from "../../../../hub/rollout/de
 import { type SiteState, siteState } from "../../../../hub/rollout/facts/evidence.ts";
 import { lastCompletions } from "../../../../hub/rollout/facts/passed-record.ts";
 import type { Answer } from "../../../../hub/rollout/requests/site-requests.ts";
-import { compareVersionOrder, shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
 import type { Assignment } from "../../../../shared/messages/assignment.ts";
 import type { ReportedOwner } from "../../../../shared/messages/owner.ts";
 import type { Report, ReportItem } from "../../../../shared/messages/report.ts";
+import { isReportOf } from "../../../../shared/messages/report.ts";
 import { hashValues } from "../../../../shared/render/values-hash.ts";
 import { memberOf, reportOf, withReport } from "../samples.ts";
 import { ScenarioSite } from "../scenario-site.ts";
@@ -92,11 +93,17 @@ export class TableSite {
   report(more: Partial<Report> = {}): void {
     if (!this.isOnline) return;
     const { member } = this.state;
-    const items = [...this.otherBundles, ...this.disk.item(86_400, this.unhealthyObjects)];
+    const at = formatTimestamp(this.hub.now);
+    const last = this.state.item;
+    const own = this.disk.item(86_400, this.unhealthyObjects).map((item) => {
+      const isSame = last?.state === item.state && isReportOf(last, item);
+      return { ...item, since: isSame ? last.since : at };
+    });
+    const items = [...this.otherBundles, ...own];
     const owner = this.offers && { owner: { approve: true, offers: this.offers, approvals: [] } };
     const { site } = withReport(
       member,
-      { ...reportOf({}, this.#accepted), record: member.record, items, ...owner, ...more },
+      { ...reportOf({}, this.#accepted), at, record: member.record, items, ...owner, ...more },
       this.hub.now,
     );
     this.store({ ...withEndedPins(site, member.assigned, this.hub.runs), presence: "online" });

@@ -23,6 +23,17 @@ export const SETTINGS: Readonly<Record<string, object>> = {
   soaking: { waves: [{ ...FIRST_WAVE, soak: "30d" }] },
   approved: { waves: [{ ...FIRST_WAVE, approve: 1 }] },
   "three-waves": { waves: [FIRST_WAVE, { name: "early", sites: { id: "b" } }] },
+  "three-soaking": {
+    waves: [
+      {
+        name: "lab",
+        sites: { matchExpressions: [{ key: "id", operator: "In", values: ["a", "b", "c"] }] },
+        soak: "30d",
+      },
+    ],
+    site: { reportEvery: "1d" },
+  },
+  "all-soaking": { waves: [{ name: "all", soak: "30d" }], site: { reportEvery: "1d" } },
   nightly: { windows: [{ cron: "0 2 * * *", for: "2h", zone: "UTC" }] },
   "at-noon": { windows: [{ cron: "0 12 * * *", for: "2h", zone: "UTC" }] },
   "for-90s": { windows: [{ cron: "0 2 * * *", for: "90s", zone: "UTC" }] },
@@ -62,6 +73,8 @@ export const PROPERTIES: Readonly<Record<string, Partial<Target>>> = {
   "has only a in its scope": { scope: [{ sites: { id: "a" } }] },
   "delays c by an hour": { delays: { scope: [{ sites: { id: "c" }, after: "1h" }], createdAt: NOON } },
   "requires base": { requires: [{ bundle: "base", atLeast: "1.1.0" }] },
+  "has Pods": { hasPods: true },
+  "has no Pods": { hasPods: false },
   "removes the bundle": { removes: true },
 };
 

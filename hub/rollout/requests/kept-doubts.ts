@@ -1,0 +1,32 @@
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { isSameVersion } from "../../fleet/commits.ts";
+import { waitsForOtherRollout } from "../facts/blockers.ts";
+import type { BundleFacts } from "../facts/bundle-facts.ts";
+import { harmCountsFrom, isStopped, isWayOut, type Run } from "../model/run.ts";
+
+/**
+ * Gives a new run what speaks against its version, so that neither an edit of the file nor an
+ * unrelated merge lets a bad change pass. `earlier` are the runs whose place it takes.
+ */
+export function withDoubts(run: Run, earlier: readonly Run[], facts: BundleFacts): Run {
+  if (isWayOut(run)) return run;
+  const unfinished = earlier.filter(({ stage }) => stage.kind !== "completed");
+  const same = unfinished.filter((each) => isSameVersion(each.target, run.target) && !isStopped(each));
+  // Only a run that a person began with `start` has a reason.
+  const failedIn =
+    run.reason === undefined ? same.filter(waitsForOtherRollout).flatMap((each) => each.failedIn ?? []) : [];
+  const stopsPods = same.length > 0 ? same.some((each) => each.stopsPods) : takesPodsAway(run, earlier, facts);
+  return {
+    ...run,
+    ...(unfinished.length > 0 && { harmCountsFrom: Math.min(run.startedAt, ...unfinished.map(harmCountsFrom)) }),
+    ...(failedIn.length > 0 && { failedIn }),
+    ...(stopsPods && { stopsPods }),
+  };
+}
+
+function takesPodsAway({ target }: Run, earlier: readonly Run[], { history, hub }: BundleFacts): boolean {
+  if (target.hasPods !== false || target.removes) return false;
+  const own = earlier.flatMap(({ rollout }) => history.rollouts.get(rollout)?.stables ?? []);
+  const before = own.length > 0 ? own : [...history.lastRuns.values()];
+  return before.some(({ target: { hasPods, digest } }) => hasPods ?? hub.published.get(shortenDigest(digest))?.hasPods);
+}

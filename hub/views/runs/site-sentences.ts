@@ -1,0 +1,63 @@
+import type { RunStatus } from "../../../shared/api/run-status.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import { isHealthy } from "../../../shared/messages/report.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import { isOrAre } from "../../../shared/texts/site-health.ts";
+import { isSameVersion } from "../../fleet/commits.ts";
+import type { Fleet } from "../../fleet/site.ts";
+import { itemOf } from "../../rollout/facts/evidence.ts";
+import { isAboutRecords } from "../../rollout/model/purpose.ts";
+import { isPausedByFailures, openWave, type Run } from "../../rollout/model/run.ts";
+import { aboutSites, type Sentence } from "../../rollout/status/sentences.ts";
+import type { RunSnapshot } from "../snapshot.ts";
+
+/** These sentences add to the status of a run what only the reports of its sites can tell. */
+
+/** A report has whole seconds, and a site may need a moment to see its objects after a commit. */
+const SLACK_SECONDS = 10;
+
+/** Quotes the site that has been updating for the longest time, long before its deadline. */
+export function whatSitesWaitFor(status: RunStatus, { sites, target }: Run, members: Fleet): Sentence {
+  if (status.kind !== "moving" || status.harm) return null;
+  let slowest: { site: string; since: number; words: string } | undefined;
+  for (const [site, { outcome, since }] of sites) {
+    const member = outcome === "applying" || outcome === "verifying" ? members.get(site) : undefined;
+    const item = member && itemOf(member.site, target.bundle);
+    if (item?.waitingOn === undefined || isHealthy(item) || !isSameVersion(item, target)) continue;
+    if (slowest === undefined || since < slowest.since) slowest = { site, since, words: item.waitingOn };
+  }
+  return slowest && aboutSites([slowest.site], (name) => `${name} reports: ${slowest.words}`);
+}
+
+/** A site that keeps rebooting is healthy in each report, and still never ends its soak. */
+export function interruptedSoak(status: RunStatus, run: Run, members: Fleet): Sentence {
+  if (status.kind !== "soaking") return null;
+  const open = openWave(run);
+  const interrupted = [...run.sites].flatMap(([id, { wave, outcome }]) => {
+    const site = wave === open && outcome === "succeeded" ? members.get(id)?.site : undefined;
+    const item = site && itemOf(site, run.target.bundle);
+    if (!site?.report || item === undefined || item.healthyFor >= status.soakSeconds) return [];
+    const committedFor = (Date.parse(site.report.body.at) - Date.parse(item.since)) / 1000;
+    return item.healthyFor + SLACK_SECONDS < committedFor ? id : [];
+  });
+  return aboutSites(
+    interrupted,
+    (names) => `The soak has begun again at ${names}, because the agent restarted or the bundle was unhealthy`,
+  );
+}
+
+/** Whoever decides about a failed version must know how far other rollouts have taken it. */
+export function reachOfVersion(
+  { run, blockers = [] }: RunSnapshot,
+  { members, healthOf }: { members: Fleet; healthOf(site: string): string | null },
+): Sentence {
+  const hasFailed = isPausedByFailures(run) || blockers.some(({ kind }) => kind === "elsewhere");
+  if (run.phase.kind !== "paused" || !hasFailed || isAboutRecords(run)) return null;
+  const { bundle, version, digest } = run.target;
+  const sites = [...members.values()].filter(
+    ({ site, retired }) => !retired && itemOf(site, bundle)?.digest === shortenDigest(digest),
+  );
+  if (sites.every(({ id }) => run.sites.has(id))) return null;
+  const offline = sites.filter(({ id }) => healthOf(id) === "offline").length;
+  return `In all rollouts, ${version} runs at ${formatCount(sites.length, "site")}${offline === 0 ? "" : `, of which ${offline} ${isOrAre(offline)} offline`}`;
+}

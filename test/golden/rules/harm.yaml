@@ -1,0 +1,103 @@
+# A wave judges the whole site: docs/reference/rollout-rules.md#when-another-bundle-breaks
+
+- given: each of abcdef runs base, each of abcdef sees base healthy, north completes v1, 2h pass, north names v2 three-soaking, sites follow
+  rules:
+    - rule: One of three sites is a coincidence
+      when: a sees base unhealthy
+      expect: { north status: soaking }
+    - rule: Half of a few sites stop the run, which names the bundle and compares
+      when: each of ab sees base unhealthy
+      expect: { north says: "The run waits, because base turned unhealthy at 2 of 3 sites after the update to the version, and at 0 of 3 elsewhere. It is still unhealthy at a, b." }
+    - rule: The run goes on by itself when the sites recover
+      when: each of ab sees base unhealthy, 20m pass, a sees base healthy, 20m pass
+      expect: { north status: soaking }
+    - rule: A new wait has the whole deadline
+      when: each of ab sees base unhealthy, 20m pass, a sees base healthy, a sees base unhealthy, 20m pass
+      expect: { north status: moving }
+    - rule: The run pauses after its deadline
+      when: each of ab sees base unhealthy, 30m pass
+      expect: { north is: paused, north has reached: failed }
+    - rule: Resume accepts the harm so far
+      when: each of ab sees base unhealthy, 30m pass, resume north, 1h pass
+      expect: { north status: soaking }
+    - rule: Promote accepts the harm so far
+      when: each of ab sees base unhealthy, promote north --wave lab, d commits, e commits, f commits
+      expect: { north is: completed }
+    - rule: The end of a person's pause accepts nothing
+      when: each of ab sees base unhealthy, pause north, resume north
+      expect: { north status: moving }
+    - rule: Trouble that begins after the deadline is no harm
+      when: 31m pass, each of ab sees base unhealthy
+      expect: { north status: soaking }
+    - rule: Trouble that other sites have too is no harm
+      when: each of ab sees base unhealthy, d sees base unhealthy
+      expect: { north status: soaking }
+    - rule: An offline site is not compared
+      when: each of ab sees base unhealthy, d sees base unhealthy, d leaves
+      expect: { north status: moving }
+    - rule: An update at another site is no trouble
+      when: each of ab sees base unhealthy, d sees base verifying
+      expect: { north status: moving }
+    - rule: A bundle that is updating is not harmed
+      when: each of ab sees base verifying, each of ab sees base reverting
+      expect: { north status: soaking }
+    - rule: It is harmed if its rollback does not help
+      when: each of ab sees base verifying, 40m pass, each of ab sees base stuck
+      expect: { north status: moving }
+    - rule: Neither an update nor silence ends the harm
+      when: each of ab sees base unhealthy, a sees base verifying, b leaves
+      expect: { north status: moving }
+    - rule: A fix can start at the harmed sites
+      when: each of ab sees base unhealthy, 30m pass, north names v3 three-soaking
+      expect: { a gets: v3, north is: rolling }
+    - rule: A version that mends the harm goes on
+      when: each of ab sees base unhealthy, 30m pass, north names v3 three-soaking, sites follow, each of ab sees base healthy
+      expect: { north status: soaking }
+    - rule: An unrelated version inherits the harm, also through another run
+      when: each of ab sees base unhealthy, 30m pass, north names v3 three-soaking, north names v4 canary, sites follow
+      expect: { north status: moving, d runs: v1 }
+    - rule: A renamed file inherits the harm
+      when: each of ab sees base unhealthy, north is renamed west, sites follow
+      expect: { west status: moving }
+    - rule: The next run does not ask again about accepted harm
+      when: each of ab sees base unhealthy, 30m pass, resume north, north names v3 canary, sites follow
+      expect: { north is: completed }
+    - rule: A return does not wait
+      when: each of ab sees base unhealthy, 30m pass, north names v1 canary, sites follow
+      expect: { north is: completed }
+    - rule: An emergency run does not wait
+      when: each of ab sees base unhealthy, 30m pass, north names v3 canary emergency, approve north, approve north as bob, sites follow
+      expect: { north is: completed }
+
+- given: each of abcdef runs base, each of abcdef sees base healthy, north completes v1, 2h pass
+  rules:
+    - rule: A bundle that was unhealthy before is not harmed
+      when: each of ab sees base unhealthy, north names v2 three-soaking, sites follow
+      expect: { north status: soaking }
+    - rule: Old trouble at other sites excuses nothing
+      when: d sees base unhealthy, 1h pass, north names v2 three-soaking, sites follow, each of ab sees base unhealthy
+      expect: { north status: moving }
+    - rule: Harm never reverts a run
+      when: north names v2 three-soaking revertAll, sites follow, each of ab sees base unhealthy, 30m pass
+      expect: { north is: paused, a gets: nothing }
+    - rule: Of six sites, two are a coincidence
+      when: north names v2 all-soaking, sites follow, each of ab sees base unhealthy
+      expect: { north status: soaking }
+    - rule: Of six sites, three are not
+      when: north names v2 all-soaking, sites follow, each of abc sees base unhealthy
+      expect: { north status: moving }
+    - rule: The run does not complete
+      when: north names v2, each of abcdef verifies, each of abcdef sees base unhealthy, each of abcdef commits
+      expect: { north status: moving }
+    - rule: The last wave is compared with the earlier ones
+      when: north names v2 three-soaking, sites follow, 1h pass, promote north --wave lab, each of def verifies, each of abcdef sees base unhealthy, each of def commits
+      expect: { north is: completed }
+    - rule: The same harm in another rollout excuses nothing
+      when: each of def moves south, south names v2, north names v2 three-soaking, sites follow, each of abcdef sees base unhealthy
+      expect: { north status: moving }
+    - rule: A bundle whose update began first can be harmed too
+      when: each of ab sees base verifying, north names v2 three-soaking, sites follow, each of ab sees base stuck
+      expect: { north status: moving }
+    - rule: A completed run leaves no harm to the next one
+      when: north completes v2, each of ab sees base unhealthy, north names v3 canary, sites follow
+      expect: { north is: completed }
