@@ -23,6 +23,8 @@ export const SINCE = {
   movedObjects: "0.7.0",
   /** The agent keeps Helm releases, and undoes takeovers and `recreate`. */
   restoredObjects: "0.9.0",
+  /** The agent refuses a change for which Flux would uninstall a release with data. */
+  guardedReinstalls: "0.10.0",
   /** Older hubs cannot read a version with this check either. */
   hubCheck: "0.10.0",
 
@@ -40,6 +42,7 @@ export const SINCE = {
   repeatedDryRuns: "0.5.0",
   crashes: "0.7.0",
   furtherCrashes: "0.8.0",
+  revertedVersions: "0.10.0",
 
   // `skerry-agent adopt` can read these sources.
   folderFromStdin: "0.3.0",

@@ -1,6 +1,13 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
-import { installsRelease, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
+import {
+  failurePolicyOf,
+  installsRelease,
+  isHelmRelease,
+  overriddenChart,
+  reinstallingChange,
+  releaseOf,
+} from "../../shared/kubernetes/helm-releases.ts";
 import {
   groupKindOf,
   type KubeObject,
@@ -12,7 +19,7 @@ import {
 import { mayDelete, mayDeleteClaimsOf, type PruneAllow, VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { isCustomResource } from "../plan/stages.ts";
-import { claimsOfRelease } from "./release-claims.ts";
+import { claimsOfRelease, unlessForbidden } from "./release-claims.ts";
 
 type Reader = Pick<Kube, "get" | "list">;
 
@@ -35,6 +42,35 @@ export async function safePropagation(
   if (successor !== undefined && adoptsPods(successor, live)) return "Orphan";
   if (allowed === "nothing") throw new AppError("kube", `is kept: a rollback would delete ${lost}; release a fix`);
   throw new AppError("kube", `is kept: the bundle does not allow the deletion of ${lost} (prune.allow)`);
+}
+
+/** Says why Flux would delete a protected volume claim after this apply, or returns null. */
+export async function whyReleaseMustStay(
+  desired: KubeObject,
+  allowed: PruneAllow | "nothing",
+  kube: Reader,
+): Promise<string | null> {
+  const live = isHelmRelease(desired) ? await kube.get(refOf(desired)) : null;
+  const change = live && reinstallingChange(live, desired);
+  if (live === null || change === null) return null;
+  const lost = await claimLostWithRelease(live, allowed === "nothing" ? [] : allowed, kube);
+  return lost && `is not changed: for another ${change}, Flux would delete ${lost} (prune.allow)`;
+}
+
+/**
+ * Gives a HelmChartConfig without a `failurePolicy` that of its HelmChart. `ownChart` is the chart
+ * in the same version, which may not have been applied yet.
+ */
+export async function withPolicyOfChart(
+  desired: KubeObject,
+  ownChart: KubeObject | undefined,
+  kube: Reader,
+): Promise<KubeObject> {
+  const ref = overriddenChart(desired);
+  const chart = ref && (ownChart ?? (await unlessForbidden(kube.get(ref))));
+  const failurePolicy = chart && failurePolicyOf(chart);
+  if (!failurePolicy || failurePolicy === "reinstall") return desired;
+  return { ...desired, spec: { ...objectAt(desired, "spec"), failurePolicy } };
 }
 
 /** Describes a protected volume claim that would be deleted with `owner`, or returns null. */

@@ -1,4 +1,5 @@
-import { groupKindOf, type KubeObject, objectAt, objectsAt, refOf } from "./kube-object.ts";
+import { sha256Hex } from "../crypto/sha256.ts";
+import { formatRef, groupKindOf, type KubeObject, type ObjectRef, objectAt, objectsAt, refOf } from "./kube-object.ts";
 
 export interface HelmRelease {
   name: string;
@@ -13,7 +14,7 @@ export const UNMANAGED = "helmcharts.helm.cattle.io/unmanaged";
 
 /** When an object of these kinds is deleted, its controller runs `helm uninstall`. */
 export function installsRelease(object: { apiVersion: string; kind: string }): boolean {
-  return ["HelmChart.helm.cattle.io", "HelmRelease.helm.toolkit.fluxcd.io"].includes(groupKindOf(object));
+  return groupKindOf(object) === "HelmChart.helm.cattle.io" || isHelmRelease(object);
 }
 
 /** Returns true if the controller of this HelmChart or HelmRelease leaves its release alone. */
@@ -27,9 +28,60 @@ export function releaseOf(installer: KubeObject): HelmRelease {
   const { targetNamespace, releaseName } = objectAt(installer, "spec");
   const namespace = String(targetNamespace || own);
   if (kind === "HelmChart") return { name, namespace };
-  // Flux shortens a long name, and its status has the result.
-  const installed = objectsAt(objectAt(installer, "status"), "history")[0]?.["name"];
-  return { name: String(installed || releaseName || (targetNamespace ? `${namespace}-${name}` : name)), namespace };
+  const wanted = shortenedByFlux(String(releaseName || (targetNamespace ? `${namespace}-${name}` : name)));
+  // The spec of a suspended HelmRelease may name another release than the one that is installed.
+  const [installed = {}] = objectsAt(objectAt(installer, "status"), "history");
+  return { name: String(installed["name"] || wanted), namespace: String(installed["namespace"] || namespace) };
+}
+
+function shortenedByFlux(name: string): string {
+  return name.length <= 53 ? name : `${name.slice(0, 40)}-${sha256Hex(name).slice(0, 12)}`;
+}
+
+/**
+ * Names the change for which Flux uninstalls a release before it installs the new one, or returns
+ * null. The rule is that of `ReleaseTargetChanged` in Flux's helm-controller.
+ */
+export function reinstallingChange(before: KubeObject, after: KubeObject): string | null {
+  if (!isHelmRelease(after) || isSuspended(after)) return null;
+  const [old, next] = [releaseOf(before), releaseOf(after)];
+  if (old.namespace !== next.namespace) return "targetNamespace";
+  if (old.name !== next.name) return "release name";
+  if (storageNamespaceOf(before) !== storageNamespaceOf(after)) return "storageNamespace";
+  if (objectAt(objectAt(after, "spec"), "upgrade")["chartNameChangeStrategy"] === "InPlaceUpdate") return null;
+  const [oldChart, nextChart] = [chartNameOf(before), chartNameOf(after)];
+  // A chart that Flux could not download has replaced nothing, so its rollback is harmless.
+  const installed = objectsAt(objectAt(before, "status"), "history")[0]?.["chartName"] ?? oldChart;
+  return installed && nextChart && nextChart !== oldChart && nextChart !== installed ? "chart name" : null;
+}
+
+function storageNamespaceOf(release: KubeObject): string {
+  const [installed, wanted] = ["status", "spec"].map((part) => objectAt(release, part)["storageNamespace"]);
+  return String(installed || wanted || refOf(release).namespace);
+}
+
+/** A path in Git and a `chartRef` do not tell the name of their chart. */
+function chartNameOf(release: KubeObject): string | undefined {
+  const spec = objectAt(objectAt(objectAt(release, "spec"), "chart"), "spec");
+  return objectAt(spec, "sourceRef")["kind"] === "HelmRepository" ? String(spec["chart"]).split("/").at(-1) : undefined;
+}
+
+export function isHelmRelease(object: { apiVersion: string; kind: string }): boolean {
+  return groupKindOf(object) === "HelmRelease.helm.toolkit.fluxcd.io";
+}
+
+export function failurePolicyOf(object: KubeObject): string | undefined {
+  const { failurePolicy } = objectAt(object, "spec");
+  return typeof failurePolicy === "string" ? failurePolicy : undefined;
+}
+
+/**
+ * A HelmChartConfig without a `failurePolicy` gets `reinstall` from its CRD, and so overrides the
+ * policy of its HelmChart. Returns that HelmChart for such an object, and otherwise null.
+ */
+export function overriddenChart(config: KubeObject): ObjectRef | null {
+  const overrides = groupKindOf(config) === "HelmChartConfig.helm.cattle.io" && failurePolicyOf(config) === undefined;
+  return overrides ? { ...refOf(config), kind: "HelmChart" } : null;
 }
 
 /**
@@ -43,4 +95,15 @@ export function isOfRelease({ metadata }: KubeObject, { name, namespace }: HelmR
   return (
     metadata["namespace"] === namespace && [labels["app.kubernetes.io/instance"], labels["release"]].includes(name)
   );
+}
+
+/** Finds the HelmChart among `objects` whose `failurePolicy` this object overrides. */
+export function overriddenChartIn(
+  objects: readonly { object: KubeObject }[],
+  config: KubeObject,
+): KubeObject | undefined {
+  const chart = overriddenChart(config);
+  return chart === null
+    ? undefined
+    : objects.find(({ object }) => formatRef(refOf(object)) === formatRef(chart))?.object;
 }
