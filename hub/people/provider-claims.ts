@@ -39,10 +39,11 @@ export function userOf(
     });
   }
   const accountName = `${own}@${new URL(issuer).hostname}`.slice(0, 100);
-  // Entra ID sends no `email` for an account without a mailbox, but a sign-in name of that form.
+  // Entra ID sends no `email` for an account without a mailbox, and Okta an unverified one for an
+  // account from a directory. Both send a sign-in name in the form of an address.
   // Nobody has verified it as an address, so it must not look like one in the audit log.
   const signIn =
-    email === undefined && typeof username === "string" && /^[\w.'#+-]+@[\w.-]+$/.test(username) ? username : null;
+    address === null && typeof username === "string" && /^[\w.'#+-]+@[\w.-]+$/.test(username) ? username : null;
   return {
     subject,
     name:

@@ -61,6 +61,11 @@ export function explainFailure(error: unknown, host: string, now: string): Expla
   return { message: error.message, fix: error.fix ?? `ask the network team to let this machine reach ${host}` };
 }
 
+/** Recognizes the result of `plainAnswerError`. */
+export function isPlainAnswer(error: unknown): boolean {
+  return messageOf(error).includes("answers without TLS");
+}
+
 /** Returns true if a server has accepted the connection, and has then stayed silent. */
 export function isStalled(error: unknown): boolean {
   return /the server (?:does not complete the TLS handshake|sends nothing for)/.test(messageOf(error));

@@ -4,6 +4,7 @@
 
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { isPlainAnswer, systemCode } from "../../../shared/http/explain-failure.ts";
 import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/http-client.ts";
 import { authorizationHeader } from "../../../shared/http/source-address.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
@@ -277,13 +278,15 @@ export class RegistryClient {
     try {
       return await limit.send(send);
     } catch (error) {
+      const plain = withoutTls(url, error);
+      if (plain !== null) return await this.#request(plain, request, streamed);
       throw withDetails(error, { where: `${url.origin}${url.pathname}` });
     }
   }
 
   /** Like Docker, the client uses no proxy for a registry on this machine. */
   #host(url: URL): HttpClient {
-    const proxy = isLocal(url.host) ? {} : this.#env;
+    const proxy = isLocal(url.host) || url.hostname.endsWith(".localhost") ? {} : this.#env;
     if (url.protocol === "https:") trustSystemAuthorities();
     const host =
       this.#hosts.get(url.origin) ?? new HttpClient({ url: url.origin, proxy, idleTimeoutMs: IDLE_TIMEOUT_MS });
@@ -308,6 +311,15 @@ function schemeOf(host: string): string {
 
 function isLocal(host: string): boolean {
   return /^(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?$/.test(host);
+}
+
+/**
+ * The registry of k3d has a name below `localhost` and no TLS, and not every system resolves such
+ * names. The second attempt goes to `localhost` itself, so no DNS server can send it elsewhere.
+ */
+function withoutTls({ hostname, port, pathname, search }: URL, error: unknown): URL | null {
+  const mayBePlain = isPlainAnswer(error) || ["ENOTFOUND", "EAI_AGAIN"].includes(systemCode(error));
+  return mayBePlain && hostname.endsWith(".localhost") ? new URL(`http://localhost:${port}${pathname}${search}`) : null;
 }
 
 /** Without TLS, somebody else could change the token or the digest. */

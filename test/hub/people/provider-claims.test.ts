@@ -13,3 +13,15 @@ test("an account of Entra ID without an address has a readable name, and stays t
     true,
   );
 });
+
+test("an account from Okta's directory has a readable name, but no rights by its address", () => {
+  const claims = {
+    sub: "00u2k",
+    email: "ada@example.com",
+    email_verified: false,
+    preferred_username: "ada@example.com",
+  };
+  const { name, emails, aliases = [] } = userOf(claims, { issuer: "https://login.example.com", groupsClaim: "groups" });
+  expect([name, emails]).toEqual(["ada@example.com (by sign-in name)", []]);
+  expect(isSamePerson({ who: name, aliases }, { who: "00u2k@login.example.com" })).toBe(true);
+});
