@@ -157,13 +157,13 @@ export class ReconcileLoop {
   }
 
   /** Returns the assigned or adopted version and digest of each bundle. */
-  desiredVersions(): ReadonlyMap<string, { version: string; digest: string }> {
+  desiredVersions(): ReadonlyMap<string, { version: string; digest: string; reverted?: true | undefined }> {
     const assigned = (this.deps.assignments()?.items ?? []).filter(({ mode }) => mode === "run");
     const adopted = this.views().flatMap(({ bundle, lastDecision }) => {
       const desired = lastDecision?.desired;
       return desired?.origin === "adopted" && desired.onDisk !== null ? [{ bundle, ...desired.onDisk }] : [];
     });
-    return new Map([...assigned, ...adopted].map(({ bundle, version, digest }) => [bundle, { version, digest }]));
+    return new Map([...assigned, ...adopted].map((each) => [each.bundle, each]));
   }
 
   /** Returns the revisions that waited in the last cycle, at most one for each bundle. */

@@ -1,4 +1,4 @@
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, shortenDigest } from "../../shared/documents/schema-types.ts";
 import { asWaitingOn } from "../../shared/messages/blocked.ts";
 import type { ReportedCrashes } from "../../shared/messages/crashes.ts";
 import { VERSION } from "../../shared/version.ts";
@@ -21,7 +21,7 @@ export interface RunningAgent {
   sources: Status["sources"];
   sourcedAt: string | null;
   latest: UnnumberedReport | null;
-  assigned: ReadonlyMap<string, { version: string; digest: string }>;
+  assigned: ReadonlyMap<string, { version: string; digest: string; reverted?: true | undefined }>;
   /** The times in the latest report may be hours old, so the crashes do not come from there. */
   crashesOf?(bundle: string): ReportedCrashes | undefined;
 }
@@ -103,6 +103,7 @@ function bundleStatus(
     ...(crashes !== undefined && { crashes }),
     ...(reported?.scaled !== undefined && { scaled: reported.scaled }),
     ...(kept.length > 0 && { kept: kept.map(({ object, message }) => ({ object, message })) }),
+    ...(state !== undefined && isStopped(state, store, agent) && { isStopped: true }),
     committed: state?.committed?.version ?? null,
     previous: state?.previous?.version ?? null,
     failed: (state?.failed ?? []).slice(-5).map(({ digest, code, words }) => ({
@@ -112,4 +113,12 @@ function bundleStatus(
     })),
     marks: store.versionMarks().get(bundle) ?? null,
   };
+}
+
+/** A connected hub knows better than the last drive, because a person can start a version again. */
+function isStopped({ bundle, running }: BundleState, store: AgentStore, agent: RunningAgent | null): boolean {
+  const assigned = agent?.assigned.get(bundle);
+  if (assigned?.reverted && assigned.digest === running.digest) return true;
+  const { stopped = [] } = store.adoptions().get(bundle)?.lastDrive ?? {};
+  return agent?.hub?.connected !== true && stopped.includes(shortenDigest(running.digest));
 }

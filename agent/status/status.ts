@@ -138,6 +138,8 @@ export interface BundleStatus {
   scaled?: readonly ScaledWorkload[];
   /** Objects that the bundle no longer has, and that stay. It is left out if there are none. */
   kept?: readonly Omit<KeptObject, "bundle">[];
+  /** This is set if the hub or a drive says that the running version was reverted or aborted. */
+  isStopped?: true;
   committed: string | null;
   previous: string | null;
   failed: readonly { version: string; code: ErrorCode; words?: string }[];
@@ -196,6 +198,9 @@ export function headlineOf({
   if (downloading !== undefined) return { tone: "moving", text: `Downloading the images of ${downloading.bundle}` };
   const waiting = bundles.find(({ waitingOn }) => waitingOn !== null);
   if (waiting !== undefined) return { tone: "warn", text: `${waiting.bundle} is waiting` };
+  const stopped = bundles.find(({ isStopped }) => isStopped);
+  if (stopped !== undefined)
+    return { tone: "warn", text: `${stopped.bundle} ${stopped.version} was reverted or aborted, but still runs here` };
   if (updates[0] !== undefined && bundles.length > 0)
     return { tone: "good", text: `Healthy, and ${updateName(updates[0])} is waiting to start` };
   if (bundles.length === 0) return { tone: "warn", text: "Nothing is installed yet" };

@@ -6,6 +6,7 @@
 import type { Target } from "../../shared/waves/plan.ts";
 import { isSameVersion, versionKey } from "../fleet/commits.ts";
 import type { Site } from "../fleet/site.ts";
+import { rollbackPlan } from "../rollout/desired/revert-destination.ts";
 import { isStop } from "../rollout/facts/blockers.ts";
 import type { BundleFacts, HubFacts, RunFacts } from "../rollout/facts/bundle-facts.ts";
 import { isSentBy, type SiteState } from "../rollout/facts/evidence.ts";
@@ -27,6 +28,15 @@ export function withWaitsForDeletions(stored: HubFacts, hub: HubFacts, now: numb
     earlier.set(facts.bundle, { ...facts, history: { ...facts.history, removals: new Set() } });
   return withMarks(hub, now, (site, { target }) =>
     movesOf(site, earlier.get(site.bundle) as BundleFacts).some((move) => isSameVersion(move.target, target)),
+  );
+}
+
+/** Before 0.10.0, a site that could not leave a reverted version did not catch up to its fix. */
+export function withWaitsForFixes(hub: HubFacts, now: number): Site[] {
+  return withMarks(
+    hub,
+    now,
+    (site, { kind }, facts) => kind !== "catch-up" || rollbackPlan(site, facts)?.kind !== "stays",
   );
 }
 

@@ -13,6 +13,7 @@ import { retryName } from "./facts/dry-run.ts";
 import { isSent, originOf, type SiteState, siteState } from "./facts/evidence.ts";
 import { mustStayAlive, signOfLifeSeconds } from "./gates/silent-waves.ts";
 import { soakOf } from "./gates/wave-gate.ts";
+import { isAboutRecords } from "./model/purpose.ts";
 import type { Revision } from "./model/revision.ts";
 import { isUnderWay, openWave, type Run, rulesOf } from "./model/run.ts";
 import { rolloutOf } from "./model/run-id.ts";
@@ -76,6 +77,7 @@ function toRun(
     reportEvery: run && reportInterval(run, member.id),
     emergency: run && rulesOf(run).lane === "emergency" && supports(agent, "emergencyLane") ? true : undefined,
     notAfter: startBefore !== undefined && supports(agent, "endOfWindow") ? formatTimestamp(startBefore) : undefined,
+    reverted: isReverted(desired, revision) && supports(agent, "revertedVersions") ? true : undefined,
   } satisfies Record<string, Assignment[keyof Assignment]>;
   if (isKept && CHANGING.every((key) => before[key] === changing[key])) return next;
   const item = Object.fromEntries(
@@ -87,7 +89,13 @@ function toRun(
   return { item, assigned: { ...rest, introduced, record, ...(!mayStart && { ended }) } };
 }
 
-const CHANGING = ["record", "ended", "reportEvery", "emergency", "notAfter"] as const;
+const CHANGING = ["record", "ended", "reportEvery", "emergency", "notAfter", "reverted"] as const;
+
+function isReverted({ rollbackPlan: plan, reason }: Desired, { target }: Revision): boolean {
+  return (
+    plan !== null && reason !== "rolling-back" && !isAboutRecords(plan.run) && isSameVersion(plan.run.target, target)
+  );
+}
 
 function kindOf({ reason, owner }: Desired, { run }: Revision): Assigned["kind"] {
   if (reason === "pinned" || reason === "rolling-back") return "rollback";

@@ -240,8 +240,11 @@ CREATE TABLE IF NOT EXISTS trouble (
 ) STRICT;
 `;
 
+/** No table changes in 0.10.0, but more sites catch up. See `hub/old-releases/upgrade-waits.ts`. */
+const VERSION_0_10 = "UPDATE meta SET unconverted = 3 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
+
 /** The index is the number in the column `unconverted`. */
-export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0"] as const;
+export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0", "0.10.0"] as const;
 
 /** The migrations in order. A file's `user_version` says how many of them have been applied. */
 export const MIGRATIONS: readonly string[] = [
@@ -261,4 +264,5 @@ export const MIGRATIONS: readonly string[] = [
   CRASHES,
   DELETED_FILES,
   VERSION_0_9,
+  VERSION_0_10,
 ];

@@ -227,7 +227,7 @@ export interface Meta {
   /** The last `fleet pause` or `fleet resume` of each person. */
   requests?: readonly PastRequest[];
   /** Is set while the facts are still those that a hub before this release has stored. */
-  storedBefore?: "0.6.0" | "0.7.0";
+  storedBefore?: "0.6.0" | "0.7.0" | "0.10.0";
 }
 
 /** An event of a site, or of the hub itself. */

@@ -39,6 +39,8 @@ const assignment = z.strictObject({
    * Lets the site ignore its limits for image downloads. Only agents from 0.3.0 on get this field.
    */
   emergency: z.optional(z.literal(true)),
+  /** The site still runs this version after its revert. Only agents from 0.10.0 on get this. */
+  reverted: z.optional(z.literal(true)),
   run: dnsLabel,
   wave: dnsLabel,
   /** The hub's values. They override the bundle's defaults, and the site record overrides them. */

@@ -14,7 +14,7 @@ import { upgradeWaits } from "../../rollout/requests/upgrade-waits.ts";
 import { notice } from "../../store/notice.ts";
 import type { Store, StoredState, Writer } from "../../store/store.ts";
 import { runsAfterDeletions } from "../upgrade-deleted-files.ts";
-import { withUpgradeWaits, withWaitsForDeletions } from "../upgrade-waits.ts";
+import { withUpgradeWaits, withWaitsForDeletions, withWaitsForFixes } from "../upgrade-waits.ts";
 import { convertState, withSummary } from "./earlier-releases.ts";
 
 interface UpgradeOptions {
@@ -50,10 +50,12 @@ export async function upgradeStore(stored: StoredState, options: UpgradeOptions)
   for (const run of stable) state.unarchive(runFromStore(run));
   if (isOld) state.applyCommitted({ sites: withUpgradeWaits(hub, now) });
   const before = { ...hub, runs: new Map(hub.runs) };
-  const changed = bundles().flatMap((facts) => runsAfterDeletions(facts, hub));
+  const knewDeletions = storedBefore === "0.10.0";
+  const changed = knewDeletions ? [] : bundles().flatMap((facts) => runsAfterDeletions(facts, hub));
   const changedRows = state.runRows(changed);
   state.setRuns(changed);
-  state.applyCommitted({ sites: withWaitsForDeletions(before, hub, now) });
+  if (!knewDeletions) state.applyCommitted({ sites: withWaitsForDeletions(before, hub, now) });
+  state.applyCommitted({ sites: withWaitsForFixes(hub, now) });
 
   const messages = upgradeWaitLines(upgradeWaits(hub, now));
   await writer.commit("decide", {

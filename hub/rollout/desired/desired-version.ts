@@ -1,4 +1,4 @@
-import { versionKey } from "../../fleet/commits.ts";
+import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import { type BundleFacts, type RunFacts, targetOf } from "../facts/bundle-facts.ts";
 import { assignmentOfRun, isUpdating, isVisited, requestFor, type SiteState } from "../facts/evidence.ts";
 import { keepsVersions } from "../model/purpose.ts";
@@ -80,16 +80,25 @@ function unlessAdmitted(
 
   // A site that only waits for a slot in its run's pace need not roll back first.
   const rollback = waits?.reason === "pace" && site.sent?.kind !== "rollback" ? null : rollbackPlan(site, facts);
-  if (rollback !== null) return rollingBack(desired, rollback, site, facts, takeSlot);
+  if (rollback?.kind === "rollback") return rollingBack(desired, rollback, site, facts, takeSlot);
 
+  // A site that cannot roll back may still catch up, because the stable version may be its fix.
+  const late = afterMissedRun({ ...desired, rollbackPlan: rollback }, site, facts, takeSlot);
+  return late.revision === null ? staying(late, site, facts) : { ...late, rollbackPlan: null };
+}
+
+/** The result has no revision unless the site may start the stable version or its step now. */
+function afterMissedRun(desired: Desired, site: SiteState, facts: BundleFacts, takeSlot: TakeSlot): Desired {
+  const { owner } = desired;
   const stable = owner && desired.climb === undefined ? missedRun(owner, site, facts) : undefined;
-  if (owner === undefined || stable === undefined) return staying(desired, site, facts);
-  const admitted = whyNoCatchUp(stable, owner, site, facts) ?? admission(stable, site, facts, takeSlot);
-  const late =
-    "reason" in admitted && admitted.reason === "step"
-      ? climbing(desired, admitted, owner, site, facts, takeSlot)
-      : catchingUp(desired, stable, admitted);
-  return late.revision === null ? staying(late, site, facts) : late;
+  if (owner === undefined || stable === undefined) return desired;
+  const refusal = whyNoCatchUp(stable, owner, site, facts);
+  const isNoFix = refusal !== null || isSameVersion(site.item, stable.run.target);
+  if (desired.rollbackPlan !== null && isNoFix) return desired;
+  const admitted = refusal ?? admission(stable, site, facts, takeSlot);
+  return "reason" in admitted && admitted.reason === "step"
+    ? climbing(desired, admitted, owner, site, facts, takeSlot)
+    : catchingUp(desired, stable, admitted);
 }
 
 /** The result has no revision if the site may not start the step now. */
@@ -114,12 +123,11 @@ function catchingUp(desired: Desired, stable: RunFacts, admitted: Revision | Wai
 
 function rollingBack(
   desired: Desired,
-  plan: RollbackPlan,
+  plan: Extract<RollbackPlan, { kind: "rollback" }>,
   site: SiteState,
   facts: BundleFacts,
   takeSlot: TakeSlot,
 ): Desired {
-  if (plan.kind === "stays") return staying({ ...desired, rollbackPlan: plan }, site, facts);
   const { target, mayGoDown, run } = plan;
   const { record = plan.record, retry } = requestFor(site, run.id, target) ?? {};
   const revision = { target, record, run: run.id, mayStart: true, mayGoDown, retry };

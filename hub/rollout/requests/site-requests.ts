@@ -1,18 +1,28 @@
 import { AppError } from "../../../shared/errors.ts";
-import { isReportOf } from "../../../shared/messages/report.ts";
+import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { recreateWarning } from "../../../shared/texts/verb-effect.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { Asked, Assigned } from "../../fleet/site.ts";
 import { type Desired, desiredVersion } from "../desired/desired-version.ts";
+import { asServedByDrive } from "../desired/drive-outcome.ts";
 import { ownerOf } from "../desired/membership.ts";
 import { activePin } from "../desired/pin.ts";
 import { lastKnownGood, takesValuesBack } from "../desired/revert-destination.ts";
 import { isOfFleet, isPausing } from "../facts/blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../facts/bundle-facts.ts";
-import { failureOf, holdOfBundle, nextRetry, refusalCode, type SiteState } from "../facts/evidence.ts";
+import {
+  failureOf,
+  holdOfBundle,
+  isVisited,
+  nextRetry,
+  refusalCode,
+  type SiteState,
+  siteState,
+} from "../facts/evidence.ts";
 import { isAboutRecords, keepsVersions } from "../model/purpose.ts";
+import type { Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { apiReason } from "../status/api-status.ts";
 import { describePause } from "../status/pause-text.ts";
@@ -48,10 +58,7 @@ export function revertSite(site: SiteState, facts: BundleFacts, versions: readon
   const run = owner?.run ?? lastRunOf(facts, rolloutOf(sent?.run ?? ""));
   const from = targetOf(item, sent, facts);
   if (run === undefined || from === undefined) throw refuse("no rollout selects it any more");
-  const isOnlyRecord = keepsVersions(run)
-    ? sent?.run === run.id
-    : isAboutRecords(run) && versionKey(run.target) === versionKey(item);
-  const older = isOnlyRecord ? ownValue(run.plan.had, member.id) : undefined;
+  const older = recordBefore(run, item, site, facts);
   const isForbidden = (older ?? 0) < (ownValue(member.recordFloors, bundle) ?? 0);
   const found =
     older !== undefined && older !== item.record && !isForbidden
@@ -69,6 +76,22 @@ export function revertSite(site: SiteState, facts: BundleFacts, versions: readon
     asked: { pin: { run: run.id, from: versionKey(from), target, record, at: facts.now, term: facts.hub.term } },
     message: `${bundle} ${verb} back from ${from.version} to ${target.version} with site record ${record}${warning}${values}${recreate}`,
   };
+}
+
+/** Returns the record that the site had before this run, if the run brought it only a record. */
+function recordBefore(run: Run, item: ReportItem, site: SiteState, facts: BundleFacts): number | undefined {
+  const { member, bundle } = site;
+  const { sent } = isVisited(site) ? siteState(asServedByDrive(member, facts), bundle) : site;
+  const isOnlyRecord = keepsVersions(run)
+    ? sent?.run === run.id
+    : isAboutRecords(run) && versionKey(run.target) === versionKey(item);
+  const planned = isOnlyRecord ? ownValue(run.plan.had, member.id) : undefined;
+  if (planned === undefined || !isVisited(site)) return planned;
+  // The plan knows only the reports that had arrived, and those on drives can take weeks.
+  const earlier = ownValue(member.site.onDrives, bundle)?.findLast(
+    (entry) => entry.run !== run.id && versionKey(entry) === versionKey(item),
+  );
+  return Math.max(planned, earlier?.record ?? 0);
 }
 
 /**

@@ -93,8 +93,8 @@ function rollbackOf({ owner, rollbackPlan }: Desired): Move | null {
 
 /** A site that is still updating or rolling back catches up afterwards. */
 function catchUpOf({ owner, rollbackPlan }: Desired, site: SiteState, facts: BundleFacts): Move | null {
-  if (owner === undefined || activePin(site) !== undefined || rollbackPlan?.kind === "stays") return null;
-  const rolledBack = rollbackPlan && {
+  if (owner === undefined || activePin(site) !== undefined) return null;
+  const rolledBack = rollbackPlan?.kind === "rollback" && {
     digest: shortenDigest(rollbackPlan.target.digest),
     values: rollbackPlan.target.values,
   };

@@ -441,3 +441,30 @@
     - rule: A site that was held before its turn is still shown as held during a pause
       when: b is held, pause north
       expect: { b is: held }
+
+- given: a opens, c opens, north completes v1, c is held, revert north, north completes v2
+  rules:
+    - rule: A site that cannot roll back gets the fix, although a rotation has followed the fix
+      when: c has a new secret, start north --records-only, c is released
+      expect: { c gets: v2 }
+    - rule: It gets the new record after the fix
+      when: c has a new secret, start north --records-only, c is released, c commits
+      expect: { c gets: v2#2 }
+    - rule: It also gets the fix if a later version was reverted
+      when: north names v3, revert north, c is released
+      expect: { c gets: v2, c is behind: updating }
+    - rule: Like any late site, it waits while a candidate is under way
+      when: north names v3 soaking, c is released
+      expect: { c is behind: no-rollback }
+
+- given: a opens, c opens, c has agent 0.10.0, north completes v1
+  rules:
+    - rule: A site that cannot roll back is told of the revert, if its agent knows that field
+      when: revert north
+      expect: { c is assigned: v1 reverted, a is assigned: v1 }
+    - rule: The version is no longer reverted when a person starts it again
+      when: revert north, start north
+      expect: { c is assigned: v1 }
+    - rule: The revert of a rotation does not call the version reverted
+      when: c has a new secret with --no-return, start north --records-only, c commits, revert north
+      expect: { c is assigned: v1#2 }

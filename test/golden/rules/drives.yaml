@@ -292,3 +292,22 @@
     - rule: A drive may lead down after a step back in Git, because the site may have the later version
       when: c is visited, north names v3 soaking, north completes v2
       expect: { c gets by drive: v2 back }
+
+# The hub decides the version first, and then the site record.
+- given: a opens, c opens, c has agent 0.9.0, north completes v1, c is visited
+  rules:
+    - rule: A rotation does not keep the fix from a site that cannot roll back
+      when: revert north, north completes v2, c has a new secret, start north --records-only
+      expect: { c gets by drive: v2#2 }
+    - rule: After a rotation by drive, a pin keeps the version and takes back the record
+      when: north completes v2, c adopts its drive, c has a new secret, start north --records-only, c adopts its drive, c is pinned
+      expect: { c gets by drive: v2 back }
+    - rule: It does so too if one drive has brought the version and the record
+      when: north completes v2, c has a new secret, start north --records-only, c adopts its drive, c is pinned
+      expect: { c gets by drive: v2 back }
+    - rule: It takes back only the last rotation, although the report of the one before was lost
+      when: c has a new secret, north completes v2, c is sent a drive, c has a new secret, start north --records-only, c adopts its drive, c is pinned
+      expect: { c gets by drive: v2#2 back }
+    - rule: A pin takes back the version of a site that the rotation has not reached
+      when: north completes v2, c adopts its drive, c has a new secret, start north --records-only, c is pinned
+      expect: { c gets by drive: v1#2 back }

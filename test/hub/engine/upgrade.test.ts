@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { STORED_BEFORE } from "../../../hub/store/schema.ts";
 import { operator } from "../../cli/daily-fleet.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
@@ -35,9 +36,9 @@ async function releaseAndRevert(): Promise<void> {
   await lab.pass(5);
 }
 
-async function upgrade(): Promise<void> {
+async function upgrade(storedBefore: (typeof STORED_BEFORE)[number] = "0.6.0"): Promise<void> {
   await lab.kill();
-  lab.changeStore("UPDATE meta SET unconverted = 1");
+  lab.changeStore(`UPDATE meta SET unconverted = ${STORED_BEFORE.indexOf(storedBefore)}`);
   await lab.start();
   await lab.pass(5);
 }
@@ -127,4 +128,35 @@ test.each([
   expect(result.err).toContain("warning: this allows the change of pos from 1.0.0 to 1.1.0 at s-3");
   await lab.pass(5);
   expect([result.code, version("s-3")]).toEqual([code, expected]);
+});
+
+test("a site that a hub of 0.9.0 left on a reverted version waits before it gets the fix", async () => {
+  await releaseHold();
+  await lab.pass(5);
+  lab.site("s-3").floor = [1, 3];
+  lab.publish(3, undefined, { floor: [1, 3] });
+  lab.deploy(rollout("1.2.0"));
+  await lab.pass(25);
+  await lab.hub.actOnSite({ verb: "hold", site: "s-3", ...BY, reason: "away" });
+  await lab.hub.act({ verb: "revert", run: "pos-3", ...BY });
+  await release(4);
+  await release(5);
+  await lab.hub.act({ verb: "revert", run: "pos-5", ...BY });
+  await lab.pass(5);
+  await upgrade("0.10.0");
+  await releaseHold();
+  await lab.pass(70);
+  expect(version("s-3")).toBe("1.2.0");
+  const allowed = [{ ...CHANGE, from: "1.2.0", to: "1.3.0" }];
+  expect(await lab.hub.actOnFleet({ verb: "resume", ...BY })).toMatchObject({ allowed });
+  await lab.pass(5);
+  expect(version("s-3")).toBe("1.3.0");
+});
+
+test("a site that a hub of 0.9.0 would have let catch up does not wait", async () => {
+  await releaseAndRevert();
+  await upgrade("0.10.0");
+  await releaseHold();
+  await lab.pass(5);
+  expect(version("s-3")).toBe("1.1.0");
 });

@@ -93,7 +93,7 @@ export function answer(fleet: TableFleet, question: string): string {
   return lookUp(OF_RUN, about)({ ...state, hub, standing });
 }
 
-const FLAGS = ["back", "retry", "ended", "emergency", "notAfter"] as const;
+const FLAGS = ["back", "retry", "ended", "emergency", "notAfter", "reverted"] as const;
 
 function describeItem(site: TableSite, mode: Assignment["mode"]): string {
   return words([nameOf(site.revision(mode)), ...FLAGS.filter((flag) => site.item(mode)?.[flag])]);
