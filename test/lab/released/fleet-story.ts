@@ -6,6 +6,7 @@ import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes
 import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import { waitFor } from "../../support/wait.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
+import type { ClusterOfLab } from "../demo/clusters.ts";
 import type { Undo } from "../demo/undo.ts";
 import type { StoredFleet } from "./stored-fleet.ts";
 
@@ -23,7 +24,7 @@ export async function eventually(check: () => Promise<unknown>): Promise<void> {
 export class FleetStory {
   readonly fleet: StoredFleet;
   private readonly places: Places;
-  private readonly clusters = new Map<string, Cluster>();
+  private readonly clusters = new Map<string, ClusterOfLab>();
 
   /** A bundle that is not in `places` uses its own name as namespace and as label. */
   constructor(fleet: StoredFleet, places: Places = {}) {
@@ -91,6 +92,24 @@ export class FleetStory {
         expect(view?.bundles).toContainEqual(expect.objectContaining({ bundle, version: wanted.split(" ")[0], state }));
       });
     }
+  }
+
+  /** Ends the bundle's container at each site, and keeps it from starting again. */
+  async stopPods(sites: readonly string[], app: string): Promise<void> {
+    for (const site of sites) {
+      await eventually(async () =>
+        expect(this.clusters.get(site)?.lab.containers.crash({ how: "error", app, staysDown: true })).toBe(1),
+      );
+    }
+  }
+
+  async isUnhealthy(sites: readonly string[], bundle: string): Promise<void> {
+    await eventually(async () => {
+      const found = (await this.get<FleetView>("fleet")).sites.filter(({ bundles }) =>
+        bundles.some((each) => each.bundle === bundle && each.unhealthy !== undefined),
+      );
+      expect(found.map(({ id }) => id)).toEqual(sites);
+    });
   }
 
   async runIs(id: string, phase: string): Promise<void> {

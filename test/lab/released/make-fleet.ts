@@ -4,7 +4,7 @@
  * `play` use what that release has added.
  */
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect } from "vitest";
 import type { EventList } from "../../../shared/api/fleet.ts";
@@ -21,7 +21,7 @@ import { startGitServer } from "../git/server.ts";
 import { eventually, FleetStory } from "./fleet-story.ts";
 import { fleetIn } from "./stored-fleet.ts";
 
-const RELEASE = "0.8.0";
+const RELEASE = "0.9.0";
 const ARCHIVE = join(import.meta.dirname, `../../golden/released/${RELEASE}.tar.gz`);
 const ONLINE = ["s-1", "s-2", "s-3"];
 const SITES = [...ONLINE, "ship"];
@@ -44,6 +44,25 @@ registry.instead = ({ url = "" }, response) => {
   return blob !== undefined;
 };
 
+const NEVER_READY = `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: app, namespace: menu }
+spec: { template: { metadata: { labels: { skerry.dev/test: stuck } } } }
+`;
+const DATABASE = `apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db, namespace: stock }
+spec:
+  serviceName: db
+  selector: { matchLabels: { app: db } }
+  template:
+    metadata: { labels: { app: db } }
+    spec: { containers: [{ name: db, image: "${registry.host}/app:1@${IMAGE.digest}" }] }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+`;
+
 try {
   console.log(`The fleet and its logs are in ${dir}, until it is stored.`);
   await startHub();
@@ -57,13 +76,14 @@ try {
 
 /** `test/golden/released/README.md` describes the result. */
 async function play(): Promise<void> {
-  write("password", "first");
-  writeBundle("pos", "1.0.0");
-  await run("skerry secret set pos PASSWORD --from-file ../password");
+  writeBundle("signage", "1.0.0");
+  await setPassword("first");
   for (const bundle of ["pos", "signage"]) {
     await release(bundle, "1.0.0");
     await story.runs(ONLINE, bundle, "1.0.0 spring");
   }
+  await release("stock", "1.0.0");
+  await story.runs(["s-1", "s-3"], "stock", "1.0.0 spring");
   await visitShip("pos 1.0.0");
   await run("skerry drive read ../drive");
   for (const id of ["pos-1", "signage-1"]) await story.runIs(id, "completed");
@@ -76,12 +96,42 @@ async function play(): Promise<void> {
   renameSync(join(dir, "drive"), join(dir, "drive-returned"));
 
   await run("skerry-agent hold --reason production --config ../s-2.yaml");
+  await setPassword("second");
   await release("signage", "1.1.0");
-  await release("pos", "1.2.0", "1h");
+  await story.runIs("signage-2", "completed");
+  await setPassword("third");
+  await failInOneRollout();
+
+  await release("pos", "1.2.0", "24h");
   await approve("pos@1.2.0");
   await story.runs(["s-1", "s-3"], "pos", "1.2.0 spring");
-  await story.runIs("signage-2", "completed");
+  await story.stopPods(["s-1", "s-3"], "stock");
+  await story.isUnhealthy(["s-1", "s-3"], "stock");
   await writeDrive("pos 1.2.0");
+  expect(readdirSync(join(dir, "drive/assignments"))).toContain("ship.record-3.zst");
+  for (const id of ["pos-3", "menu-2"]) await story.runIs(id, "rolling");
+}
+
+async function failInOneRollout(): Promise<void> {
+  for (const [version, soak] of [
+    ["1.0.0", "0s"],
+    ["1.1.0", "24h"],
+  ] as const) {
+    writeBundle("menu", version);
+    const waves = `[{ name: all, soak: ${soak} }]`;
+    writeRollout("menu", { bundle: "menu", version, sites: "{ region: north }", waves });
+    writeRollout("menu-south", { bundle: "menu", version, sites: "{ region: south }", waves });
+    await run(`skerry release menu --version ${version} --delegate`);
+    await story.runs(["s-1"], "menu", `${version} spring`);
+    for (const id of version === "1.0.0" ? ["menu-1", "menu-south-1"] : []) await story.runIs(id, "completed");
+  }
+  await story.runIs("menu-south-2", "paused");
+  await story.runs(["s-3"], "menu", "1.0.0 spring");
+}
+
+async function setPassword(value: string): Promise<void> {
+  write("password", value);
+  await run("skerry secret set signage PASSWORD --from-file ../password");
 }
 
 async function approve(version: string): Promise<void> {
@@ -99,23 +149,29 @@ async function visitShip(version: string): Promise<void> {
 
 async function release(bundle: string, version: string, soak = "0s"): Promise<void> {
   writeBundle(bundle, version);
+  const waves = `[{ name: lab, sites: { ring: lab } }, { name: rest, soak: ${soak} }]`;
+  writeRollout(bundle, { bundle, version, sites: bundle === "stock" ? "{ shop: ours }" : "{}", waves });
+  await run(`skerry release ${bundle} --version ${version} --delegate`);
+}
+
+function writeRollout(name: string, keys: Record<"bundle" | "version" | "sites" | "waves", string>): void {
   write(
-    `fleet/rollouts/${bundle}.yaml`,
+    `fleet/rollouts/${name}.yaml`,
     `kind: Rollout/v1
-bundle: ${bundle}
-version: ${version}
-sites: {}
+bundle: ${keys.bundle}
+version: ${keys.version}
+sites: ${keys.sites}
 values: { SEASON: spring }
-waves: [{ name: lab, sites: { ring: lab } }, { name: rest, soak: ${soak} }]
+waves: ${keys.waves}
 site: { deadline: 2h, offlineAfter: 30s }
 offlineAtMost: 100%
 `,
   );
-  await run(`skerry release ${bundle} --version ${version} --delegate`);
 }
 
 function writeBundle(bundle: string, version: string): void {
-  const hasSecret = bundle === "pos";
+  const hasSecret = bundle === "signage";
+  const failsInSouth = bundle === "menu" && version === "1.1.0";
   write(
     `fleet/bundles/${bundle}/bundle.yaml`,
     `kind: BundleSource/v1
@@ -123,10 +179,13 @@ name: ${bundle}
 version: ${version}
 content: { manifests: manifests }
 scope: [{ sites: {} }]
-health: { holdFor: 0s, deadline: 1h }
+health: { holdFor: 0s, deadline: ${failsInSouth ? "30s" : "1h"} }
 imageMirror: { platforms: [linux/amd64, linux/arm64] }
 variables: { SEASON: { default: none, enum: [none, spring, summer], settable: hub } }
-${hasSecret ? "secretVariables: [PASSWORD]\n" : ""}`,
+${hasSecret ? "secretVariables: [PASSWORD]" : ""}
+${bundle === "menu" ? "rollouts: [menu, menu-south]" : ""}
+${failsInSouth ? "overlays: [{ sites: { region: south }, patch: south.yaml }]" : ""}
+`,
   );
   write(
     `fleet/bundles/${bundle}/manifests/app.yaml`,
@@ -146,6 +205,8 @@ spec:
           env: [{ name: VERSION, value: "${version}" }, { name: SEASON, value: "\${SEASON}" }]
 `,
   );
+  if (failsInSouth) write("fleet/bundles/menu/south.yaml", NEVER_READY);
+  if (bundle === "stock") write("fleet/bundles/stock/manifests/db.yaml", DATABASE);
   if (!hasSecret) return;
   write(
     `fleet/bundles/${bundle}/manifests/db.yaml`,
@@ -185,7 +246,8 @@ async function startHub(): Promise<void> {
 
 /** `s-2` has an owner who approves updates. The ship cannot reach the hub, and joins by drive. */
 async function joinSites(): Promise<void> {
-  write("spring.csv", `site,bundles,ring\n${SITES.map((id) => `${id},*,${id === "s-1" ? "lab" : "rest"}\n`).join("")}`);
+  const rows = ["s-1,*,lab,north,ours", "s-2,*,rest,west,theirs", "s-3,*,rest,south,ours", "ship,*,rest,sea,theirs"];
+  write("spring.csv", ["site,bundles,ring,region,shop", ...rows, ""].join("\n"));
   write("spare.csv", "site,bundles,ring\ns-5,*,rest\n");
   write("clock-is-synced", "");
   await eventually(() => run("skerry join create spring --from ../spring.csv --each"));
@@ -236,10 +298,14 @@ async function store(): Promise<void> {
 
 /** Returns the objects that Skerry has created in a cluster, by their paths. */
 async function objectsOf(site: string): Promise<Record<string, JsonObject>> {
-  const namespaces = ["pos", "signage", "skerry-system"];
+  const namespaces = ["pos", "signage", ...(["s-1", "s-3"].includes(site) ? ["menu", "stock"] : []), "skerry-system"];
   const paths = namespaces.map((name) => `/api/v1/namespaces/${name}`);
   for (const name of namespaces) {
-    for (const list of [`/api/v1/namespaces/${name}/secrets`, `/apis/apps/v1/namespaces/${name}/deployments`]) {
+    const lists = [
+      ...["secrets", "persistentvolumeclaims"].map((kind) => `/api/v1/namespaces/${name}/${kind}`),
+      ...["deployments", "statefulsets"].map((kind) => `/apis/apps/v1/namespaces/${name}/${kind}`),
+    ];
+    for (const list of lists) {
       const items = objectsAt(await story.kube(site, "GET", list), "items");
       paths.push(...items.map((item) => `${list}/${objectAt(item, "metadata")["name"]}`));
     }

@@ -6,10 +6,11 @@ import { type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-obje
 import { VERSION } from "../../../shared/version.ts";
 import { freePort } from "../../support/free-port.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
-import { labClusters } from "../demo/clusters.ts";
+import { type ClusterOfLab, labClusters } from "../demo/clusters.ts";
 import { type Program, startProgram } from "../demo/program.ts";
 import type { Undo } from "../demo/undo.ts";
 import { startGitServer } from "../git/server.ts";
+import { kindNamed } from "../kube/catalog.ts";
 
 /** Shortly after each fleet was copied. Nothing has expired then but the lease of its hub. */
 export const OPENED_AT = {
@@ -21,6 +22,7 @@ export const OPENED_AT = {
   "0.6.0": "2026-12-29T21:54:50Z",
   "0.7.0": "2026-12-30T22:59:50Z",
   "0.8.0": "2027-01-01T01:12:14Z",
+  "0.9.0": "2027-01-02T00:48:38Z",
 } as const;
 export type Release = keyof typeof OPENED_AT;
 
@@ -53,7 +55,7 @@ export interface StoredFleet {
   read(file: string): string;
   edit(file: string, change: (text: string) => string): void;
   /** Gives a site a cluster with the objects that the archive has of it. */
-  addCluster(site: string): Promise<Cluster>;
+  addCluster(site: string): Promise<ClusterOfLab>;
   /** Runs `git` or a program in the operator's checkout. Spaces separate the arguments. */
   run(command: string, folder?: string): Promise<{ code: number; out: string; err: string }>;
   startHub(folder?: string): Promise<Program>;
@@ -129,7 +131,7 @@ export function fleetIn(
     edit,
     addCluster: async (site) => {
       const [cluster] = (await labClusters(1, undo, { hasWatchList: release === "0.1.0", hasNodes: true })) as [
-        Cluster,
+        ClusterOfLab,
       ];
       const kube = `kube: { server: "${cluster.server}", tokenFile: ${cluster.agentTokenFile} }`;
       edit(`${site}.yaml`, (text) => text.replace(/kube: .*/, kube));
@@ -161,8 +163,13 @@ export function fleetIn(
 type ObjectsByPath = Record<string, KubeObject>;
 
 /** Each object gets the field manager that it had. The controllers make the Pods again. */
-async function restoreObjects(cluster: Cluster, objects: ObjectsByPath): Promise<void> {
+async function restoreObjects(cluster: ClusterOfLab, objects: ObjectsByPath): Promise<void> {
   for (const [path, object] of Object.entries(objects)) {
+    // The agent knows a claim by its UID, which no request can set.
+    if (object.kind === "PersistentVolumeClaim") {
+      cluster.lab.store.put(kindNamed("persistentvolumeclaims"), object);
+      continue;
+    }
     const { name, namespace, labels, annotations } = object.metadata;
     const manager = String(objectsAt(object.metadata, "managedFields")[0]?.["manager"]);
     const applied = { ...object, metadata: { name, namespace, labels, annotations } };

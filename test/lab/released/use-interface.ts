@@ -56,6 +56,32 @@ const CHANGES_SINCE_0_2_0 = json(
   "skerry fleet pause --reason x",
 );
 
+const SINCE_0_8_0 = [
+  ...SINCE_0_2_0,
+  ...gets("fleet/export?with=scope", "sites/s-2", "sites/ship", "rollouts/pos/runs/pos-3"),
+  ...[json, csv].flatMap((format) =>
+    format(
+      "skerry site show s-2",
+      "skerry site show ship",
+      "skerry rollout status signage",
+      "skerry bundle show pos@1.2.0",
+      "skerry secret ls",
+      "skerry drive write ../drive ship",
+    ),
+  ),
+  ...csv(
+    ...["fleet status", "fleet events --since 1d", "site ls", "bundle where pos@1.2.0", "join ls", "root show"].map(
+      (command) => `skerry ${command}`,
+    ),
+    ...["ls", "status pos", "history pos", "plan rollouts/pos.yaml"].map((command) => `skerry rollout ${command}`),
+    ...["status", "plan"].map((command) => `skerry-agent ${command} --config ../s-2.yaml`),
+  ),
+  ...json("skerry drive read ../drive-returned"),
+  ...CHANGES_SINCE_0_2_0,
+  ...json("skerry fleet resume --reason x"),
+  ...csv("skerry rollout resume pos --reason x"),
+];
+
 /**
  * Requests and commands, in this order. Those that change the fleet come last. `site`: its agent
  * is asked, too.
@@ -176,32 +202,14 @@ const USES: Record<Release, { site: string; uses: readonly string[] }> = {
       ...json("skerry fleet resume --reason x", "skerry rollout resume pos --reason x"),
     ],
   },
-  "0.8.0": {
+  "0.8.0": { site: "s-2", uses: SINCE_0_8_0 },
+  "0.9.0": {
     site: "s-2",
     uses: [
-      ...SINCE_0_2_0,
-      ...gets("fleet/export?with=scope", "sites/s-2", "sites/ship", "rollouts/pos/runs/pos-3"),
-      ...[json, csv].flatMap((format) =>
-        format(
-          "skerry site show s-2",
-          "skerry site show ship",
-          "skerry rollout status signage",
-          "skerry bundle show pos@1.2.0",
-          "skerry secret ls",
-          "skerry drive write ../drive ship",
-        ),
-      ),
-      ...csv(
-        ...["fleet status", "fleet events --since 1d", "site ls", "bundle where pos@1.2.0", "join ls", "root show"].map(
-          (command) => `skerry ${command}`,
-        ),
-        ...["ls", "status pos", "history pos", "plan rollouts/pos.yaml"].map((command) => `skerry rollout ${command}`),
-        ...["status", "plan"].map((command) => `skerry-agent ${command} --config ../s-2.yaml`),
-      ),
-      ...json("skerry drive read ../drive-returned"),
-      ...CHANGES_SINCE_0_2_0,
-      ...json("skerry fleet resume --reason x"),
-      ...csv("skerry rollout resume pos --reason x"),
+      ...gets("rollouts/menu-south/runs/menu-south-2", "bundles/menu", "sites/s-3"),
+      ...json("skerry rollout status menu-south", "skerry rollout plan menu"),
+      "skerry plan --exit-code",
+      ...SINCE_0_8_0,
     ],
   },
 };
