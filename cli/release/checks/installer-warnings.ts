@@ -17,6 +17,7 @@ import { configReadsOf } from "../../../shared/render/config-readers.ts";
 import { mayDeleteClaimsOf } from "../../../shared/render/data-protection.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
 import { type Content, contentPairs } from "../site-content.ts";
+import { reinstallWarnings } from "./reinstall-warnings.ts";
 
 export interface InstallerWarnings {
   warnings: string[];
@@ -44,10 +45,7 @@ export function installerWarnings(before: BundleVersion | null, after: BundleVer
         warnings.add(
           `Sites cannot see the health of what ${name} installs or configures, so a wave can pass although that is broken. Add a check under health.checks in bundle.yaml.`,
         );
-      if (former !== undefined && reinstallsAfterFailure(object))
-        warnings.add(
-          `If the upgrade of ${name} fails, k3s uninstalls the chart with its volume claims, and installs it again. If the chart has data, set its \`spec.failurePolicy\` to \`abort\`.`,
-        );
+      for (const text of reinstallWarnings(former, object, next, after)) warnings.add(text);
     }
   }
   return { warnings: [...warnings], ofOldAgents: [...ofOldAgents] };
@@ -97,8 +95,4 @@ function hasUnseenEffect(object: KubeObject, { objects }: Content): boolean {
   if (groupKindOf(ref) !== "ConfigMap" || ref.namespace !== "kube-system")
     return DOES_NOT_WAIT[groupKindOf(ref)]?.(objectAt(object, "spec")) ?? false;
   return ![...objects.values()].flatMap(configReadsOf).some((read) => formatRef(read.ref) === formatRef(ref));
-}
-
-function reinstallsAfterFailure(object: KubeObject): boolean {
-  return groupKindOf(object) === "HelmChart.helm.cattle.io" && objectAt(object, "spec")["failurePolicy"] === undefined;
 }

@@ -65,3 +65,25 @@ it("warns that k3s reinstalls a chart after a failed upgrade, until somebody cho
   expect(warningsOf({ version: "2" })).toEqual([expect.stringContaining("spec.failurePolicy")]);
   expect(warningsOf({ version: "2", failurePolicy: "reinstall" })).toEqual([]);
 });
+
+it.each([
+  [undefined, null, ["of the HelmChart to `retry`"]],
+  [undefined, undefined, ["of the HelmChartConfig to `retry`"]],
+  ["retry", null, []],
+  ["abort", null, ["blocks the rollback and every later version"]],
+  ["retry", undefined, ["can override the chart's `retry`"]],
+  ["abort", "retry", []],
+])("judges the policy %s of a changed chart together with %s of its HelmChartConfig", (own, other, texts) => {
+  const configs =
+    other === null ? [] : [{ ...CHART, kind: "HelmChartConfig", spec: other ? { failurePolicy: other } : {} }];
+  const changed = { ...CHART, spec: own ? { failurePolicy: own } : {} };
+  const { warnings } = installerWarnings(version([CHART, ...configs]), version([changed, ...configs], CHECKED));
+  expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
+});
+
+it("warns that Flux uninstalls a release that gets another name", () => {
+  const renamed = { ...RELEASE, spec: { targetNamespace: "shop", releaseName: "books" } };
+  const warningsOf = (manifest = {}) => installerWarnings(version([RELEASE]), version([renamed], manifest)).warnings;
+  expect(warningsOf()).toEqual([expect.stringMatching(/changes the release name .* A site refuses/)]);
+  expect(warningsOf({ prune: { allow: [{ kind: "HelmRelease" }] } })).toEqual([expect.stringContaining("is lost")]);
+});

@@ -1,0 +1,53 @@
+/** k3s and Flux sometimes uninstall a Helm release with its data in order to install it again. */
+import { SINCE } from "../../../shared/features.ts";
+import {
+  failurePolicyOf,
+  overriddenChart,
+  reinstallingChange,
+  releaseOf,
+} from "../../../shared/kubernetes/helm-releases.ts";
+import { formatRef, groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { mayDeleteClaimsOf } from "../../../shared/render/data-protection.ts";
+import type { BundleVersion } from "../../inspect/diff-bundles.ts";
+import type { Content } from "../site-content.ts";
+
+const RETRY = "`retry`, which needs a k3s with helm-controller 0.17.6 or later";
+const ABORT =
+  "one failed upgrade blocks the rollback and every later version, until somebody runs `helm rollback` at the site";
+
+/** `object` is new or has changed in this version, and `former` is what it was before. */
+export function reinstallWarnings(
+  former: KubeObject | undefined,
+  object: KubeObject,
+  content: Content,
+  { manifest }: BundleVersion,
+): string[] {
+  const ref = refOf(object);
+  if (groupKindOf(ref).endsWith(".helm.cattle.io")) return policyWarnings(object, former !== undefined, content);
+  const change = former && reinstallingChange(former, object);
+  if (!former || !change) return [];
+  const data = mayDeleteClaimsOf(ref, manifest.prune.allow ?? [], releaseOf(former).namespace)
+    ? "prune.allow permits that, so the data of the release is lost."
+    : `A site refuses the version if it would lose a volume claim that prune.allow does not select, but an agent before ${SINCE.guardedReinstalls} loses the data.`;
+  return [
+    `This version changes the ${change} of ${formatRef(ref)}, so Flux uninstalls the Helm release and installs a new one. ${data}`,
+  ];
+}
+
+function policyWarnings(object: KubeObject, isUpgrade: boolean, { objects }: Content): string[] {
+  const nameOf = (kind: string): string => formatRef({ ...refOf(object), kind });
+  const [chartName, configName] = [nameOf("HelmChart"), nameOf("HelmChartConfig")];
+  const [chart, config] = [objects.get(chartName), objects.get(configName)];
+  const policy = (config && failurePolicyOf(config)) ?? (chart && failurePolicyOf(chart));
+  if (policy === "reinstall") return [];
+  const loss = `If an upgrade of ${chartName} fails, k3s uninstalls the chart with its volume claims, and installs it again.`;
+  if (policy === undefined) {
+    const advice = `If the chart has data, set \`spec.failurePolicy\` of the ${(config ?? object).kind} to ${RETRY}.`;
+    return isUpgrade ? [`${loss} ${advice} \`abort\` keeps the data too, but then ${ABORT}.`] : [];
+  }
+  const overrides = `${configName} has no \`spec.failurePolicy\`, and its default \`reinstall\` can override the chart's \`${policy}\`. ${loss} Set the same policy in both.`;
+  return [
+    ...(config && overriddenChart(config) ? [overrides] : []),
+    ...(policy === "abort" ? [`${chartName} has the failure policy \`abort\`, so ${ABORT}. Prefer ${RETRY}.`] : []),
+  ];
+}
