@@ -1,2 +1,2 @@
-/** The version of the programs, as in package.json. A bundle's `minAgent` is compared with it. */
+/** `npm version` copies this number from package.json. A bundle's `minAgent` is compared with it. */
 export const VERSION = "0.10.0";

@@ -1,4 +1,6 @@
 import * as z from "zod/mini";
+import { openApiDocument } from "../../hub/http/openapi.ts";
+import { API_ROUTES } from "../../hub/http/route-table.ts";
 import { apiPage, apiTextsOf } from "./api.ts";
 import { COMMANDS_TITLE, commandsPage } from "./commands.ts";
 import { errorsPage, errorTextsOf } from "./errors.ts";
@@ -28,7 +30,19 @@ export function referencePages(): Map<string, string> {
     ["errors.md", errorsPage()],
     ["commands.md", commandsPage()],
     ["api.md", apiPage()],
+    ["openapi.json", `${compactJson(openApiDocument(API_ROUTES))}\n`],
   ]);
+}
+
+/** A short value stays on one line, so that a new field is one line of a diff. */
+function compactJson(value: unknown, indent = ""): string {
+  const line = JSON.stringify(value);
+  if (line.length <= 100 || typeof value !== "object" || value === null) return line;
+  const isList = Array.isArray(value);
+  const entries = Object.entries(JSON.parse(line)).map(
+    ([key, each]) => `${indent} ${isList ? "" : `${JSON.stringify(key)}: `}${compactJson(each, `${indent} `)}`,
+  );
+  return `${isList ? "[" : "{"}\n${entries.join(",\n")}\n${indent}${isList ? "]" : "}"}`;
 }
 
 function indexPage(): string {

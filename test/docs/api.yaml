@@ -1,7 +1,7 @@
 title: API of the hub
 intro: |
   Every route of the hub for people and programs. `GET /api/v1/openapi.json` describes them with all
-  fields, as OpenAPI 3.1, made from the schemas that check the requests and the answers.
+  fields, as [OpenAPI 3.1](openapi.json), made from the schemas that check requests and answers.
 
   ```sh
   curl -H "Authorization: Bearer $TOKEN" "https://hub.example.com/api/v1/sites?selector=ring=lab&state=failed,offline"

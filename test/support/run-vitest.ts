@@ -1,8 +1,9 @@
 import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 import type { Plugin } from "vitest/config";
-import type { TestCase, Vitest } from "vitest/node";
+import type { CoverageOptions, TestCase, Vitest } from "vitest/node";
 import { isolateGit } from "./isolate-git.ts";
 import type { Selection } from "./suite-args.ts";
 import { progressReporter } from "./suite-progress.ts";
@@ -31,6 +32,7 @@ export async function runVitest(config: string, selection: Selection, projects: 
     // Many tests start the built programs, so their imports do not show which sources they depend
     // on.
     forceRerunTriggers: [join(ROOT, "{agent,cli,hub,shared}/**")],
+    ...(selection.coverage && { coverage: coverageOptions(filters) }),
     ...(skipsLong && { testNamePattern: /^(?!.*@long)/s }),
     ...(name !== undefined && { testNamePattern: name, hideSkippedTests: true }),
   };
@@ -39,6 +41,19 @@ export async function runVitest(config: string, selection: Selection, projects: 
   const counts = countsOf(vitest, name);
   await vitest.close();
   return counts;
+}
+
+/** If the filters also name folders of the source, the report has only those. */
+function coverageOptions(filters: readonly string[]): CoverageOptions {
+  const named = filters.map((filter) => filter.replaceAll(/^test\/|\/$/g, ""));
+  const areFolders = named.length > 0 && named.every((folder) => existsSync(join(ROOT, folder)));
+  const folders = areFolders ? named : ["agent", "cli", "hub", "shared"];
+  return {
+    enabled: true,
+    include: folders.map((folder) => `${folder}/**/*.ts`),
+    reporter: [["text", { skipFull: true, maxCols: 140 }], "html"],
+    reportOnFailure: true,
+  };
 }
 
 /** The option `reporters` would replace those of the suite, so a plugin adds this one. */

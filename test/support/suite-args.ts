@@ -9,6 +9,7 @@ export interface Selection {
   watch?: boolean | undefined;
   /** Skips the tests with `@long` in their name, unless `name` selects them. */
   skipsLong?: boolean;
+  coverage?: boolean | undefined;
 }
 
 const COMMON = {
