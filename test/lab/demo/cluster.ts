@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { request as plain } from "node:http";
 import { request as tls } from "node:https";
+import type { LabCluster } from "../kube/cluster.ts";
 
 /** Access to a Kubernetes API, of the lab or a real one. */
 export interface Cluster {
@@ -8,6 +9,8 @@ export interface Cluster {
   agentTokenFile: string;
   adminToken: string;
   caFile: string | null;
+  /** This is set if the API server runs in this process. */
+  lab?: LabCluster;
 }
 
 /** Sends a request as an administrator. */

@@ -3,16 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startControlPlane } from "../../k8s/cluster.ts";
 import type { SiteAccess } from "../../k8s/sites.ts";
-import { type LabCluster, type LabOptions, startLabCluster } from "../kube/cluster.ts";
+import { type LabOptions, startLabCluster } from "../kube/cluster.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Undo } from "./undo.ts";
 
-export type ClusterOfLab = Cluster & { lab: LabCluster };
-
 /** One API server of the lab per site. */
-export async function labClusters(count: number, undo: Undo, options: LabOptions = {}): Promise<ClusterOfLab[]> {
+export async function labClusters(count: number, undo: Undo, options: LabOptions = {}): Promise<Cluster[]> {
   const dir = tokenFolder(undo);
-  const starting = Array.from({ length: count }, async (_value, index): Promise<ClusterOfLab> => {
+  const starting = Array.from({ length: count }, async (_value, index): Promise<Cluster> => {
     const lab = await startLabCluster(options);
     undo.add(() => lab.stop());
     return {

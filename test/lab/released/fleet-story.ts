@@ -6,7 +6,6 @@ import { type JsonObject, objectAt, objectsAt } from "../../../shared/kubernetes
 import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import { waitFor } from "../../support/wait.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
-import type { ClusterOfLab } from "../demo/clusters.ts";
 import type { Undo } from "../demo/undo.ts";
 import type { StoredFleet } from "./stored-fleet.ts";
 
@@ -24,7 +23,7 @@ export async function eventually(check: () => Promise<unknown>): Promise<void> {
 export class FleetStory {
   readonly fleet: StoredFleet;
   private readonly places: Places;
-  private readonly clusters = new Map<string, ClusterOfLab>();
+  private readonly clusters = new Map<string, Cluster>();
 
   /** A bundle that is not in `places` uses its own name as namespace and as label. */
   constructor(fleet: StoredFleet, places: Places = {}) {
@@ -98,7 +97,7 @@ export class FleetStory {
   async stopPods(sites: readonly string[], app: string): Promise<void> {
     for (const site of sites) {
       await eventually(async () =>
-        expect(this.clusters.get(site)?.lab.containers.crash({ how: "error", app, staysDown: true })).toBe(1),
+        expect(this.clusters.get(site)?.lab?.containers.crash({ how: "error", app, staysDown: true })).toBe(1),
       );
     }
   }

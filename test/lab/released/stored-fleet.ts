@@ -6,7 +6,7 @@ import { type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-obje
 import { VERSION } from "../../../shared/version.ts";
 import { freePort } from "../../support/free-port.ts";
 import { ask, type Cluster } from "../demo/cluster.ts";
-import { type ClusterOfLab, labClusters } from "../demo/clusters.ts";
+import { labClusters } from "../demo/clusters.ts";
 import { type Program, startProgram } from "../demo/program.ts";
 import type { Undo } from "../demo/undo.ts";
 import { startGitServer } from "../git/server.ts";
@@ -55,7 +55,7 @@ export interface StoredFleet {
   read(file: string): string;
   edit(file: string, change: (text: string) => string): void;
   /** Gives a site a cluster with the objects that the archive has of it. */
-  addCluster(site: string): Promise<ClusterOfLab>;
+  addCluster(site: string): Promise<Cluster>;
   /** Runs `git` or a program in the operator's checkout. Spaces separate the arguments. */
   run(command: string, folder?: string): Promise<{ code: number; out: string; err: string }>;
   startHub(folder?: string): Promise<Program>;
@@ -131,7 +131,7 @@ export function fleetIn(
     edit,
     addCluster: async (site) => {
       const [cluster] = (await labClusters(1, undo, { hasWatchList: release === "0.1.0", hasNodes: true })) as [
-        ClusterOfLab,
+        Cluster,
       ];
       const kube = `kube: { server: "${cluster.server}", tokenFile: ${cluster.agentTokenFile} }`;
       edit(`${site}.yaml`, (text) => text.replace(/kube: .*/, kube));
@@ -163,11 +163,11 @@ export function fleetIn(
 type ObjectsByPath = Record<string, KubeObject>;
 
 /** Each object gets the field manager that it had. The controllers make the Pods again. */
-async function restoreObjects(cluster: ClusterOfLab, objects: ObjectsByPath): Promise<void> {
+async function restoreObjects(cluster: Cluster, objects: ObjectsByPath): Promise<void> {
   for (const [path, object] of Object.entries(objects)) {
     // The agent knows a claim by its UID, which no request can set.
     if (object.kind === "PersistentVolumeClaim") {
-      cluster.lab.store.put(kindNamed("persistentvolumeclaims"), object);
+      cluster.lab?.store.put(kindNamed("persistentvolumeclaims"), object);
       continue;
     }
     const { name, namespace, labels, annotations } = object.metadata;
