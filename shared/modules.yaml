@@ -96,6 +96,7 @@ kubernetes:
   - manual-edits.ts
   - moves-to.ts
   - object-selector.ts
+  - pod-room.ts
   - quantity.ts
   - replicas.ts
   - runs-pods.ts
@@ -216,6 +217,7 @@ render:
   - delegation-check.ts
   - encodings.ts
   - encrypted-secret.ts
+  - flux-reinstalls.ts
   - forbidden-metadata.ts
   - health-rules.ts
   - ignored-fields.ts

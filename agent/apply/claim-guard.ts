@@ -5,7 +5,6 @@ import {
   installsRelease,
   isHelmRelease,
   overriddenChart,
-  reinstallingChange,
   releaseOf,
 } from "../../shared/kubernetes/helm-releases.ts";
 import {
@@ -17,6 +16,7 @@ import {
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
 import { mayDelete, mayDeleteClaimsOf, type PruneAllow, VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
+import { reinstallingChange } from "../../shared/render/flux-reinstalls.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { isCustomResource } from "../plan/stages.ts";
 import { claimsOfRelease, unlessForbidden } from "./release-claims.ts";

@@ -1,4 +1,3 @@
-import { sha256Hex } from "../crypto/sha256.ts";
 import { formatRef, groupKindOf, type KubeObject, type ObjectRef, objectAt, objectsAt, refOf } from "./kube-object.ts";
 
 export interface HelmRelease {
@@ -28,42 +27,10 @@ export function releaseOf(installer: KubeObject): HelmRelease {
   const { targetNamespace, releaseName } = objectAt(installer, "spec");
   const namespace = String(targetNamespace || own);
   if (kind === "HelmChart") return { name, namespace };
-  const wanted = shortenedByFlux(String(releaseName || (targetNamespace ? `${namespace}-${name}` : name)));
-  // The spec of a suspended HelmRelease may name another release than the one that is installed.
+  const wanted = releaseName || (targetNamespace ? `${namespace}-${name}` : name);
+  // Flux shortens a long name, and ignores a suspended spec, so its status says what is installed.
   const [installed = {}] = objectsAt(objectAt(installer, "status"), "history");
   return { name: String(installed["name"] || wanted), namespace: String(installed["namespace"] || namespace) };
-}
-
-function shortenedByFlux(name: string): string {
-  return name.length <= 53 ? name : `${name.slice(0, 40)}-${sha256Hex(name).slice(0, 12)}`;
-}
-
-/**
- * Names the change for which Flux uninstalls a release before it installs the new one, or returns
- * null. The rule is that of `ReleaseTargetChanged` in Flux's helm-controller.
- */
-export function reinstallingChange(before: KubeObject, after: KubeObject): string | null {
-  if (!isHelmRelease(after) || isSuspended(after)) return null;
-  const [old, next] = [releaseOf(before), releaseOf(after)];
-  if (old.namespace !== next.namespace) return "targetNamespace";
-  if (old.name !== next.name) return "release name";
-  if (storageNamespaceOf(before) !== storageNamespaceOf(after)) return "storageNamespace";
-  if (objectAt(objectAt(after, "spec"), "upgrade")["chartNameChangeStrategy"] === "InPlaceUpdate") return null;
-  const [oldChart, nextChart] = [chartNameOf(before), chartNameOf(after)];
-  // A chart that Flux could not download has replaced nothing, so its rollback is harmless.
-  const installed = objectsAt(objectAt(before, "status"), "history")[0]?.["chartName"] ?? oldChart;
-  return installed && nextChart && nextChart !== oldChart && nextChart !== installed ? "chart name" : null;
-}
-
-function storageNamespaceOf(release: KubeObject): string {
-  const [installed, wanted] = ["status", "spec"].map((part) => objectAt(release, part)["storageNamespace"]);
-  return String(installed || wanted || refOf(release).namespace);
-}
-
-/** A path in Git and a `chartRef` do not tell the name of their chart. */
-function chartNameOf(release: KubeObject): string | undefined {
-  const spec = objectAt(objectAt(objectAt(release, "spec"), "chart"), "spec");
-  return objectAt(spec, "sourceRef")["kind"] === "HelmRepository" ? String(spec["chart"]).split("/").at(-1) : undefined;
 }
 
 export function isHelmRelease(object: { apiVersion: string; kind: string }): boolean {

@@ -1,13 +1,9 @@
 /** k3s and Flux sometimes uninstall a Helm release with its data in order to install it again. */
 import { SINCE } from "../../../shared/features.ts";
-import {
-  failurePolicyOf,
-  overriddenChart,
-  reinstallingChange,
-  releaseOf,
-} from "../../../shared/kubernetes/helm-releases.ts";
+import { failurePolicyOf, overriddenChart, releaseOf } from "../../../shared/kubernetes/helm-releases.ts";
 import { formatRef, groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { mayDeleteClaimsOf } from "../../../shared/render/data-protection.ts";
+import { reinstallingChange } from "../../../shared/render/flux-reinstalls.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
 import type { Content } from "../site-content.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { reinstallingChange } from "../../../shared/kubernetes/helm-releases.ts";
 import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { reinstallingChange } from "../../../shared/render/flux-reinstalls.ts";
 
 function release(spec: JsonObject, installed?: JsonObject): KubeObject {
   const history = [{ name: "db", namespace: "shop", chartName: "pg", ...installed }];
