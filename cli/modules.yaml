@@ -103,6 +103,7 @@ build:
   - content/manifests.ts
   - content/read-content.ts
   - content/run-tool.ts
+  - content/source-paths.ts
   - content/tool-output.ts
   - error-list.ts
   - history-position.ts
@@ -150,6 +151,7 @@ inspect:
   - dry-run-results.ts
   - ends-soon.ts
   - exclusive-sites.ts
+  - field-changes.ts
   - planned-changes.ts
   - read-events.ts
   - read-status.ts
@@ -220,7 +222,7 @@ records:
 release:
   - checks/partial-removal.ts
   - checks/refused-values.ts
-  - moves/diff-notes.ts
+  - describe-version.ts
   - moves/review-moves.ts
   - plan-release.ts
   - review-release.ts
@@ -228,6 +230,7 @@ release:
   - signatures/signed-before.ts
   - versions/choose-version.ts
   - versions/step-back.ts
+  - versions/taken-back.ts
 
 doctor:
   - check-git.ts

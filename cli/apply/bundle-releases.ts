@@ -1,27 +1,30 @@
 /** This file releases a bundle's folder if its rollout files do not have the folder's content. */
 
-import { type Rollout } from "../../shared/documents/rollout.ts";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { Rollout } from "../../shared/documents/rollout.ts";
 import { delegationFor } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, allErrorsIn } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { causeTrailers } from "../../shared/source/cause-trailer.ts";
 import { readBundle } from "../build/build-bundle.ts";
-import { type BundleSource, gitSourcesOf } from "../build/bundle-source.ts";
 import { MissingRights } from "../build/checks/missing-rights.ts";
-import { isOneVersion } from "../build/content/locked-chart.ts";
+import { sourcePaths } from "../build/content/source-paths.ts";
+import { combineErrors } from "../build/error-list.ts";
 import { imagesInFiles } from "../build/images/lock-file.ts";
+import type { Draft } from "../checkout/draft.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
-import { type SigningRule } from "../checkout/own-keys.ts";
-import { printCommit } from "../checkout/print-commit.ts";
+import { refuseNewSecrets } from "../checkout/print-commit.ts";
 import { rolloutsOf } from "../checkout/rollout-files.ts";
-import { type SigningContext } from "../checkout/signing-context.ts";
+import type { SigningContext } from "../checkout/signing-context.ts";
 import { type PublishedVersion, readHistory, readSignedManifest } from "../git/bundle-history.ts";
+import { readCommittedText, requireClean } from "../git/repository.ts";
 import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import type { VersionContent } from "../inspect/versions.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { readPolicySettings, SETTINGS_FILE } from "../policies/policy-settings.ts";
-import { diffNotes } from "../release/moves/diff-notes.ts";
+import { describeRelease, plannedContent, stopSentence } from "../release/describe-version.ts";
 import {
   type BuiltRelease,
   buildRelease,
@@ -33,40 +36,43 @@ import { bundleRule, checkContent, reviewRelease } from "../release/review-relea
 import { signRelease } from "../release/run-release.ts";
 import { hasSameContent } from "../release/versions/choose-version.ts";
 import { differentValueWarnings } from "../secrets/different-values.ts";
-import {
-  chooseVersions,
-  publishedVersion,
-  type TrackedRollout,
-  trackRollouts,
-  type VersionMove,
-} from "./choose-versions.ts";
-import { attempt, type Comparison, keysOfRule, type Step, someOf, touches } from "./comparison.ts";
-import { type SourceFolder } from "./fleet-files.ts";
-import { rolloutAtBase } from "./rollout-edits.ts";
+import { chooseVersions, publishedVersion, type VersionMove } from "./choose-versions.ts";
+import { attempt, type Comparison, keysOfRule, type Step, someOf, touches, withOneSigner } from "./comparison.ts";
+import { describeMove, moveTitle, rolloutAtBase } from "./describe-move.ts";
+import type { SourceFolder } from "./fleet-files.ts";
+import { noteBuildSettings } from "./review-notes.ts";
+import { noRollbackText, rollbackRemarks, type TrackedRollout, trackRollouts } from "./rollbacks.ts";
 import { RunPreview } from "./run-preview.ts";
-import { describeVersion, moveTitle } from "./version-text.ts";
+import { noteOwnBranch, noteUnlocked, rangesOf } from "./unlocked-sources.ts";
 
-export async function compareBundle(comparison: Comparison, folder: SourceFolder, runs: RunPreview): Promise<void> {
+export async function compareBundle(fleet: Comparison, folder: SourceFolder, runs: RunPreview): Promise<void> {
   const { path, source, rollouts } = folder;
   if (rollouts === null) return;
-  const { signing, changed, notice } = comparison;
+  const { signing, changed, notice } = fleet;
   const { context, checkout } = signing;
   const policies = await readPolicySettings(checkout.repository, "work tree").catch(() => null);
-  const own = [path, ...rollouts.map(({ file }) => file)];
+  const sources = await sourcePaths({ folder: checkout.repository.folder, treeish: "HEAD", path });
+  const own = [...sources, ...rollouts.map(({ file }) => file)];
   const paths = [...own, "root", SETTINGS_FILE, ...(policies === null ? [] : [policies.folder])];
-  // The plan has its own words for a release, and shows the warnings at its top.
+  // The plan shows the warnings of a build at its top.
   const printNotes = (_kind: string, notes: readonly string[]): void =>
     notes.forEach((note) => notice("warning", own, note));
-  const quiet = { ...signing, context: { ...context, print: () => {}, printNotes } };
+  const comparison = { ...fleet, signing: { ...signing, context: { ...context, printNotes } } };
   await attempt(comparison, paths, async () => {
     if (rollouts.length === 0) notice("warning", own, `${path} reaches no site, because no rollout file belongs to it`);
+    await noteBuildSettings(comparison, folder);
+    await noteOwnBranch(comparison, folder);
     const { versions } = await readHistory(checkout.repository, source.name);
-    if (!touches(changed, paths) && (await isReleased(comparison, folder, versions))) return;
-    const tracked = await trackRollouts(checkout.repository.folder, path, rollouts);
-    const build = () => buildFolder({ ...comparison, signing: quiet }, path, earlierDigests(tracked, versions));
+    if (!touches(changed, paths) && (await isReleased(comparison, folder, sources, versions))) return;
+    // Nothing may reach a site before it is on `main`, and that holds for shared files too.
+    if (!signing.dryRun) await requireClean(checkout.repository, sources);
+    const tracked = await trackRollouts(checkout.repository.folder, path, rollouts, versions);
+    const digests = earlierDigests(tracked, versions);
+    const build = () => buildFolder(comparison, path, sources, digests);
     const release = await context.progress.during(`building ${path}`, build, { mayPrompt: true });
     if (release === null) return;
-    await checkContent(quiet, release);
+    const { faults } = await checkContent(comparison.signing, release);
+    if (faults.length > 0) throw combineErrors(faults);
     if (rollouts.length === 0) return;
     refuseStaleVersion(
       comparison,
@@ -78,6 +84,7 @@ export async function compareBundle(comparison: Comparison, folder: SourceFolder
     const moves = await chooseVersions(comparison, release, tracked, runs);
     if (moves.length === 0 && touches(changed, [path]))
       notice("warning", own, `the change of ${path} makes no new version`);
+    if (moves.length > 0 && signing.dryRun) await noteUnlocked(comparison, release, digests, own);
     const forward = moves.flatMap((move) => (move.isRollback ? [] : move.rollouts));
     const lacking = forward.flatMap((rollout) => runs.sitesLackingValues(rollout, release.built.manifest));
     if (lacking.length > 0)
@@ -87,7 +94,7 @@ export async function compareBundle(comparison: Comparison, folder: SourceFolder
         `${path} needs the merged values of ${someOf(lacking)}. The first job after their records are published releases it`,
       );
     for (const move of moves.filter(({ isRollback }) => isRollback || lacking.length === 0))
-      await comparison.step(await releaseStep(comparison, quiet, release, move, runs));
+      await comparison.step(await releaseStep(comparison, release, move, runs));
   });
 }
 
@@ -95,6 +102,7 @@ export async function compareBundle(comparison: Comparison, folder: SourceFolder
 async function isReleased(
   { signing, roots }: Comparison,
   { path, source, rollouts }: SourceFolder,
+  sources: readonly string[],
   versions: readonly PublishedVersion[],
 ): Promise<boolean> {
   const { folder } = signing.checkout.repository;
@@ -105,29 +113,15 @@ async function isReleased(
     if (manifest.source.path !== path || manifest.epoch !== delegationFor(roots.newest.document, source.name)?.epoch)
       return false;
     if (!isStillSigned({ manifest, document: await readSignedManifest(folder, commit) }, roots)) return false;
-    if ((await gitTextOrNull(folder, ["diff-tree", "-r", manifest.source.commit, "HEAD", "--", path])) !== "")
+    if ((await gitTextOrNull(folder, ["diff-tree", "-r", manifest.source.commit, "HEAD", "--", ...sources])) !== "")
       return false;
   }
   return true;
 }
 
-/** Names what a release looks up again each time. */
-function rangesOf(source: BundleSource): string[] {
-  const { images, content } = source;
-  const charts = content.by === "helm" ? content.charts.map(({ chart }) => chart) : [];
-  return [
-    ...images.flatMap(({ name, semver, pattern }) => ((semver ?? pattern) ? `${semver ?? pattern} of ${name}` : [])),
-    ...charts.flatMap((chart) =>
-      typeof chart === "string" || isOneVersion(chart) ? [] : `${chart.version} of ${chart.name}`,
-    ),
-    ...gitSourcesOf(source).flatMap(({ ref }) =>
-      ref.kind === "branch" || ref.kind === "semver" ? `\`${ref.kind}\` of the Git source` : [],
-    ),
-  ];
-}
-
 /**
  * The lock has dropped the images that a revert brings back, and their tags may have moved since.
+ * The lock of a new hotfix lacks its images, too.
  */
 function earlierDigests(
   rollouts: readonly TrackedRollout[],
@@ -135,18 +129,39 @@ function earlierDigests(
 ): Map<string, string> {
   const named = rollouts.flatMap(({ present, earlier, change }) => {
     const hasSteppedBack = isHigherVersion(earlier[0]?.version ?? "", present.version);
-    return change === "reverted" || hasSteppedBack ? [present, ...(change === "reverted" ? earlier : [])] : [];
+    if (change === "reverted") return [present, ...earlier];
+    const { source, seq = 0 } = present.published?.manifest ?? {};
+    const older = versions.filter(({ manifest }) => manifest.seq < seq);
+    return hasSteppedBack || isNewHotfix(source?.path, older) ? [present] : [];
   });
-  const images = named
-    .toReversed()
-    .flatMap(({ version }) => versions.find(({ manifest }) => manifest.version === version)?.manifest.images ?? []);
+  const images = named.toReversed().flatMap(({ published }) => published?.manifest.images ?? []);
   return new Map(images.map(({ ref, digest }) => [ref, digest]));
+}
+
+/** Returns true if the bundle has versions, but none of them from this folder. */
+function isNewHotfix(path: string | undefined, versions: readonly PublishedVersion[]): boolean {
+  return versions.length > 0 && versions.every(({ manifest }) => manifest.source.path !== path);
+}
+
+/**
+ * Git cannot revert the pull request that added a hotfix's folder once a job has changed a file of
+ * it. So only the source commit of its first version has the new lock, and the next commit restores
+ * the merged one. A branch for review keeps the new lock, because a squash would lose it.
+ */
+async function lockAsMerged({ checkout }: SigningContext, { draft, history }: BuiltRelease): Promise<Draft["edits"]> {
+  const file = `${draft.path}/lock.yaml`;
+  const changesOnlyLock = draft.edits.size === 1 && draft.edits.has(file);
+  if (!changesOnlyLock || checkout.review !== undefined || !isNewHotfix(draft.path, history.versions)) return new Map();
+  // A folder that was only renamed is no hotfix.
+  const hasOriginal = history.versions.some(({ manifest }) => existsSync(join(draft.folder, manifest.source.path)));
+  return new Map(hasOriginal ? [[file, await readCommittedText({ ...draft, treeish: "HEAD" }, file)]] : []);
 }
 
 /** Returns null if the bundle needs a new root, which `skerry apply` never signs. */
 async function buildFolder(
   { signing, roots, notice }: Comparison,
   path: string,
+  sources: readonly string[],
   digests: ReadonlyMap<string, string>,
 ): Promise<BuiltRelease | null> {
   const folder = path.slice("bundles/".length);
@@ -154,7 +169,7 @@ async function buildFolder(
     const command = `skerry release ${folder} --delegate${options} --branch NAME --no-publish`;
     notice(
       "waiting",
-      [path],
+      sources,
       `${path} is not released, because the root does not allow ${needs}. A holder of the root key runs \`${command}\``,
     );
     return null;
@@ -224,7 +239,6 @@ async function refuseUndoneRevert(release: BuiltRelease, rollouts: readonly Trac
 
 async function releaseStep(
   comparison: Comparison,
-  quiet: SigningContext,
   release: BuiltRelease,
   move: VersionMove,
   runs: RunPreview,
@@ -232,14 +246,14 @@ async function releaseStep(
   const { signing } = comparison;
   const { name, root, draft, built } = release;
   const { version, rollouts, isRollback } = move;
-  const before = await versionBefore(signing, release, move);
+  const before = await versionBefore(comparison, release, move);
   const chosen = releaseAs(release, { version, before, outdated: rollouts, wentBack: [] });
   // An edit of bundle.yaml would make a revert of its neighbouring lines conflict. But signed
   // delays begin at the version's commit, so that commit must not be an old one.
   const hasDelays = !isRollback && built.manifest.scope.some(({ after }) => after !== undefined);
   const plan = hasDelays ? await withVersionInSource(chosen) : chosen;
-  const review = await reviewRelease(quiet, plan, rollouts, {}, differentValueWarnings);
-  await printCommit(quiet, [], plan.draft.edits);
+  const review = await reviewRelease(signing, plan, rollouts, {}, differentValueWarnings);
+  await refuseNewSecrets(draft.folder, [...plan.draft.edits.keys()], plan.draft.edits);
   const next = {
     ...built.manifest,
     version,
@@ -247,18 +261,37 @@ async function releaseStep(
     createdAt: formatTimestamp(signing.context.now),
   };
   const target = publishedVersion(release, version) ?? { manifest: next, digest: built.digest };
-  const effects: string[] = [];
-  for (const rollout of rollouts) effects.push(await runs.describe(rollout, target, [draft.path], isRollback));
+  const paths = [...draft.paths, ...rollouts.map(({ file }) => file)];
+  const shown = { since: before?.manifest.version, after: plannedContent(plan), history: plan.history, paths };
+  const [changes, effects] = [describeRelease(plan, review), new Set<string>()];
+  let stops: string | undefined;
+  for (const rollout of rollouts) {
+    const values = [(await rolloutAtBase(comparison, rollout.file))?.values, rollout.spec.values];
+    if (!isRollback) stops ??= stopSentence(before, built, values);
+    const schedule = await runs.describe(rollout, target, draft.paths, isRollback);
+    const remarks = isRollback ? await rollbackRemarks(comparison, rollout, version, runs) : [];
+    for (const line of [schedule, ...remarks]) effects.add(line);
+    for (const line of await describeMove(
+      comparison,
+      rollout,
+      { ...shown, by: isRollback ? "rollback" : "apply" },
+      runs,
+    ))
+      changes.push(line);
+    const obstacle = move.obstacles?.get(rollout);
+    if (obstacle !== undefined)
+      comparison.notice("no rollback", draft.paths, noRollbackText(rollout, obstacle, schedule));
+  }
   await noteOtherFiles(comparison, release, move);
   const ofMoves = rolloutRule(root);
   return {
     title: moveTitle(name, before?.manifest.version, version, isRollback),
-    changes: describeVersion(before, built, diffNotes(before, built, review.moves)),
-    effects,
+    changes,
+    effects: [...effects],
     isRollback,
-    paths: [draft.path, ...rollouts.map(({ file }) => file)],
+    stops,
+    paths,
     keys: [
-      // A rollback signs no version, but only the job that releases a bundle may move it.
       keysOfRule(signing, name, plan.isPublished ? withOneSigner(bundleRule(root, name)) : bundleRule(root, name)),
       ...(ofMoves === null ? [] : [keysOfRule(signing, "rollout files", ofMoves)]),
     ],
@@ -268,25 +301,32 @@ async function releaseStep(
         command: "skerry apply",
         verb,
         mirror: {},
-        trailers: await causesOf(signing, draft.path, rollouts),
+        laterEdits: await lockAsMerged(signing, release),
+        trailers: await causesOf(signing, draft.paths, rollouts),
       });
     },
   };
 }
 
-function withOneSigner(rule: SigningRule): SigningRule {
-  return { ...rule, role: { ...rule.role, threshold: 1 } };
-}
-
-/** The last rollout is usually production, so the plan shows what changes there. */
+/**
+ * The last rollout is usually production, so the plan shows what changes there. New files are
+ * compared with the bundle's newest version.
+ */
 async function versionBefore(
-  { checkout }: SigningContext,
+  comparison: Comparison,
   release: BuiltRelease,
   { rollouts }: VersionMove,
 ): Promise<VersionContent | null> {
-  const named = rollouts.toReversed().flatMap(({ present, earlier }) => [present, ...earlier]);
-  const found = named.find(({ version }) => publishedVersion(release, version) !== undefined);
-  return found === undefined ? null : await findVersion(checkout.repository, release.name, found.version);
+  const named: { version: string }[] = [];
+  for (const { file, earlier } of rollouts.toReversed()) {
+    const atBase = await rolloutAtBase(comparison, file);
+    if (atBase !== null) named.push(atBase, ...earlier);
+  }
+  const found =
+    named.find(({ version }) => publishedVersion(release, version)) ?? release.history.versions[0]?.manifest;
+  return found === undefined
+    ? null
+    : await findVersion(comparison.signing.checkout.repository, release.name, found.version);
 }
 
 /** Names versions that people have written, and that the release replaces or leaves behind. */
@@ -308,21 +348,27 @@ async function noteOtherFiles(
     if (!reverted.includes(written) || release.rollouts.some((each) => each.file === file)) continue;
     notice(
       "waiting",
-      [release.draft.path],
-      `the sites of ${file} keep ${written}, which has the reverted change. To move them too, write \`version: ${version}\` into that file`,
+      release.draft.paths,
+      `the sites of ${file} keep ${written}, which has the reverted change. To move them too, write \`version: ${version}\` into that file after this merge`,
     );
   }
 }
 
 async function causesOf(
   { checkout }: SigningContext,
-  path: string,
+  paths: readonly string[],
   rollouts: readonly TrackedRollout[],
 ): Promise<string[]> {
   const { folder, commit } = checkout.repository;
   const trailers: string[] = [];
   for (const { name, present } of rollouts) {
-    const merges = await gitText(folder, ["rev-list", "--first-parent", `${present.commit}..${commit}`, "--", path]);
+    const merges = await gitText(folder, [
+      "rev-list",
+      "--first-parent",
+      `${present.commit}..${commit}`,
+      "--",
+      ...paths,
+    ]);
     trailers.push(...causeTrailers(name, merges.match(/\w+/g) ?? []));
   }
   return trailers;

@@ -1,50 +1,23 @@
 /** This file decides which version each rollout file of a folder gets for the folder's content. */
 
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
-import { type BundleSource } from "../build/bundle-source.ts";
-import { type NamedVersion, namedVersions } from "../checkout/rollout-files.ts";
-import { type PublishedVersion, readSignedManifest, versionOrder } from "../git/bundle-history.ts";
-import { type BuiltRelease, isStillSigned, lastVersionOf } from "../release/plan-release.ts";
-import { hasSameContent, nextVersion } from "../release/versions/choose-version.ts";
-import { type Comparison } from "./comparison.ts";
-import { type OpenRollout } from "./fleet-files.ts";
-import { changeSince, siteWithOtherValues } from "./folder-history.ts";
+import type { BundleSource } from "../build/bundle-source.ts";
+import type { NamedVersion } from "../checkout/rollout-files.ts";
+import { type PublishedVersion, readSignedManifest } from "../git/bundle-history.ts";
+import { type BuiltRelease, isStillSigned } from "../release/plan-release.ts";
+import { chooseVersion, hasSameContent } from "../release/versions/choose-version.ts";
+import type { Comparison } from "./comparison.ts";
+import { changeSince } from "./folder-history.ts";
+import { type NoRollback, obstacleTo, returnableVersions, type TrackedRollout, wayBackBefore } from "./rollbacks.ts";
 import { RunPreview } from "./run-preview.ts";
-
-/** Describes a rollout file with its past. */
-export interface TrackedRollout extends OpenRollout {
-  present: NamedVersion;
-  /** Lists the versions that the file has named before, newest first. */
-  earlier: NamedVersion[];
-  /** Says how the folder has changed since the file got its present version. */
-  change: Awaited<ReturnType<typeof changeSince>>;
-}
 
 export interface VersionMove {
   version: string;
   rollouts: TrackedRollout[];
   isRollback: boolean;
-}
-
-export async function trackRollouts(
-  folder: string,
-  path: string,
-  rollouts: readonly OpenRollout[],
-): Promise<TrackedRollout[]> {
-  const changes = new Map<string, TrackedRollout["change"]>();
-  const tracked: TrackedRollout[] = [];
-  for (const rollout of rollouts) {
-    const { version, values } = rollout.spec;
-    const earlier = await namedVersions(folder, rollout.file);
-    const present = (earlier[0]?.version === version && earlier.shift()) || { version, values, commit: "HEAD" };
-    const change = changes.get(present.commit) ?? (await changeSince({ folder, path, treeish: present.commit }));
-    changes.set(present.commit, change);
-    tracked.push({ ...rollout, present, earlier, change });
-  }
-  return tracked;
+  /** A person may expect a rollback of these files, but they go forward. */
+  obstacles?: ReadonlyMap<TrackedRollout, NoRollback>;
 }
 
 export function publishedVersion({ history }: BuiltRelease, version: string): PublishedVersion | undefined {
@@ -64,9 +37,17 @@ export async function chooseVersions(
   const behind = rollouts.filter(({ present }) => !equal.has(present.version));
   for (const rollout of behind) if (await isHeldBack(comparison, release, rollout)) return [];
   const back = new Map<TrackedRollout, string>();
+  const obstacles = new Map<TrackedRollout, NoRollback>();
   for (const rollout of behind) {
-    const version = await rollbackVersion(comparison, release, rollout, equal, runs);
-    if (version !== null) back.set(rollout, version);
+    const target = returnableVersions(rollout).find(({ version }) => equal.has(version));
+    if (target !== undefined) {
+      const obstacle = await obstacleTo(comparison, rollout, target, runs);
+      if (obstacle === null) back.set(rollout, target.version);
+      obstacles.set(rollout, obstacle ?? { why: "another rollout waits for it by `after`, and needs a new version" });
+    } else if (hasRevert(rollout)) {
+      const wayBack = await wayBackBefore(comparison, rollout, release.built, runs);
+      obstacles.set(rollout, { why: "it has had no lower version with this content", wayBack });
+    }
   }
   const forward = withAwaited(
     behind.filter((rollout) => !back.has(rollout)),
@@ -81,14 +62,21 @@ export async function chooseVersions(
   const version = await forwardVersion(release, forward, equal, runs);
   return [
     ...moves,
-    { version, rollouts: forward.filter(({ present }) => present.version !== version), isRollback: false },
+    { version, rollouts: forward.filter(({ present }) => present.version !== version), isRollback: false, obstacles },
   ];
+}
+
+function hasRevert({ change }: TrackedRollout): boolean {
+  return change === "reverted" || change === "mixed";
 }
 
 /** A person has written a new version into bundle.yaml. */
 function namedMove({ version, where }: BundleSource, rollouts: readonly TrackedRollout[]): VersionMove {
   const ahead = rollouts.find(({ present }) => isHigherVersion(present.version, version));
-  if (ahead === undefined) return { version, rollouts: [...rollouts], isRollback: false };
+  const obstacles = new Map(
+    rollouts.filter(hasRevert).map((each) => [each, { why: `bundle.yaml asks for ${version}` }]),
+  );
+  if (ahead === undefined) return { version, rollouts: [...rollouts], isRollback: false, obstacles };
   throw new AppError("rollback", `${version} is lower than ${ahead.present.version} in ${ahead.file}`, {
     where: where("/version"),
     fix: "write a higher version, or leave that file out of `rollouts`",
@@ -135,64 +123,10 @@ async function isHeldBack(
   if (publishedVersion(release, present.version) !== undefined)
     notice(
       "waiting",
-      [draft.path, file],
+      [...draft.paths, file],
       `${file} stays at ${present.version}. ${draft.path} has the content of ${left.version}, ${what}, or write \`version: ${left.version}\` into the file to roll it out again`,
     );
   return true;
-}
-
-/** Returns null if the file must go forward, and says why if a person may expect a rollback. */
-async function rollbackVersion(
-  comparison: Comparison,
-  release: BuiltRelease,
-  rollout: TrackedRollout,
-  equal: ReadonlyMap<string, PublishedVersion>,
-  runs: RunPreview,
-): Promise<string | null> {
-  const { name, file, present, earlier, change, spec } = rollout;
-  const goForward = (why: string, way: string): null => {
-    const text = `${name} gets a new version, which waits for waves, windows and freezes, because ${why}. ${way}`;
-    comparison.notice("warning", [release.draft.path], text);
-    return null;
-  };
-  const target = earlier.find(({ version }) => equal.has(version) && isHigherVersion(present.version, version));
-  const published = equal.get(target?.version ?? "");
-  const atOnce = `To go back at once, write \`version: ${(target ?? earlier[0])?.version}\` into ${file} in a pull request`;
-  if (target === undefined || published === undefined)
-    return change === "reverted" && earlier.length > 0
-      ? goForward("it has had no lower version with this content", atOnce)
-      : null;
-  const isTooOld =
-    comparison.hub === null
-      ? isBelowOwnFloor(release, rollout, published)
-      : await runs.isBelowFloor(rollout, published);
-  if (isTooOld)
-    return goForward(
-      `${target.version} is below the floor of its sites`,
-      "`lane: emergency` in the rollout file shortens the wait",
-    );
-  if (change !== "reverted")
-    return goForward(`the change back to the content of ${target.version} is not marked as a revert`, atOnce);
-  const where = equalJson(target.values, present.values)
-    ? await siteWithOtherValues(release.draft.folder, target.commit, spec)
-    : file;
-  if (where === null) return target.version;
-  return goForward(
-    `values or secrets of ${where} have changed since ${target.version}, and a rollback would take them back`,
-    atOnce,
-  );
-}
-
-/** Without a hub, the sites are taken to run the version in the file. */
-function isBelowOwnFloor(
-  release: BuiltRelease,
-  { present, earlier }: TrackedRollout,
-  { manifest }: PublishedVersion,
-): boolean {
-  const running = publishedVersion(release, present.version)?.manifest;
-  if (running === undefined || compareVersionOrder(versionOrder(manifest), running.floor) >= 0) return false;
-  // A site may return to its previous version, unless the running version is its own floor.
-  return earlier[0]?.version !== manifest.version || equalJson(running.floor, versionOrder(running));
 }
 
 /** A rollout with `after` would wait for ever for a version that the other rollout never gets. */
@@ -207,24 +141,18 @@ function withAwaited(forward: readonly TrackedRollout[], all: readonly TrackedRo
  * A cancelled job, or one whose branch is not merged yet, may have published the version already.
  */
 async function forwardVersion(
-  { history, draft, taken, source }: BuiltRelease,
+  { built, taken }: BuiltRelease,
   rollouts: readonly TrackedRollout[],
   equal: ReadonlyMap<string, PublishedVersion>,
   runs: RunPreview,
 ): Promise<string> {
-  const last = lastVersionOf(history, draft.path) ?? source.version;
+  const last = built.manifest.version;
   const published = equal.get(last);
-  let isReusable = published !== undefined;
+  let reusable = published === undefined ? [] : [published.manifest];
   for (const rollout of rollouts.filter(({ present }) => present.version !== last)) {
     const isPast =
       isHigherVersion(rollout.present.version, last) || rollout.earlier.some(({ version }) => version === last);
-    if (isPast || (published && (await runs.isBelowFloor(rollout, published)))) isReusable = false;
+    if (isPast || (published && (await runs.isBelowFloor(rollout, published)))) reusable = [];
   }
-  // Each folder counts on from its own last version, so that a hotfix stays below the next release.
-  return isReusable
-    ? last
-    : nextVersion(
-        [last, ...taken],
-        rollouts.map(({ present }) => present.version),
-      );
+  return chooseVersion(built.manifest, { taken, reusable, deployed: rollouts.map(({ present }) => present.version) });
 }

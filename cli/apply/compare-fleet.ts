@@ -1,12 +1,14 @@
 import { AppError } from "../../shared/errors.ts";
-import { type SigningContext } from "../checkout/signing-context.ts";
+import type { SigningContext } from "../checkout/signing-context.ts";
 import { HubClient } from "../hub-client.ts";
 import { readNewestRoots } from "../sign/lost-documents.ts";
 import { readRootChain } from "../sign/root-chain.ts";
 import { compareBundle } from "./bundle-releases.ts";
 import { attempt, type Comparison, type Receiver } from "./comparison.ts";
 import { deliverRecords } from "./deliver-records.ts";
+import { notePausedRuns } from "./describe-move.ts";
 import { readFolders, readRolloutFiles } from "./fleet-files.ts";
+import { noteChangedChecks, noteDroppedBundles } from "./review-notes.ts";
 import { compareRollouts, noteDeletions } from "./rollout-edits.ts";
 import { RunPreview } from "./run-preview.ts";
 import { compareRecords, compareRoots } from "./signed-documents.ts";
@@ -19,23 +21,26 @@ import { compareDrafts } from "./site-drafts.ts";
 export async function compareFleet(
   signing: SigningContext,
   receiver: Receiver,
-  change: Pick<Comparison, "base" | "changed">,
+  change: Pick<Comparison, "base" | "changed" | "catchesUp">,
 ): Promise<void> {
   const { folder } = signing.checkout.repository;
   const roots = (await attempt(receiver, ["root"], () => readNewestRoots(folder))) ?? (await readRootChain(folder));
   const client = new HubClient(signing.context, {});
   try {
     const comparison = { ...receiver, ...change, signing, roots, hub: await readHub(client, receiver, signing.dryRun) };
+    await noteChangedChecks(comparison);
     const rollouts = await readRolloutFiles(comparison);
     const folders = await readFolders(comparison, rollouts);
     await attempt(receiver, ["root", "head.json"], () => compareRoots(comparison));
     const records = await compareRecords(comparison);
     await attempt(receiver, ["sealed", "sites"], () => compareDrafts(comparison, records));
     const runs = new RunPreview(comparison, records);
+    await noteDroppedBundles(comparison, rollouts, runs);
     for (const each of folders) await compareBundle(comparison, each, runs);
     await compareRollouts(comparison, rollouts, folders, runs);
     await noteDeletions(comparison, folders, runs);
     await attempt(receiver, [], () => deliverRecords(comparison, records, rollouts, runs));
+    if (change.catchesUp) await notePausedRuns(comparison, rollouts, runs);
   } finally {
     await client.close();
   }
@@ -46,7 +51,11 @@ async function readHub(client: HubClient, { notice }: Receiver, dryRun: boolean)
     if (!(await client.isInUse())) throw new AppError("usage", "run `skerry login`, or set SKERRY_TOKEN");
     // Few plans need the runs. `apply` must know them as they were before its own steps.
     const { runs, ...list } = await (dryRun ? client.rolloutsWithoutRuns() : client.rollouts({ last: 1 }));
-    return { client, ...list, readRuns: async () => (dryRun ? (await client.rollouts({ last: 1 })).runs : runs) };
+    return {
+      client,
+      ...list,
+      readRuns: async (rollout) => (dryRun ? (await client.rollouts({ rollout, last: 1 })).runs : runs),
+    };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     notice(

@@ -1,24 +1,27 @@
 /** This file has the types of the comparison that `skerry plan` and `skerry apply` share. */
 
-import { type RolloutList } from "../../shared/api/fleet.ts";
+import type { RolloutList } from "../../shared/api/fleet.ts";
 import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { listFirst } from "../../shared/list-first.ts";
 import { ErrorList } from "../build/error-list.ts";
-import { type SigningRule } from "../checkout/own-keys.ts";
-import { type SigningContext } from "../checkout/signing-context.ts";
+import type { SigningRule } from "../checkout/own-keys.ts";
+import type { SigningContext } from "../checkout/signing-context.ts";
 import { explainError } from "../error-details.ts";
 import { HubClient } from "../hub-client.ts";
-import { type RootChain } from "../sign/root-chain.ts";
+import type { ChangeLine } from "../inspect/field-changes.ts";
+import type { RootChain } from "../sign/root-chain.ts";
 
 /** Describes something that changes at the sites, and what `skerry apply` does for it. */
 export interface Step {
   title: string;
   /** Says which sites are concerned, and when. These lines are never left out. */
   effects: readonly string[];
-  changes?: readonly string[];
+  changes?: readonly ChangeLine[];
   /** The step comes from these files and folders, and writes no others. */
   paths: readonly string[];
   isRollback?: boolean;
+  /** This sentence is set if the step leaves a bundle without any Pod. */
+  stops?: string | undefined;
   keys?: readonly NeededKey[];
   /** This is left out if the merge alone is enough, because the hub reads the file. */
   take?: () => Promise<void>;
@@ -27,7 +30,7 @@ export interface Step {
 export interface NeededKey {
   /** This is a text such as `the key for sites (ada or bob)`. */
   name: string;
-  /** Is true for the one key that every pipeline has. */
+  /** Is true for the one key that a pipeline is taken to have. */
   isUsual?: boolean;
   /** Is true if several people must sign. */
   isShared?: boolean;
@@ -35,11 +38,12 @@ export interface NeededKey {
 }
 
 /**
- * `waiting` means that `main` differs from what runs until a person acts. `paths` are the files and
- * folders whose change can cause the notice.
+ * `waiting` means that `main` differs from what runs until a person acts. `no rollback` means that
+ * a revert goes forward as a new version. `paths` are the files and folders whose change can cause
+ * the notice.
  */
 export interface Notice {
-  kind: "error" | "waiting" | "warning" | "not checked";
+  kind: "error" | "review" | "no rollback" | "waiting" | "warning" | "not locked" | "not checked";
   paths: readonly string[];
   text: string;
 }
@@ -58,8 +62,12 @@ export interface Comparison extends Receiver {
   base: string;
   /** These files of the work tree differ from `base`. */
   changed: ReadonlySet<string>;
+  /** Is true for `skerry apply --catch-up`. */
+  catchesUp?: boolean;
   /** This is null if the hub cannot be asked. */
-  hub: ({ client: HubClient; readRuns(): Promise<RolloutList["runs"]> } & Omit<RolloutList, "runs">) | null;
+  hub:
+    | ({ client: HubClient; readRuns(rollout?: string): Promise<RolloutList["runs"]> } & Omit<RolloutList, "runs">)
+    | null;
 }
 
 export function touches(changed: ReadonlySet<string>, paths: readonly string[]): boolean {
@@ -90,13 +98,31 @@ export function keysOfRule({ keys }: SigningContext, purpose: string, rule: Sign
       threshold === 1
         ? `the key for ${purpose} (${names.join(" or ")})`
         : `${threshold} keys for ${purpose} (of ${names.join(", ")})`,
-    isUsual: threshold === 1 && rule.namespace === BUNDLE_NAMESPACE,
+    isUsual:
+      threshold === 1 && rule.namespace === BUNDLE_NAMESPACE && names.some((name) => isKeyOfPipeline(name, rule)),
     isShared: threshold > 1,
     isHeld: async () => (await keys.filesFor(rule)).length >= threshold,
   };
 }
 
+/** A rollback signs no version, but only a job that releases the bundle may move it. */
+export function withOneSigner(rule: SigningRule): SigningRule {
+  return { ...rule, role: { ...rule.role, threshold: 1 } };
+}
+
+/**
+ * A pull request cannot see the keys of the pipeline. It assumes the key that `skerry init` makes
+ * for bundles, or in a fleet without that key, one that may sign all bundles with a single signer.
+ */
+function isKeyOfPipeline(name: string, { root }: SigningRule): boolean {
+  if (Object.hasOwn(root.keys, "release")) return name === "release";
+  return root.bundles.every(({ keys, threshold }) => threshold > 1 || keys.includes(name));
+}
+
+/** A message names this many sites, and counts the others. */
+export const NAMED = 5;
+
 /** Returns a text such as `s-1, s-2 and 798 more`. */
 export function someOf(names: readonly string[]): string {
-  return listFirst(names, 5);
+  return listFirst(names, NAMED);
 }

@@ -3,13 +3,13 @@
  * it the new one, and a run gives each of its sites the whole newest record.
  */
 
-import { type RunView } from "../../shared/api/fleet.ts";
-import { type BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { RunView } from "../../shared/api/fleet.ts";
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { type Rollout } from "../../shared/documents/rollout.ts";
+import type { Rollout } from "../../shared/documents/rollout.ts";
 import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
-import { type SiteRecord } from "../../shared/documents/site-record.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { readHistory } from "../git/bundle-history.ts";
@@ -20,10 +20,13 @@ import { waitForRecords } from "../inspect/wait-for-records.ts";
 import { rendersDifferently } from "../records/relabel.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { attempt, type Comparison, someOf } from "./comparison.ts";
-import { type OpenRollout } from "./fleet-files.ts";
+import type { OpenRollout } from "./fleet-files.ts";
 import { parseRecord, valuesAt } from "./folder-history.ts";
 import { RunPreview } from "./run-preview.ts";
-import { type RecordState } from "./signed-documents.ts";
+import type { RecordState } from "./signed-documents.ts";
+
+/** A record gets its time from the signer's clock, and reaches the hub somewhat later. */
+const CLOCK_SLACK_MS = 300_000;
 
 export async function deliverRecords(
   comparison: Comparison,
@@ -31,7 +34,7 @@ export async function deliverRecords(
   rollouts: readonly OpenRollout[],
   runs: RunPreview,
 ): Promise<void> {
-  const { signing, hub, changed } = comparison;
+  const { signing, hub, changed, catchesUp } = comparison;
   const { repository } = signing.checkout;
   const isEdited = ({ before, record }: RecordState): boolean => before !== null && before !== record;
   // A pull request that changes no site needs none of this, which is slow in a large fleet.
@@ -65,8 +68,31 @@ export async function deliverRecords(
       .filter(({ before }) => before !== null && isOutdated({ before, record: before }) && !isCarried(before));
     const hasEnded = run.verbs.includes("start");
     const due = merged.filter((state) => !hasEnded || isOutdated(state));
-    if (due.length > 0) await deliver(comparison, hub, run, idsOf(due), idsOf(others));
-    else if (hasEnded) wait(comparison, name, idsOf(others), "no run has brought them yet");
+    if (!catchesUp) {
+      if (due.length > 0) await deliver(comparison, hub, run, idsOf(due), idsOf(others));
+      else if (hasEnded) wait(comparison, name, idsOf(others), "no run has brought them yet");
+      continue;
+    }
+    // A run that is under way brings the newest records by itself.
+    if (!hasEnded) continue;
+    const secretsIn = (record: SiteRecord): object => valuesAt(record, spec.bundle).secrets;
+    const withSecret = others.filter(
+      ({ before }) => before && !equalJson(secretsIn(records?.get(before.id) ?? before), secretsIn(before)),
+    );
+    // If the last run has already tried these records, a job must not start it again each hour.
+    const isNew =
+      due.length > 0 ||
+      others.some(({ record }) => Date.parse(record.createdAt) >= Date.parse(run.startedAt) - CLOCK_SLACK_MS);
+    const sites = idsOf([...new Set([...due, ...others])]);
+    if (withSecret.length > 0)
+      wait(
+        comparison,
+        name,
+        sites,
+        `a run would bring a secret to ${someOf(idsOf(withSecret))} that may have been set for later`,
+      );
+    else if (isNew) await deliver(comparison, hub, run, sites, []);
+    else wait(comparison, name, sites, `the run ${run.id} has not brought them`);
   }
 }
 

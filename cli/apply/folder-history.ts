@@ -2,43 +2,54 @@
 
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import { type Rollout } from "../../shared/documents/rollout.ts";
+import type { Rollout } from "../../shared/documents/rollout.ts";
 import { type SiteRecord, siteRecord } from "../../shared/documents/site-record.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import { readBundle } from "../build/build-bundle.ts";
+import { sourcePaths } from "../build/content/source-paths.ts";
 import { ErrorList } from "../build/error-list.ts";
 import { pinImages, readLock } from "../build/images/lock-file.ts";
 import { readEncryptedFiles } from "../build/secrets/encrypted-files.ts";
 import { unverifiedNumber } from "../git/document-history.ts";
-import { type BundleFolder, findBlobs } from "../git/repository.ts";
+import { type BundleFolder, findBlobs, treeAt } from "../git/repository.ts";
 import { gitText } from "../git/run-git.ts";
-import { entryIdsOf } from "./signed-documents.ts";
+import { entryIdsOf, type RecordState } from "./signed-documents.ts";
 
-/** Matches what Git, GitHub and GitLab write, also in the message of a squash merge. */
-const REVERT = /^(?:\* )?Revert "|^This reverts (?:commit [0-9a-f]{7}|merge request !\d)|^Reverts \S*#\d/m;
+/** A title begins like this at Git, GitHub, GitLab and Azure DevOps, or by Conventional Commits. */
+const TITLE = String.raw`(?:Merged PR \d+: )?(?:Revert ["']|[Rr]evert(?:\([^)\n]*\))?!?: "?)`;
+/** A squash merge lists the messages of its commits. */
+const LINE = String.raw`^(?:\* )?`;
+/** These lines name what was reverted. Gitea writes the last one. */
+const REFERENCE = String.raw`This reverts (?:commit [0-9a-f]{7}|merge request !\d)|Reverts \S*[#!]\d|revert [0-9a-f]{40}`;
+const REVERT = new RegExp(`${LINE}(?:${TITLE}|${REFERENCE})`, "m");
 /** The revert of a revert brings a change back, and is no rollback. */
-const REAPPLY = /^(?:\* )?(?:Reapply "|Revert "Revert ")/m;
+const REAPPLY = new RegExp(`${LINE}(?:Reapply "|(?:${TITLE}|revert )(?:${TITLE}|revert [0-9a-f]{40}))`, "m");
 
 export function isMarkedAsRevert(message: string): boolean {
   return REVERT.test(message) && !REAPPLY.test(message);
 }
 
-/**
- * Says how the folder's content has changed since the commit `treeish`. `reverted` means that only
- * reverts have changed it.
- */
-export async function changeSince(since: BundleFolder): Promise<"none" | "reverted" | "edited"> {
+/** `reverted` means that only reverts have changed the content, and `mixed` that edits have, too. */
+export type FolderChange = "none" | "reverted" | "edited" | "mixed";
+
+/** Says how the folder's content has changed since the commit `treeish`. */
+export async function changeSince(since: BundleFolder): Promise<FolderChange> {
   const log = ["-c", "log.showSignature=false", "log", "-z", "--no-merges", "--format=%H %B"];
-  const entries = await gitText(since.folder, [...log, `${since.treeish}..HEAD`, "--", since.path]);
-  let change: "none" | "reverted" = "none";
+  const paths = [...(await sourcePaths(since)), ...(await sourcePaths({ ...since, treeish: "HEAD" }))];
+  const entries = await gitText(since.folder, [...log, `${since.treeish}..HEAD`, "--", ...paths]);
+  let change: FolderChange = "none";
   for (const entry of entries.split("\0").filter((each) => each !== "")) {
     const [commit = ""] = entry.split(" ", 1);
+    const kind = isMarkedAsRevert(entry.slice(commit.length + 1)) ? "reverted" : "edited";
+    if (kind === change) continue;
     const [before, after] = await Promise.all(
       [`${commit}^`, commit].map((treeish) => contentAt({ ...since, treeish })),
     );
     if (before !== null && equalJson(before, after)) continue;
-    if (!isMarkedAsRevert(entry.slice(commit.length + 1))) return "edited";
-    change = "reverted";
+    // Shared files go on changing after the folder was deleted.
+    if (before === null && (await treeAt({ ...since, treeish: commit })) === null) continue;
+    if (change !== "none") return "mixed";
+    change = kind;
   }
   return change;
 }
@@ -54,44 +65,42 @@ function contentAt(folder: BundleFolder): Promise<object | null> {
   }, null);
 }
 
-/** Returns a site whose values or secrets for the bundle have changed since the commit, or null. */
-export async function siteWithOtherValues(
+/** Returns the sites whose plain values, and those whose secrets, have changed since the commit. */
+export async function sitesWithOtherValues(
   folder: string,
   since: string,
   { bundle, sites }: Rollout,
-): Promise<string | null> {
-  const diff = await gitText(folder, [
-    "diff",
-    "--name-only",
-    "--no-renames",
-    "--diff-filter=M",
-    since,
-    "HEAD",
-    "--",
-    "sites/*.json",
-  ]);
-  const paths = diff.split("\n").filter((path) => path !== "");
+  states: ReadonlyMap<string, RecordState>,
+): Promise<Record<"values" | "secrets", string[]>> {
+  const diff = await gitText(folder, ["diff", "--name-only", "--no-renames", since, "--", "sites/*.json"]);
+  const signed = new Set(diff.split("\n"));
+  // A plan has signed nothing, but must count the edits that `apply` signs before it gets here.
+  const changed = [...states.values()].filter(
+    ({ record, entries }) =>
+      matchesLabels(sites, record.labels) && (entries !== undefined || signed.has(`sites/${record.id}.json`)),
+  );
   const bodies = await findBlobs(
     folder,
-    paths.flatMap((path) => [`${since}:${path}`, `HEAD:${path}`]),
+    changed.map(({ record }) => `${since}:sites/${record.id}.json`),
   );
-  for (const index of paths.keys()) {
-    const [before, after] = bodies.slice(2 * index, 2 * index + 2).map(parseRecord);
-    if (
-      before &&
-      after &&
-      matchesLabels(sites, after.labels) &&
-      !equalJson(valuesAt(before, bundle), valuesAt(after, bundle))
-    )
-      return after.id;
-  }
-  return null;
+  const old = bodies.map(parseRecord);
+  const differingIn = (part: "values" | "secrets"): string[] =>
+    changed.flatMap(({ record, entries }, index) =>
+      old[index] === undefined || equalJson(valuesAt(old[index], bundle)[part], valuesAt(record, bundle, entries)[part])
+        ? []
+        : record.id,
+    );
+  return { values: differingIn("values"), secrets: differingIn("secrets") };
 }
 
 /** Returns the plain values of a site for one bundle, and the ids of its secret values. */
-export function valuesAt(record: SiteRecord, bundle: string, entries = entryIdsOf(record)): object {
+export function valuesAt(
+  record: SiteRecord,
+  bundle: string,
+  entries = entryIdsOf(record),
+): Record<"values" | "secrets", object> {
   const secrets = Object.entries(entries).filter(([name]) => name.startsWith(`${bundle}/`));
-  return { ...ownValue(record.values, bundle), ...Object.fromEntries(secrets) };
+  return { values: ownValue(record.values, bundle) ?? {}, secrets: Object.fromEntries(secrets) };
 }
 
 /** Reads a record from the history, without checking its signatures. */

@@ -3,7 +3,8 @@
 import { plainText } from "../../shared/plain-text.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { PLAN_MARKER } from "../init/pipeline-steps.ts";
-import { type Notice, type Step } from "./comparison.ts";
+import type { ChangeLine } from "../inspect/field-changes.ts";
+import type { Notice, Step } from "./comparison.ts";
 
 export interface FleetPlan {
   steps: readonly Step[];
@@ -12,17 +13,48 @@ export interface FleetPlan {
 
 /** GitHub refuses a comment of more than 65,536 characters. */
 const MARKDOWN_MAX = 59_000;
-const LINES_PER_PART = 40;
 const LINE_MAX = 1_000;
-const ORDER: readonly Notice["kind"][] = ["error", "waiting", "warning", "not checked"];
+const ORDER: readonly Notice["kind"][] = [
+  "error",
+  "review",
+  "no rollback",
+  "waiting",
+  "warning",
+  "not locked",
+  "not checked",
+];
 
-export function stepLines({ title, changes = [], effects }: Step, max = Number.POSITIVE_INFINITY): string[] {
-  return [title, ...[...firstLines(changes, max), ...effects].map((line) => `  ${line}`)];
+/**
+ * Says how much a text shows. `field` counts the lines below each object, `notices` those of each
+ * kind, and the other weights those of each step.
+ */
+type Limits = Record<ChangeLine["weight"] | "notices" | "parts", number>;
+
+const ALL = Number.POSITIVE_INFINITY;
+const WHOLE: Limits = { log: ALL, field: ALL, notices: ALL, object: ALL, vital: ALL, parts: ALL };
+const OF_COMMENT: Limits = { log: 0, field: 64, notices: 64, object: 2048, vital: 2048, parts: 128 };
+/** Until a comment fits, these limits are halved one after the other, each down to its number. */
+const CUTS = [
+  ["field", 0],
+  ["notices", 8],
+  ["object", 0],
+  ["notices", 1],
+  ["vital", 1],
+  ["parts", 0],
+] as const;
+
+export function stepLines({ title, changes = [], effects }: Step, limits: Limits = WHOLE): string[] {
+  const left = { ...limits };
+  const shown = changes.flatMap(({ text, weight }) => {
+    if (weight !== "field" && !text.startsWith(" ")) left.field = left[weight] > 0 ? limits.field : 0;
+    return left[weight]-- > 0 ? text : [];
+  });
+  return [title, ...[...shown, ...leftOut(changes.length - shown.length), ...effects].map((line) => `  ${line}`)];
 }
 
 /** `elsewhere` has what the pull request has not caused. */
 export function planLines(own: FleetPlan, elsewhere: FleetPlan): string[] {
-  const lines = (plan: FleetPlan): string[] => partsOf(plan, Number.POSITIVE_INFINITY).flatMap((part) => ["", ...part]);
+  const lines = (plan: FleetPlan): string[] => partsOf(plan, WHOLE).flatMap((part) => ["", ...part]);
   const rest = lines(elsewhere);
   return [headline(own), ...lines(own), ...(rest.length === 0 ? [] : ["", "Not from this pull request:", ...rest])];
 }
@@ -32,22 +64,34 @@ export function planLines(own: FleetPlan, elsewhere: FleetPlan): string[] {
  * notifies nobody, and runs no quick actions.
  */
 export function planMarkdown(own: FleetPlan, elsewhere: FleetPlan): string {
-  const write = (lines: number, parts: number): string => {
-    const blocks = (plan: FleetPlan): string[] => {
-      const all = partsOf(plan, lines);
-      return [...all.slice(0, parts).map(codeBlock), ...leftOut(all.length - parts)];
-    };
-    const rest = blocks(elsewhere);
+  const write = (limits: Limits, ofRest: Limits): string => {
+    const rest = blocksOf(elsewhere, ofRest);
     const folded =
       rest.length === 0 ? [] : ["<details><summary>Not from this pull request</summary>", ...rest, "</details>"];
-    const text = `${[`${PLAN_MARKER}\n### ${headline(own)}`, ...blocks(own), ...folded].join("\n\n")}\n`;
+    const text = `${[`${PLAN_MARKER}\n### ${headline(own)}`, ...blocksOf(own, limits), ...folded].join("\n\n")}\n`;
     if (Buffer.byteLength(text) <= MARKDOWN_MAX) return text;
-    return lines > 1 ? write(Math.floor(lines / 2), parts) : write(lines, Math.floor(parts / 2));
+    return rest.length > 0 && ofRest.parts > 0 ? write(limits, tighter(ofRest)) : write(tighter(limits), ofRest);
   };
-  return write(LINES_PER_PART, 128);
+  return write(OF_COMMENT, OF_COMMENT);
 }
 
-/** The line has no text from files. */
+/** The first line tells a pipeline the commits in whose pull requests it posts the comment. */
+export function forwardRevertMarkdown(commits: readonly string[], notices: readonly Notice[]): string {
+  const blocks = blocksOf({ steps: [], notices }, OF_COMMENT);
+  return `<!-- skerry apply ${commits.join(" ")} -->\n### The merge has started no rollback.\n\n${blocks.join("\n\n")}\n`;
+}
+
+function blocksOf(plan: FleetPlan, limits: Limits): string[] {
+  const all = partsOf(plan, limits);
+  return [...all.slice(0, limits.parts).map(codeBlock), ...leftOut(all.length - limits.parts)];
+}
+
+function tighter(limits: Limits): Limits {
+  const [name] = CUTS.find(([each, least]) => limits[each] > least) ?? (["parts"] as const);
+  return { ...limits, [name]: Math.floor(limits[name] / 2) };
+}
+
+/** The line has no text from files, except the names of bundles, which are DNS labels. */
 function headline({ steps, notices }: FleetPlan): string {
   const count = (kind: Notice["kind"]): number => notices.filter((each) => each.kind === kind).length;
   const counts = [
@@ -55,13 +99,20 @@ function headline({ steps, notices }: FleetPlan): string {
     ...(count("error") > 0 ? [formatCount(count("error"), "error")] : []),
     ...(count("waiting") > 0 ? [`${count("waiting")} waiting for a person`] : []),
   ];
-  const rollback = steps.some(({ isRollback }) => isRollback)
-    ? " This is a rollback, which skips waves, soaks, windows and freezes."
-    : "";
-  return `Plan: ${counts.join(", ")}.${rollback}`;
+  return [
+    `Plan: ${counts.join(", ")}.`,
+    ...new Set(steps.flatMap(({ stops }) => stops ?? [])),
+    ...(steps.some(({ isRollback }) => isRollback)
+      ? ["This is a rollback, which skips waves, soaks, windows and freezes."]
+      : []),
+    ...(count("no rollback") > 0
+      ? ["A change is undone without a rollback, so it stays until a new version arrives."]
+      : []),
+  ].join(" ");
 }
 
-function partsOf({ steps, notices }: FleetPlan, max: number): string[][] {
+function partsOf({ steps, notices }: FleetPlan, limits: Limits): string[][] {
+  const max = limits.notices;
   const needs = steps.flatMap(({ title, keys = [] }) =>
     keys.filter(({ isUsual }) => !isUsual).map(({ name }) => `needs ${name}: ${title}`),
   );
@@ -73,7 +124,7 @@ function partsOf({ steps, notices }: FleetPlan, max: number): string[][] {
     ...(kind === "waiting" ? firstLines(needs, max) : []),
   ]);
   const sorted = steps.toSorted((a, b) => Number(b.isRollback ?? false) - Number(a.isRollback ?? false));
-  return [...(top.length === 0 ? [] : [top]), ...sorted.map((step) => stepLines(step, max))];
+  return [...(top.length === 0 ? [] : [top]), ...sorted.map((step) => stepLines(step, limits))];
 }
 
 function firstLines(lines: readonly string[], max: number): readonly string[] {
@@ -87,7 +138,9 @@ function leftOut(count: number): string[] {
 /** Hosts do not wrap the lines of a code block. */
 function codeBlock(lines: readonly string[]): string {
   const wrapped = lines.map((line) => {
-    const text = plainText(line.length > LINE_MAX ? `${line.slice(0, LINE_MAX)}...` : line);
+    const text = plainText(
+      line.length > LINE_MAX ? `${line.slice(0, LINE_MAX)}... (the log of the job shows the rest)` : line,
+    );
     return text.replaceAll(/(?=.{101})(.{40,100}|.{100}\S*) /gy, "$1\n        ");
   });
   const longest = Math.max(2, ...(wrapped.join("\n").match(/`+/g) ?? []).map(({ length }) => length));

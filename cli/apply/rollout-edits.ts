@@ -2,25 +2,27 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Rollout } from "../../shared/documents/rollout.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
-import { ErrorList } from "../build/error-list.ts";
+import { sourceAt } from "../build/content/source-paths.ts";
+import { withVersion } from "../checkout/edit-yaml.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
 import { missingSigners } from "../checkout/own-keys.ts";
 import { namedVersions, rolloutsOf } from "../checkout/rollout-files.ts";
 import { allVersions, type BundleHistory, readHistory, readNewestManifests } from "../git/bundle-history.ts";
-import { findBlobs } from "../git/repository.ts";
+import { weighted } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
+import { describeVersion, stopSentence } from "../release/describe-version.ts";
+import { bundleRule } from "../release/review-release.ts";
 import { stepBackWarnings } from "../release/versions/step-back.ts";
-import { readSignedDocument, writeUnsigned } from "../sign/signed-files.ts";
-import { draftAuthorization } from "../sign/write-rollout-authorization.ts";
-import { attempt, type Comparison, keysOfRule, type Step, someOf } from "./comparison.ts";
-import { type OpenRollout, type SourceFolder } from "./fleet-files.ts";
+import { readSignedDocument, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
+import { draftAuthorization, writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
+import { attempt, type Comparison, keysOfRule, type Step, someOf, withOneSigner } from "./comparison.ts";
+import { describeMove, moveTitle, rolloutAtBase } from "./describe-move.ts";
+import type { OpenRollout, SourceFolder } from "./fleet-files.ts";
+import { obstacleTo, returnableVersions, rollbackRemarks, trackRollouts, wayBackAdvice } from "./rollbacks.ts";
 import { RunPreview } from "./run-preview.ts";
-import { describeVersion, moveTitle } from "./version-text.ts";
 
 export async function compareRollouts(
   comparison: Comparison,
@@ -37,6 +39,8 @@ export async function compareRollouts(
     await attempt(comparison, [file], async () => {
       const history = histories.get(bundle) ?? (await readHistory(comparison.signing.checkout.repository, bundle));
       histories.set(bundle, history);
+      const hasFolder = folders.some(({ source, rollouts: own }) => own?.includes(rollout) ?? source.name === bundle);
+      if (!hasFolder && (await revertHotfix(comparison, rollout, history, runs))) return;
       if (allVersions(history).some((each) => each.version === version))
         return await compareRollout(comparison, rollout, history, runs);
       const folder = folders.find(
@@ -57,25 +61,91 @@ export async function compareRollouts(
   }
 }
 
-/** Returns null if the file is new, or was not valid. */
-export async function rolloutAtBase({ signing, base }: Comparison, file: string): Promise<Rollout | null> {
-  const [bytes] = await findBlobs(signing.checkout.repository.folder, [`${base}:${file}`]);
-  return bytes ? await new ErrorList().attempt<Rollout | null>(() => openRolloutFile(bytes, file).spec, null) : null;
+/**
+ * If a revert has deleted the folder of a hotfix, its rollout file may belong to no folder any
+ * more. Returns true if that file steps back.
+ */
+async function revertHotfix(
+  comparison: Comparison,
+  rollout: OpenRollout,
+  history: BundleHistory,
+  runs: RunPreview,
+): Promise<boolean> {
+  const { signing, roots, notice } = comparison;
+  const { context, checkout } = signing;
+  const { folder } = checkout.repository;
+  const { name, file, spec } = rollout;
+  const path = history.versions.find(({ manifest }) => manifest.version === spec.version)?.manifest.source.path;
+  if (path === undefined || existsSync(join(folder, path, "bundle.yaml"))) return false;
+  const [tracked] = await trackRollouts(folder, null, [rollout], history.versions);
+  const target =
+    tracked && returnableVersions(tracked).find(({ published }) => published?.manifest.source.path !== path);
+  const keeps = `the sites of ${file} keep ${spec.version} from the deleted folder ${path}`;
+  if (tracked?.change !== "reverted" || target === undefined) {
+    // The merge of a revert may have lost its mark.
+    const hadFile = (await sourceAt({ folder, path, treeish: tracked?.present.commit ?? "HEAD" }))?.rollouts?.includes(
+      name,
+    );
+    if (hadFile && target) notice("waiting", [path], `${keeps}. Write the version that they should run into that file`);
+    return false;
+  }
+  const obstacle = await obstacleTo(comparison, tracked, target, runs);
+  if (obstacle !== null) {
+    const advice = [
+      "Promote a newer version, or undo the change inside that folder instead",
+      ...wayBackAdvice(file, obstacle.wayBack),
+    ];
+    notice("waiting", [path], [`${keeps}, because ${obstacle.why}`, ...advice].join(". "));
+    return false;
+  }
+  const { version } = target;
+  const step = await versionStep(comparison, { ...rollout, spec: { ...spec, version } }, history, runs);
+  const [rule, ofBundle] = [rolloutRule(roots.newest.document), bundleRule(roots.newest.document, spec.bundle)];
+  await comparison.step({
+    ...step,
+    effects: [...step.effects, ...(await rollbackRemarks(comparison, tracked, version, runs))],
+    paths: [file, path],
+    keys: [
+      keysOfRule(signing, spec.bundle, withOneSigner(ofBundle)),
+      ...(rule === null ? [] : [keysOfRule(signing, "rollout files", rule)]),
+    ],
+    take: async () => {
+      await writeJournaled(join(folder, file), withVersion(rollout.text, version), context.journal);
+      if (rule !== null)
+        await signing.keys.sign(await writeRolloutAuthorization(folder, name, roots.newest, context.journal), rule);
+      await checkout.commit(["rollouts"], `Roll back to ${spec.bundle} ${version}`);
+      await checkout.push();
+    },
+  });
+  return true;
 }
 
 async function compareRollout(
   comparison: Comparison,
   rollout: OpenRollout,
-  { versions }: BundleHistory,
+  history: BundleHistory,
   runs: RunPreview,
 ): Promise<void> {
-  const { signing, changed } = comparison;
-  const { file, spec } = rollout;
   const authorization = await authorizationStep(comparison, rollout);
-  if (!changed.has(file) && authorization === null) return noteRefusal(comparison, rollout);
-  const from = (await rolloutAtBase(comparison, file))?.version;
+  if (!comparison.changed.has(rollout.file) && authorization === null) return noteRefusal(comparison, rollout);
+  await comparison.step({ ...(await versionStep(comparison, rollout, history, runs)), ...authorization });
+}
+
+/** A new file is compared with the bundle's newest version. */
+async function versionStep(
+  comparison: Comparison,
+  rollout: OpenRollout,
+  history: BundleHistory,
+  runs: RunPreview,
+): Promise<Step> {
+  const { signing } = comparison;
+  const { file, spec } = rollout;
+  const { versions } = history;
+  const atBase = await rolloutAtBase(comparison, file);
+  const from = atBase?.version;
+  const since = from ?? versions[0]?.manifest.version;
   const [before = null, after] = await Promise.all(
-    [from, spec.version].map(async (version = "") =>
+    [since, spec.version].map(async (version = "") =>
       versions.some(({ manifest }) => manifest.version === version)
         ? await findVersion(signing.checkout.repository, spec.bundle, version)
         : null,
@@ -90,14 +160,22 @@ async function compareRollout(
   await warnOfTakenBack(comparison, rollout, from);
   for (const warning of isRollback ? stepBackWarnings(versions, from ?? "", spec.version) : [])
     comparison.notice("warning", [file], warning);
-  await comparison.step({
+  const move = { since, after, history, by: isRollback ? "rollback" : "person", paths: [file] } as const;
+  return {
     title: moveTitle(spec.bundle, from, spec.version, isRollback),
-    changes: from === spec.version ? [] : describeVersion(before, after),
+    changes: [
+      ...weighted(
+        "vital",
+        since === from || since === spec.version ? [] : [`compared with the newest version, ${since}:`],
+      ),
+      ...(since === spec.version ? [] : describeVersion(before, after, history)),
+      ...(await describeMove(comparison, rollout, move, runs)),
+    ],
     effects: [await runs.describe(rollout, after, [], isRollback)],
     isRollback,
+    stops: isRollback || atBase === null ? undefined : stopSentence(before, after, [atBase.values, spec.values]),
     paths: [file],
-    ...authorization,
-  });
+  };
 }
 
 /** A promotion may name a version that this rollout or another one has taken back. */

@@ -1,10 +1,10 @@
 import { join } from "node:path";
-import { type FleetExport } from "../../shared/api/fleet-export.ts";
+import type { FleetExport } from "../../shared/api/fleet-export.ts";
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
-import { type BundleManifest } from "../../shared/documents/bundle-manifest.ts";
+import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
-import { type SiteRecord } from "../../shared/documents/site-record.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError, messageOf } from "../../shared/errors.ts";
 import { resolveVariables } from "../../shared/render/variable-values.ts";
 import { withLocation } from "../../shared/repository/open-rollout-file.ts";
@@ -21,7 +21,7 @@ import { withExclusiveSites } from "../inspect/exclusive-sites.ts";
 import { variableOf } from "../secrets/values-file.ts";
 import { isValid } from "../sign/newer-in-history.ts";
 import { type Comparison, someOf } from "./comparison.ts";
-import { type OpenRollout } from "./fleet-files.ts";
+import type { OpenRollout } from "./fleet-files.ts";
 import { type EntryIds, entryIdsOf, type RecordState } from "./signed-documents.ts";
 
 /** This is a version that is published, or is about to be. */
@@ -32,13 +32,13 @@ export class RunPreview {
   /** These rollouts get a new run from the steps so far. */
   readonly starting = new Set<string>();
   readonly #comparison: Comparison;
-  readonly #records: ReadonlyMap<string, RecordState>;
+  readonly records: ReadonlyMap<string, RecordState>;
   #known: { bundle: string | undefined; fleet: FleetExport } | undefined;
   #hasFailed = false;
 
   constructor(comparison: Comparison, records: ReadonlyMap<string, RecordState>) {
     this.#comparison = comparison;
-    this.#records = records;
+    this.records = records;
   }
 
   /**
@@ -59,7 +59,7 @@ export class RunPreview {
       .catch((error: unknown) => void notice("not checked", [], `what the sites run: ${messageOf(error)}`));
     this.#hasFailed = known === undefined;
     const sites = new Map(known?.sites.map((site) => [site.id, site]));
-    for (const [id, { record }] of this.#records) {
+    for (const [id, { record }] of this.records) {
       const { labels, bundles, floors, retired } = record;
       if (retired === true) sites.delete(id);
       else sites.set(id, { runs: [], ...sites.get(id), id, labels, bundles, floors });
@@ -105,10 +105,18 @@ export class RunPreview {
     const fits = (record: SiteRecord, entries: EntryIds): boolean =>
       secretVariables.every((name) => variableOf({ bundle, name }) in entries) &&
       isValid(() => resolveVariables(bundle, variables, record, spec.values));
-    return [...this.#records.values()].flatMap(({ record, waiting }) => {
+    return [...this.records.values()].flatMap(({ record, waiting }) => {
       if (waiting === undefined || !matchesLabels(spec.sites, record.labels)) return [];
       return fits(waiting.record, waiting.entries) && !fits(record, entryIdsOf(record)) ? record.id : [];
     });
+  }
+
+  /** Counts the rollout's sites by the short digest of the version that they run. */
+  async runningDigests({ spec }: OpenRollout): Promise<Map<string, number>> {
+    const items = (await this.fleet(spec.bundle)).sites
+      .filter(({ labels }) => matchesLabels(spec.sites, labels))
+      .flatMap(({ runs }) => runs.filter(({ bundle }) => bundle === spec.bundle));
+    return new Map([...Map.groupBy(items, ({ digest }) => digest)].map(([digest, { length }]) => [digest, length]));
   }
 
   /** Returns true if the floor of a selected site forbids this version. */

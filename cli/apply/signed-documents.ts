@@ -1,18 +1,17 @@
 /** This file publishes the roots and site records that key holders have signed on a branch. */
 
 import { join } from "node:path";
+import { parseDocument } from "yaml";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { type SiteRecord } from "../../shared/documents/site-record.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { secretsOf } from "../../shared/documents/site-secrets.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
-import { differences } from "../../shared/kubernetes/json-differences.ts";
-import { type JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { rootPath } from "../../shared/verify/root.ts";
 import { withDetails } from "../error-details.ts";
 import { commitsOf } from "../git/document-history.ts";
-import { type CommittedFile, filesAt, findBlobs } from "../git/repository.ts";
-import { formatDifference } from "../inspect/diff-bundles.ts";
+import { type CommittedFile, filesAt, findBlobs, lastChange } from "../git/repository.ts";
+import { type ChangeLine, fieldChanges, formatChange, weighted } from "../inspect/field-changes.ts";
 import { draftOf } from "../join/site-drafts.ts";
 import { publishToGit } from "../publish/publish-to-git.ts";
 import { unpublishedBranches } from "../publish/trust-branches.ts";
@@ -21,7 +20,7 @@ import { variableOf } from "../secrets/values-file.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { TRUST_BRANCH } from "../sign/newer-in-history.ts";
 import { readSiteRecord, readSiteRecords } from "../sign/write-site-records.ts";
-import { attempt, type Comparison, someOf, touches } from "./comparison.ts";
+import { attempt, type Comparison, NAMED, someOf, touches } from "./comparison.ts";
 
 /** Describes a site that has a signed record in the checkout. */
 export interface RecordState {
@@ -57,7 +56,8 @@ export async function compareRoots(comparison: Comparison): Promise<void> {
   const { signing, roots, changed, notice } = comparison;
   if (roots.pending !== undefined)
     notice(roots.pending.code === "threshold" ? "waiting" : "error", ["root"], formatError(roots.pending));
-  if (changed.has("root.yaml") && !touches(changed, ["root"])) {
+  const isEdited = comparison.catchesUp ? await isDraftAhead(comparison) : changed.has("root.yaml");
+  if (isEdited && !touches(changed, ["root"])) {
     const commands = "`skerry root rotate --from root.yaml` and `skerry root sign`";
     notice(
       "waiting",
@@ -76,10 +76,24 @@ export async function compareRoots(comparison: Comparison): Promise<void> {
   await comparison.step({
     title: before === after ? "publish the signed head, and new signatures of roots" : `publish root ${after.number}`,
     effects: ["all sites, at once"],
-    changes: before ? fieldChanges({ ...before, number: after.number, createdAt: after.createdAt }, after) : [],
+    changes: weighted(
+      "object",
+      before
+        ? fieldChanges({ ...before, number: after.number, createdAt: after.createdAt }, after).flatMap(formatChange)
+        : [],
+    ),
     paths: ["root", "head.json"],
     take: () => publishDocuments(comparison, ["root"]),
   });
+}
+
+/** A fleet may have an outdated root.yaml, so only an edit after the newest root counts. */
+async function isDraftAhead({ signing, roots }: Comparison): Promise<boolean> {
+  const { repository } = signing.checkout;
+  const { commit } = await lastChange(repository, [rootPath(roots.newest.document.number)]);
+  const texts = await findBlobs(repository.folder, [`${commit}:root.yaml`, "HEAD:root.yaml"]);
+  const [signed, present] = texts.map((text) => text && parseDocument(String(text)).toJSON());
+  return signed !== null && present !== null && !equalJson(signed, present);
 }
 
 export async function publishDocuments({ signing, roots }: Comparison, paths: readonly string[]): Promise<void> {
@@ -168,25 +182,39 @@ async function checkRecord(folder: string, id: string, site?: SignedSite, fault?
   });
 }
 
-/** Returns one line for all sites with the same change, the most common change first. */
-export function describeRecords(states: readonly RecordState[]): string[] {
-  const changes = states.flatMap((state) => changesOf(state).map((change) => ({ change, id: state.record.id })));
-  return [...Map.groupBy(changes, ({ change }) => change)]
-    .toSorted(([, a], [, b]) => b.length - a.length)
-    .map(([change, same]) => `${someOf(same.map(({ id }) => id))}: ${change}`);
+/** Shows each change once for all of its sites, the most common change first. */
+export function describeRecords(states: readonly RecordState[]): ChangeLine[] {
+  const changes = states.flatMap((state) => changesOf(state).map((lines) => ({ lines, id: state.record.id })));
+  const groups = [...Map.groupBy(changes, ({ lines }) => lines.join("\n")).values()].toSorted(
+    (a, b) => b.length - a.length,
+  );
+  const added = states.flatMap(({ before, record }) => (before === null ? record : []));
+  return [
+    ...groups.flatMap((same) => {
+      const [ids, [first, ...rest] = []] = [same.map(({ id }) => id), same[0]?.lines];
+      return [
+        ...weighted("object", [`${someOf(ids)}: ${first}`]),
+        ...weighted(
+          "field",
+          rest.map((line) => `    ${line}`),
+        ),
+        ...weighted("log", ids.length > NAMED ? [`    at ${ids.join(", ")}`] : []),
+      ];
+    }),
+    ...weighted(
+      "log",
+      added.map((record) => `${record.id}: ${JSON.stringify(draftOf(record))}`),
+    ),
+  ];
 }
 
-function changesOf({ before, record, entries = entryIdsOf(record) }: RecordState): string[] {
-  if (before === null) return [`a new site with the labels ${JSON.stringify(record.labels)}`];
+function changesOf({ before, record, entries = entryIdsOf(record) }: RecordState): string[][] {
+  if (before === null) return [[`a new site with the labels ${JSON.stringify(record.labels)}`]];
   const had = entryIdsOf(before);
   const shown = (each: SiteRecord): object => ({ values: {}, ...draftOf(each), retired: each.retired === true });
   const secrets = Object.keys({ ...had, ...entries }).filter((name) => had[name] !== entries[name]);
   return [
-    ...fieldChanges(shown(before), shown(record)),
-    ...secrets.map((name) => `${name in entries ? "a new" : "no more"} secret value for ${name}`),
+    ...fieldChanges(shown(before), shown(record)).map(formatChange),
+    ...secrets.map((name) => [`${name in entries ? "a new" : "no more"} secret value for ${name}`]),
   ];
-}
-
-function fieldChanges(before: object, after: object): string[] {
-  return differences(before as JsonObject, after as JsonObject).map((difference) => formatDifference(difference));
 }

@@ -34,6 +34,7 @@ import { addPruneAnnotation, addRestartAnnotations } from "./content/add-annotat
 import { dropClusterNamespaces } from "./content/default-namespace.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { readContent } from "./content/read-content.ts";
+import { sourcePaths } from "./content/source-paths.ts";
 import { type Variant, variantsToPatches } from "./content/variants.ts";
 import { combineErrors, ErrorList } from "./error-list.ts";
 import { positionInHistory, positionOfDraft, requireDelegation } from "./history-position.ts";
@@ -74,8 +75,8 @@ export async function buildBundle(
   readHistory: ReadHistory,
   version?: string,
 ): Promise<BuiltBundle> {
-  await requireClean(repository, path);
   const folder = { folder: repository.folder, treeish: repository.commit, path };
+  await requireClean(repository, await sourcePaths(folder));
   const { built, faults } = await tryBuild(repository, folder, root, readHistory, version, positionInHistory);
   if (built === null) throw combineErrors(faults);
   return { ...built, warnings: [...(await workTreeWarnings(folder)), ...built.warnings] };

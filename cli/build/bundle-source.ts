@@ -14,7 +14,14 @@ import {
 } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { readYamlWithLines } from "../../shared/yaml/read-yaml.ts";
-import { chartKeys, chartsOf, type HelmContent, pathInBundle, releaseName } from "./content/chart-source.ts";
+import {
+  chartKeys,
+  chartsOf,
+  type HelmContent,
+  pathInBundle,
+  releaseName,
+  valuesPath,
+} from "./content/chart-source.ts";
 import { copiedFolder, type GitFolder, type GitSource, gitFolder, gitSource } from "./content/git-source.ts";
 import { type CosignRule, cosignRule } from "./images/cosign-rules.ts";
 
@@ -298,7 +305,14 @@ function overlayFiles(
     }
     const at = where(`/overlays/${index}/${key}`);
     if (file === undefined) return [];
-    return [{ sites, file: pathInBundle(file, at), where: at, ...(releaseName !== undefined && { releaseName }) }];
+    return [
+      {
+        sites,
+        file: (key === "values" ? valuesPath : pathInBundle)(file, at),
+        where: at,
+        ...(releaseName !== undefined && { releaseName }),
+      },
+    ];
   });
 }
 

@@ -5,7 +5,7 @@ import { AppError } from "../../shared/errors.ts";
 import { allVersions, type SignedHistory, type VersionEntry } from "../git/bundle-history.ts";
 import type { BundleSource } from "./bundle-source.ts";
 
-type HistoryPosition = Pick<BundleManifest, "epoch" | "seq" | "floor" | "prev"> & { from?: VersionOrder };
+export type HistoryPosition = Pick<BundleManifest, "epoch" | "seq" | "floor" | "prev"> & { from?: VersionOrder };
 
 /**
  * A published version keeps its number, so that a new build gives the same bytes. A new version

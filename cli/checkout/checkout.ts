@@ -19,6 +19,8 @@ export interface CheckoutOptions {
   dryRun?: boolean | undefined;
   /** Each commit's message begins with this text. */
   message?: string | undefined;
+  /** Each commit's message has this line among its trailers. */
+  trailer?: string;
   /**
    * If this is false, the person pushes later, so the checkout may be on any branch or behind
    * origin.
@@ -74,6 +76,7 @@ export class Checkout {
   readonly #context: CliContext;
   readonly #pushes: boolean;
   readonly #publishes: boolean;
+  readonly #trailers: readonly string[];
   #holdsPushes = false;
   /** Counts this command's commits that origin lacks. */
   #unpushed = 0;
@@ -82,8 +85,9 @@ export class Checkout {
     context: CliContext,
     repository: Repository,
     main: string | null,
-    { branch, push, publish }: CheckoutOptions,
+    { branch, push, publish, trailer }: CheckoutOptions,
   ) {
+    this.#trailers = trailer === undefined ? [TRAILER] : [trailer, TRAILER];
     this.#pushes = push !== false;
     this.#publishes = publish !== false;
     this.#context = context;
@@ -134,7 +138,8 @@ export class Checkout {
     if (files.length === 0) return;
     this.#context.journal("publish.commit", "before");
     await this.#switchToReview();
-    const write = () => commitFiles(this.repository, files, [subject, "", ...trailers, TRAILER].join("\n"), author);
+    const write = () =>
+      commitFiles(this.repository, files, [subject, "", ...trailers, ...this.#trailers].join("\n"), author);
     const commit = await this.#context.progress.during("committing", write, { mayPrompt: true });
     this.#context.journal("publish.commit", "after");
     if (commit === null) return;

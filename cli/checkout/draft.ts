@@ -1,8 +1,10 @@
+import { existsSync } from "node:fs";
 import { rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import type { Journal } from "../../shared/ports.ts";
-import { type BundleFolder, findBlobs, type Repository } from "../git/repository.ts";
+import { sourcePaths } from "../build/content/source-paths.ts";
+import { type BundleFolder, findBlobs, objectId, type Repository, treeAt } from "../git/repository.ts";
 import { writeEditedTree, writeWorkTree } from "../git/write-commit.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 
@@ -11,12 +13,30 @@ import { writeJournaled } from "../sign/signed-files.ts";
  * and checked before any file changes.
  */
 export interface Draft extends BundleFolder {
+  /** Lists the folder, and what it shares with other bundles. */
+  paths: readonly string[];
   /** The keys are paths from the top of the repository. A null value deletes the file. */
   edits: ReadonlyMap<string, string | Uint8Array | null>;
 }
 
+/** A shared file of the work tree can name further ones, so the tree grows until it has them all. */
 export async function openDraft(repository: Repository, path: string): Promise<Draft> {
-  return { folder: repository.folder, path, treeish: await writeWorkTree(repository, path), edits: new Map() };
+  const { folder, commit } = repository;
+  const added = new Set([path]);
+  for (;;) {
+    const bundle = { folder, path, treeish: await writeWorkTree(repository, ...added) };
+    const [paths, { size }] = [await sourcePaths(bundle), added];
+    for (const each of paths)
+      if (existsSync(join(folder, each)) || (await objectId(folder, `${commit}:${each}`)) !== null) added.add(each);
+    if (added.size === size) return { ...bundle, paths, edits: new Map() };
+  }
+}
+
+/** Returns true if the commit has exactly the draft's files. */
+export async function isDraftOf(commit: string, draft: Draft): Promise<boolean> {
+  const idsAt = async (treeish: string) =>
+    (await Promise.all(draft.paths.map((path) => treeAt({ ...draft, treeish, path })))).join();
+  return (await idsAt(commit)) === (await idsAt(draft.treeish));
 }
 
 export async function withFile(draft: Draft, file: string, content: string | Uint8Array | null): Promise<Draft> {

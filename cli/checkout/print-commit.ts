@@ -23,6 +23,16 @@ export async function printCommit(
 ): Promise<void> {
   const { folder } = checkout.repository;
   const changed = [...new Set([...(await checkout.changedFiles(paths)), ...planned.keys()])];
+  await refuseNewSecrets(folder, changed, planned);
+  const files = new Set(changed.map((file) => COPIED.exec(file)?.[1] ?? file));
+  if (files.size > 0) context.print(`commit ${[...files].toSorted().join(", ")}`);
+}
+
+export async function refuseNewSecrets(
+  folder: string,
+  changed: readonly string[],
+  planned: Draft["edits"],
+): Promise<void> {
   const textOf = async (file: string): Promise<string> => {
     if (planned.has(file)) return Buffer.from(planned.get(file) ?? "").toString();
     const path = join(folder, file);
@@ -39,6 +49,4 @@ export async function printCommit(
         : "move it away, or name it in .gitignore; if anyone may read it, commit it yourself",
     });
   }
-  const files = new Set(changed.map((file) => COPIED.exec(file)?.[1] ?? file));
-  if (files.size > 0) context.print(`commit ${[...files].toSorted().join(", ")}`);
 }

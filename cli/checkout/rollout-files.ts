@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { isMap, parseDocument } from "yaml";
+import { parseDocument } from "yaml";
 import type { LabelSelector } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
@@ -118,8 +118,6 @@ export interface NamedVersion {
   version: string;
   /** This commit wrote the version into the file. */
   commit: string;
-  /** These are the last `values` that the file had with the version. */
-  values: unknown;
 }
 
 /** Returns the versions that a file has named up to the current commit, newest first. */
@@ -133,11 +131,11 @@ export async function namedVersions(folder: string, file: string): Promise<Named
   const named: NamedVersion[] = [];
   for (const [index, commit] of commits.entries()) {
     const document = parseDocument(String(texts[index] ?? ""), { schema: "failsafe" });
-    const [version, values] = [document.get("version"), document.get("values")];
+    const version = document.get("version");
     if (typeof version !== "string") continue;
     const later = named.at(-1);
     if (later?.version === version) later.commit = commit;
-    else named.push({ version, commit, values: isMap(values) ? values.toJSON() : {} });
+    else named.push({ version, commit });
   }
   return named;
 }

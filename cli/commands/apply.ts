@@ -1,15 +1,19 @@
+import { writeFile } from "node:fs/promises";
 import { Command } from "commander";
-import { type Rollout } from "../../shared/documents/rollout.ts";
+import type { Rollout } from "../../shared/documents/rollout.ts";
 import { AppError } from "../../shared/errors.ts";
 import { plainText } from "../../shared/plain-text.ts";
+import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { compareFleet } from "../apply/compare-fleet.ts";
 import { attempt, type NeededKey, type Notice, type Receiver, type Step } from "../apply/comparison.ts";
 import { readRolloutFiles } from "../apply/fleet-files.ts";
-import { stepLines } from "../apply/plan-text.ts";
+import { forwardRevertMarkdown, stepLines } from "../apply/plan-text.ts";
 import { Checkout } from "../checkout/checkout.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../checkout/signing-context.ts";
-import { type CliContext } from "../context.ts";
+import type { CliContext } from "../context.ts";
 import { allVersions, readHistory } from "../git/bundle-history.ts";
+import { branchHead } from "../git/repository.ts";
+import { gitText } from "../git/run-git.ts";
 import { STALE_DRAFTS_FILE } from "../sign/stale-drafts.ts";
 import { withHub } from "./options.ts";
 import { type WatchOptions, watchRollouts, withPushOptions, withWatchOptions } from "./release.ts";
@@ -18,19 +22,30 @@ import { type WatchOptions, watchRollouts, withPushOptions, withWatchOptions } f
 const FLEET_PATHS = ["bundles", "rollouts", "sites", "sealed", "root", "head.json", "signatures", STALE_DRAFTS_FILE];
 const NOT_YET = 3;
 
+interface ApplyOptions extends CommitOptions, WatchOptions {
+  catchUp?: true;
+  markdown?: string;
+}
+
 export function applyCommand(context: CliContext): Command {
-  const command = new Command("apply").description(
-    "sign, publish and roll out what main says, as far as your keys allow; does nothing if nothing is new",
-  );
-  return withWatchOptions(withPushOptions(command)).action(async (options: CommitOptions & WatchOptions) => {
+  const command = new Command("apply")
+    .description("sign, publish and roll out what main says, as far as your keys allow; does nothing if nothing is new")
+    .option(
+      "--catch-up",
+      `for a scheduled job: also deliver earlier values and labels, and exit with ${NOT_YET} if main still differs`,
+    )
+    .option("--markdown <file>", "if a revert goes forward, write a comment for its pull request to this file");
+  return withWatchOptions(withPushOptions(command)).action(async (options: ApplyOptions) => {
     const signing: SigningContext = {
-      ...(await openSigningContext(withHub(context, options), options)),
+      ...(await openSigningContext(withHub(context, options), { ...options, trailer: APPLY_TRAILER })),
       publishes: "versions",
     };
     const { checkout } = signing;
     await requireMerged(checkout);
     const seen = new Set<Notice["kind"] | "step">();
-    const notice: Receiver["notice"] = (kind, _paths, text) => {
+    const reverts: Notice[] = [];
+    const notice: Receiver["notice"] = (kind, paths, text) => {
+      if (kind === "no rollback") reverts.push({ kind, paths, text });
       seen.add(kind);
       context.printError(plainText(`${kind}: ${text}`));
     };
@@ -38,16 +53,37 @@ export function applyCommand(context: CliContext): Command {
       seen.add("step");
       return takeStep(signing, each, notice);
     };
-    const change = { base: checkout.repository.commit, changed: new Set<string>() };
+    const change = {
+      base: checkout.repository.commit,
+      changed: new Set<string>(),
+      catchesUp: options.catchUp === true,
+    };
     await checkout.replaceReview(() => compareFleet(signing, { notice, step }, change));
     if (!seen.has("step")) context.print("nothing to apply");
+    if (options.markdown !== undefined && reverts.length > 0)
+      await writeFile(
+        context.path(options.markdown),
+        forwardRevertMarkdown(await mergesOf(checkout, reverts), reverts),
+      );
     if (seen.has("error")) return context.setExitCode(1);
+    const awaitsMerge =
+      checkout.review !== undefined && (await branchHead(checkout.repository, checkout.review)) !== null;
+    if (options.catchUp && (seen.has("waiting") || seen.has("not checked") || awaitsMerge)) {
+      context.print("the sites may lack a part of main; the lines above say what a person must do");
+      return context.setExitCode(NOT_YET);
+    }
     if (!options.watch) return;
     if (!(await watchRollouts(signing, await publishedRollouts(signing, notice), options)) || !seen.has("waiting"))
       return;
     context.print("the runs have completed, but a part of main waits for a person");
     context.setExitCode(NOT_YET);
   });
+}
+
+/** Returns the last merge that has changed the files of each notice. */
+async function mergesOf({ repository }: Checkout, notices: readonly Notice[]): Promise<string[]> {
+  const last = ["rev-list", "-1", "--first-parent", repository.commit, "--"];
+  return [...new Set(await Promise.all(notices.map(({ paths }) => gitText(repository.folder, [...last, ...paths]))))];
 }
 
 /** The hub would wait for ever for a version that lacks its key. */
@@ -91,7 +127,7 @@ async function takeStep(
     );
     return false;
   }
-  context.print(stepLines(step));
+  context.print(step.stops ?? [], stepLines(step));
   const hasFailed = (await attempt({ notice }, step.paths, () => step.take?.())) === null;
   if (hasFailed) await checkout.discard(FLEET_PATHS);
   return !hasFailed;

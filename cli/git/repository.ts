@@ -60,9 +60,19 @@ export async function readTree(folder: string, treeish: string): Promise<StoredO
   return tree;
 }
 
-/** Returns the repository at the current branch's last commit that changed the path. */
-export async function lastChange(repository: Repository, path: string): Promise<Repository> {
-  const log = ["-c", "log.showSignature=false", "log", "-1", "--first-parent", "--format=%H %ct", "HEAD", "--", path];
+/** Returns the repository at the current branch's last commit that changed one of the paths. */
+export async function lastChange(repository: Repository, paths: readonly string[]): Promise<Repository> {
+  const log = [
+    "-c",
+    "log.showSignature=false",
+    "log",
+    "-1",
+    "--first-parent",
+    "--format=%H %ct",
+    "HEAD",
+    "--",
+    ...paths,
+  ];
   const [commit = "", seconds = ""] = (await gitText(repository.folder, log)).split(" ");
   return { ...repository, commit, committedAt: Number(seconds) };
 }
@@ -96,8 +106,8 @@ export function treeAt({ folder, treeish, path }: BundleFolder): Promise<string 
 }
 
 /** Throws if files are not committed, because a manifest names the commit of its sources. */
-export async function requireClean({ folder }: Repository, path: string): Promise<void> {
-  const status = await runGit(folder, ["status", "--porcelain", "-z", "--untracked-files=all", "--", path]);
+export async function requireClean({ folder }: Repository, paths: readonly string[]): Promise<void> {
+  const status = await runGit(folder, ["status", "--porcelain", "-z", "--untracked-files=all", "--", ...paths]);
   const [first = ""] = status.toString().split("\0");
   if (first === "") return;
   throw new AppError("config", "the bundle has uncommitted changes", {
@@ -132,6 +142,20 @@ export async function filesAt(folder: string, treeish: string, path: string): Pr
     }
   }
   return files.toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Lists each file at or below these paths once. */
+export async function filesBelow(
+  { folder, treeish }: BundleFolder,
+  paths: readonly string[],
+): Promise<CommittedFile[]> {
+  const lists = await Promise.all(paths.map((path) => filesAt(folder, treeish, path)));
+  return [...new Map(lists.flat().map((file) => [file.path, file])).values()];
+}
+
+/** The path must be normalized, and relative to the top of the repository. */
+export function isOutsideRepository(path: string): boolean {
+  return `${path}/`.startsWith("../");
 }
 
 /** Returns, by path, the ids that Git knows for files of the work tree without reading them. */

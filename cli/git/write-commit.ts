@@ -75,12 +75,12 @@ export function writeEditedTree(
 }
 
 /** Returns the id of the tree that results from committing the current changes below a path. */
-export async function writeWorkTree({ folder, commit }: Repository, path: string): Promise<string> {
+export async function writeWorkTree({ folder, commit }: Repository, ...paths: string[]): Promise<string> {
   const scratch = await mkdtemp(join(tmpdir(), "skerry-index-"));
   try {
     const env = { GIT_INDEX_FILE: join(scratch, "index") };
     await runGit(folder, ["read-tree", commit], { env });
-    await runGit(folder, ["add", "--all", "--", path], { env });
+    await runGit(folder, ["add", "--all", "--", ...paths], { env });
     return await gitText(folder, ["write-tree"], { env });
   } finally {
     await rm(scratch, { recursive: true });

@@ -37,18 +37,18 @@ interface Check {
 
 /**
  * Does nothing for a bundle without `cosign`. Throws the errors of all images at once, with the
- * code `signature`, or `unreachable` if cosign could not decide.
+ * code `signature`, or `unreachable` if cosign could not decide. Returns a line for each image.
  */
 export async function verifyImageSignatures(
   context: CliContext,
   bundle: BundleFolder,
   { images }: Pick<BundleManifest, "images">,
-): Promise<void> {
+): Promise<string[]> {
   const file = `${bundle.path}/bundle.yaml`;
   const text = (await readCommittedText(bundle, file)) ?? "";
-  if (!/\bcosign\b/.test(text)) return;
+  if (!/\bcosign\b/.test(text)) return [];
   const { cosign: rules, where } = readBundleSource(text, file);
-  if (rules.length === 0 || images.length === 0) return;
+  if (rules.length === 0 || images.length === 0) return [];
   const program = await findTool(["cosign"], context.env["PATH"] ?? "");
   if (program === null) {
     throw new AppError("config", "the bundle requires signed images, and cosign is not on the PATH", {
@@ -73,12 +73,12 @@ export async function verifyImageSignatures(
   await context.progress.during("verifying images", () => Promise.all(Array.from({ length: AT_ONCE }, work)));
   const faults = errors.sorted();
   if (faults.length > 0) throw combineErrors(faults);
-  context.print(checks.map(({ image, rule }) => `verified ${image.ref}@${image.digest}: signed by ${signerOf(rule)}`));
   const others = images.filter(({ ref }) => ruleFor(rules, ref) === undefined);
   context.printNotes(
     "warning",
     others.map(({ ref }) => `${where("/cosign")}: no rule is for ${ref}, so its signature is not checked`),
   );
+  return checks.map(({ image, rule }) => `verified ${image.ref}@${image.digest}: signed by ${signerOf(rule)}`);
 }
 
 /**
@@ -92,7 +92,7 @@ export async function verifyImagesOfVersion(
   const { path } = manifest.source;
   const source = { folder, path, treeish: manifest.source.commit };
   const hasSource = (await readCommittedText(source, `${path}/bundle.yaml`)) !== null;
-  await verifyImageSignatures(context, hasSource ? source : { ...source, treeish: commit }, manifest);
+  context.print(await verifyImageSignatures(context, hasSource ? source : { ...source, treeish: commit }, manifest));
 }
 
 async function checksOf(

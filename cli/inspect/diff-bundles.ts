@@ -1,15 +1,18 @@
-import { shortenDigestsIn } from "../../shared/documents/short-digests.ts";
-import { jsonPointer } from "../../shared/documents/validate.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
-import { type Difference, formatValue } from "../../shared/kubernetes/json-differences.ts";
-import { formatRef } from "../../shared/kubernetes/kube-object.ts";
-import { compareVersions, type ObjectChange, type VersionContent } from "../../shared/mirror/compare-versions.ts";
+import { formatRef, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
+import {
+  compareVersions,
+  type ObjectChange,
+  objectsByName,
+  type VersionContent,
+} from "../../shared/mirror/compare-versions.ts";
 import type { NumberedVersion } from "../../shared/version-order.ts";
+import type { ChangeLine } from "./field-changes.ts";
+import { objectLines } from "./object-lines.ts";
+import { formerNames, restartNotes, withNewNames } from "./object-pairs.ts";
 
 export type BundleVersion = VersionContent;
-
-const SIGNS = { create: "+", delete: "-", change: "~" } as const;
-const VALUE_MAX_LENGTH = 200;
 
 /** These messages say what a version with `remove: true` does. */
 export const DELETES =
@@ -30,13 +33,12 @@ export function removalEffect(running: readonly BundleVersion[], removal: Bundle
  * Returns the objects that a site creates, changes or deletes when it goes from `before` to
  * `after`.
  */
-export function changesBetween(
-  before: BundleVersion,
-  after: BundleVersion,
-  published?: readonly NumberedVersion[],
-): ObjectChange[] {
-  const stays = (name: string) => after.manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
-  return compareVersions(before, after, published).changes.filter(({ name }) => !stays(name));
+export function changesBetween(before: BundleVersion, after: BundleVersion): ObjectChange[] {
+  return compareVersions(before, after).changes.filter(({ name }) => !staysInRemoval(name, after));
+}
+
+function staysInRemoval(name: string, { manifest }: BundleVersion): boolean {
+  return manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
 }
 
 /**
@@ -44,22 +46,30 @@ export function changesBetween(
  * changed fields follow below the object. `notes` has remarks for these lines, by object.
  */
 export function diffBundles(
-  before: BundleVersion,
+  before: BundleVersion | null,
   after: BundleVersion,
-  {
-    notes = new Map(),
-    published = [],
-    format = formatDifference,
-  }: {
-    notes?: ReadonlyMap<string, string>;
-    format?: (field: Difference, isSecret: boolean) => string;
-    published?: readonly NumberedVersion[];
-  } = {},
-): string[] {
-  return changesBetween(before, after, published).flatMap(({ name, action, fields, isSecret }) => [
-    `${SIGNS[action]} ${name}${notes.has(name) ? ` (${notes.get(name)})` : ""}`,
-    ...fields.map((field) => `    ${format(field, isSecret)}`),
-  ]);
+  { notes, published = [] }: { notes?: ReadonlyMap<string, string>; published?: readonly NumberedVersion[] } = {},
+): ChangeLine[] {
+  const old = before === null ? new Map<string, JsonObject>() : objectsByName(before, published);
+  const next = objectsByName(after, published);
+  const former = formerNames(old, next);
+  const replaced = new Set(former.values());
+  const names = [...new Set([...old.keys(), ...next.keys()])].filter(
+    (name) => !replaced.has(name) && !staysInRemoval(name, after),
+  );
+  return names.toSorted().flatMap((name): ChangeLine[] => {
+    const [from, to] = [old.get(former.get(name) ?? name), next.get(name)];
+    if (from && to && equalJson(from, to)) return [];
+    const fields = to ? objectLines(from && withNewNames(from, former), to) : [];
+    const restarts = from && to ? restartNotes(from, to, next) : [];
+    const remarks = [notes?.get(name) ?? [], restarts].flat().join(", ");
+    const isVital = !to || restarts.length > 0 || fields.some(({ weight }) => weight === "vital");
+    const text = `${from && to ? "~" : to ? "+" : "-"} ${name}${remarks && ` (${remarks})`}`;
+    return [
+      { text, weight: isVital ? "vital" : "object" },
+      ...fields.map((field) => ({ ...field, text: `    ${field.text}` })),
+    ];
+  });
 }
 
 /**
@@ -73,13 +83,8 @@ export function diffContent(before: BundleVersion, after: BundleVersion): string
   const lines = diffBundles(
     { ...before, manifest: { ...before.manifest, epoch, seq, prev, floor } },
     { ...after, files },
-  );
+  ).map(({ text }) => text);
   const hashes = new Set(after.manifest.files.map(({ sha256 }) => sha256));
   const unexplained = lines.length > 0 ? lacking : before.manifest.files.filter(({ sha256 }) => !hashes.has(sha256));
   return [...lines, ...unexplained.map(({ path }) => `~ file ${path}`)];
-}
-
-export function formatDifference({ path, before, after }: Difference): string {
-  const [from, to] = [before, after].map((value) => shortenDigestsIn(formatValue(value, VALUE_MAX_LENGTH)));
-  return `${jsonPointer(path)}: ${from} -> ${to}`;
 }

@@ -42,7 +42,7 @@ export async function plannedChanges(
     replaced.push(before);
     lines.push(
       `changes since ${from} (sites: ${length}):`,
-      ...diffBundles(before, target, { published }).map((line) => `  ${line}`),
+      ...diffBundles(before, target, { published }).map(({ text }) => `  ${text}`),
     );
   }
   if (target.manifest.remove === true) lines.unshift(removalEffect(replaced, target));

@@ -1,8 +1,9 @@
 /** This file runs the policies of the fleet repository on a version, before it is signed. */
 import { join } from "node:path";
 import { parseDocument } from "yaml";
+import type { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
-import { type KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import type { CliContext } from "../context.ts";
@@ -29,9 +30,21 @@ export async function enforcePolicies(
   version: Version,
   from: PolicySource = "commit",
 ): Promise<void> {
+  const { notes, faults } = await judgeByPolicies(context, repository, version, from);
+  context.print(notes);
+  if (faults.length > 0) throw combineErrors(faults);
+}
+
+/** `notes` say what the policies have checked. */
+export async function judgeByPolicies(
+  context: CliContext,
+  repository: Repository,
+  version: Version,
+  from: PolicySource = "commit",
+): Promise<{ notes: string[]; faults: AppError[] }> {
   const settings = version.manifest.remove === true ? null : await readPolicySettings(repository, from);
   const files = settings && (await readPolicyFiles(repository, settings, from));
-  if (settings === null || files === null) return;
+  if (settings === null || files === null) return { notes: [], faults: [] };
   const [readErrors, runErrors] = [new ErrorList(), new ErrorList()];
   readErrors.add(files.faults);
   const { policies, samples, ...notes } = await sortPolicies(settings.folder, files, readErrors);
@@ -70,12 +83,13 @@ export async function enforcePolicies(
   const checked = `${found.tools.join(" and ")} checked ${objects.length} distinct object${objects.length === 1 ? "" : "s"}`;
   const report = policyReport(version, mergeFindings(notes, { warnings, gaps }, found, ofTags), settings, checked);
   context.printNotes("unused", report.unused);
-  context.print(report.counts);
   context.printNotes("warning", report.warnings);
   const faults = new ErrorList();
   faults.add([...fatal, ...report.faults]);
-  if (faults.sorted().length > 0) throw combineErrors(faults.sorted());
-  context.print(report.verdict);
+  return {
+    notes: [...report.counts, ...(faults.sorted().length > 0 ? [] : [report.verdict])],
+    faults: faults.sorted(),
+  };
 }
 
 /** Runs the policies once more, on images without digests. All findings of this run only warn. */

@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { AGENT_NAMESPACE, type Delegation, delegationFor, type RootDocument } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
@@ -11,7 +10,7 @@ import { type BundleSource, gitSourcesOf, readBundleSource } from "../build/bund
 import { lacksKey, MissingRights } from "../build/checks/missing-rights.ts";
 import { workTreeWarnings } from "../build/checks/work-tree.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
-import { positionInHistory, requireDelegation } from "../build/history-position.ts";
+import { type HistoryPosition, positionInHistory, requireDelegation } from "../build/history-position.ts";
 import { MissingDigest } from "../build/images/lock-file.ts";
 import type { Checkout } from "../checkout/checkout.ts";
 import { type Draft, openDraft, withFile } from "../checkout/draft.ts";
@@ -67,8 +66,8 @@ export interface ReleasePlan {
   draft: Draft;
   /** Holds the version's content. Its number and source commit are not final. */
   built: BuiltBundle;
-  /** This is the final floor, which depends on the chosen version. */
-  floor: BundleManifest["floor"];
+  /** This is the final place in the history, which depends on the chosen version. */
+  position: HistoryPosition;
   isPublished: boolean;
   history: SignedHistory;
   /** This is the version that the release replaces, which the diff is based on. */
@@ -89,10 +88,12 @@ export interface ReleasePlan {
   wentBack: RolloutOfBundle[];
   /** If only some sites lose the bundle, this line names them. */
   summary: string | undefined;
+  /** These lines say which charts and commits the build has locked or kept. */
+  notes: string[];
 }
 
 /** Holds a folder's content before a version is chosen for it. */
-export interface BuiltRelease extends Omit<ReleasePlan, keyof VersionChoice | "floor" | "isPublished"> {
+export interface BuiltRelease extends Omit<ReleasePlan, keyof VersionChoice | "position" | "isPublished"> {
   source: BundleSource;
   /** Lists the version names that are published or reserved, newest first. */
   taken: string[];
@@ -123,7 +124,7 @@ export async function buildRelease(
 ): Promise<BuiltRelease> {
   const { repository } = checkout;
   const errors = new ErrorList();
-  const { draft, partial } = await draftRelease(context, checkout, roots, request, errors);
+  const { draft, partial, notes = [] } = await draftRelease(context, checkout, roots, request, errors);
   const file = `${draft.path}/bundle.yaml`;
   const source = readBundleSource((await readCommittedText(draft, file)) ?? "", file);
   const { name } = source;
@@ -153,11 +154,11 @@ export async function buildRelease(
   );
   const { summary, replaces } = partial ?? {};
   const delegates = request.delegate === true;
-  return { name, draft, source, built, ...rights, delegates, rollouts, history, taken, summary, replaces };
+  return { name, draft, source, built, ...rights, delegates, rollouts, history, taken, summary, replaces, notes };
 }
 
 /** Returns the version that was last published from this folder. */
-export function lastVersionOf({ versions }: SignedHistory, path: string): string | undefined {
+function lastVersionOf({ versions }: SignedHistory, path: string): string | undefined {
   return versions.find(({ manifest }) => manifest.source.path === path)?.manifest.version;
 }
 
@@ -167,7 +168,7 @@ async function draftRelease(
   roots: RootChain,
   request: ReleaseRequest,
   errors: ErrorList,
-): Promise<{ draft: Draft; partial?: Awaited<ReturnType<typeof openPartialRemoval>> }> {
+): Promise<{ draft: Draft; notes?: string[]; partial?: Awaited<ReturnType<typeof openPartialRemoval>> }> {
   const opened = await openBundle(context, checkout.repository, request.folder);
   if (request.selector !== undefined) {
     const partial = await openPartialRemoval(checkout, roots, opened, request.selector);
@@ -175,7 +176,7 @@ async function draftRelease(
   }
   if (request.remove) return { draft: await asRemoval(opened) };
   context.printNotes("warning", await workTreeWarnings(opened));
-  return { draft: await updateSources(context, checkout, roots.newest.document, opened, request, errors) };
+  return await updateSources(context, checkout, roots.newest.document, opened, request, errors);
 }
 
 /** A new bundle gets a first delegation, and `--delegate` widens one that is too narrow. */
@@ -249,7 +250,7 @@ export function releaseAs(release: BuiltRelease, choice: VersionChoice): Release
   return {
     ...release,
     ...choice,
-    floor: positionInHistory({ ...source, version }, delegation, history).floor,
+    position: positionInHistory({ ...source, version }, delegation, history),
     isPublished: history.versions.some(({ manifest }) => manifest.version === version),
   };
 }
@@ -272,22 +273,21 @@ async function updateSources(
   opened: Draft,
   { charts = [], refs = [], images, digests }: ReleaseRequest,
   errors: ErrorList,
-): Promise<Draft> {
+): Promise<Pick<ReleasePlan, "draft" | "notes">> {
   const named = await setRefs(await setChartVersions(opened, charts), refs);
   const file = `${named.path}/bundle.yaml`;
   const source = readBundleSource((await readCommittedText(named, file)) ?? "", file);
   // Two people could never sign the same bytes if each took the newest commit of a busy branch.
   const follows = gitSourcesOf(source).some(({ ref }) => ref.kind === "branch" || ref.kind === "semver");
   const waits = follows && (await isHalfSigned(checkout, root, source));
-  if (waits)
-    context.print(
-      `${source.name}@${source.version} waits for a signature, so it keeps its locked commits; to take newer ones, run \`skerry bundle lock ${shellLine(named.path)}\``,
-    );
+  const kept = `${source.name}@${source.version} waits for a signature, so it keeps its locked commits; to take newer ones, run \`skerry bundle lock ${shellLine(named.path)}\``;
   const { draft, ...locked } = await lockSources(named, waits ? "none" : "ranges", context.env);
-  context.print(locked.charts);
   context.printNotes("warning", locked.warnings);
   if (locked.commits.length > 0) context.printNotes("warning", fixedTagWarnings(source, images));
-  return await errors.attempt(() => updateImages(draft, images, context, digests), draft);
+  return {
+    draft: await errors.attempt(() => updateImages(draft, images, context, digests), draft),
+    notes: [...(waits ? [kept] : []), ...locked.charts],
+  };
 }
 
 /** Opens the folder as it is in the work tree, and adds a bundle.yaml if it has none. */

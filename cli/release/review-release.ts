@@ -9,29 +9,26 @@ import { shellLine } from "../../shared/shell-line.ts";
 import { isInScope } from "../../shared/verify/bundle.ts";
 import { isHubOlderThan } from "../agents/ask-hub.ts";
 import { lineEndingWarnings } from "../build/checks/work-tree.ts";
-import { commitChanges } from "../build/content/locked-git.ts";
 import { requireDelegation } from "../build/history-position.ts";
 import { editYaml, withVersion } from "../checkout/edit-yaml.ts";
 import { printNextRoot, rootPaths } from "../checkout/extend-root.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
-import { type SigningRule } from "../checkout/own-keys.ts";
+import type { SigningRule } from "../checkout/own-keys.ts";
 import { printCommit } from "../checkout/print-commit.ts";
 import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
-import { allVersions, readHistory } from "../git/bundle-history.ts";
 import { verifyImageSignatures } from "../images/verify-signatures.ts";
-import { type MirrorOptions } from "../images/version-images.ts";
-import { diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
-import { enforcePolicies } from "../policies/enforce-policies.ts";
-import { type RootChain } from "../sign/root-chain.ts";
+import type { MirrorOptions } from "../images/version-images.ts";
+import { judgeByPolicies } from "../policies/enforce-policies.ts";
+import type { RootChain } from "../sign/root-chain.ts";
 import { readSiteRecords } from "../sign/write-site-records.ts";
 import { checkImages } from "./checks/check-images.ts";
 import { lackingValueWarnings, requireValuesFit } from "./checks/refused-values.ts";
 import { warnOfLostEffects } from "./checks/release-warnings.ts";
+import { describeRelease } from "./describe-version.ts";
 import { type FleetOfNewRollout, firstRolloutYaml, shortSoakWarnings } from "./first-files.ts";
-import { diffNotes } from "./moves/diff-notes.ts";
 import { type CompareValues, type MoveReview, reviewMoves } from "./moves/review-moves.ts";
-import { type ReleasePlan } from "./plan-release.ts";
+import type { ReleasePlan } from "./plan-release.ts";
 import { compareWithWaiting } from "./signatures/next-signer.ts";
 import { takenBackWarnings } from "./versions/taken-back.ts";
 
@@ -41,13 +38,14 @@ export interface ReleaseReview extends MoveReview {
   fleet: FleetOfNewRollout;
 }
 
-/** Throws if the content breaks a policy of the fleet, or if an image lacks its signature. */
+/** Returns the violations of the fleet's policies. Throws if an image lacks its signature. */
 export async function checkContent(
   { context, checkout }: SigningContext,
   { built, draft }: Pick<ReleasePlan, "built" | "draft">,
-): Promise<void> {
-  await enforcePolicies(context, checkout.repository, built);
-  await verifyImageSignatures(context, draft, built.manifest);
+): Promise<{ notes: string[]; faults: AppError[] }> {
+  const { notes, faults } = await judgeByPolicies(context, checkout.repository, built);
+  if (faults.length === 0) notes.push(...(await verifyImageSignatures(context, draft, built.manifest)));
+  return { notes, faults };
 }
 
 /** Warns of what the release would do at the sites. Throws if the version cannot reach them. */
@@ -100,7 +98,7 @@ export async function printRelease(
 ): Promise<void> {
   if (plan.summary !== undefined) signing.context.print(plan.summary);
   await printDelegation(signing, roots, plan);
-  await printVersion(signing, plan, review);
+  printVersion(signing, plan, review);
   if (!plan.isPublished) await compareWithWaiting(signing, plan, bundleRule(plan.root, plan.name));
   await printRollouts(signing, plan, review);
 }
@@ -117,31 +115,13 @@ async function printDelegation(signing: SigningContext, roots: RootChain, plan: 
   }
 }
 
-async function printVersion(
-  { context, checkout }: SigningContext,
-  plan: ReleasePlan,
-  { moves }: MoveReview,
-): Promise<void> {
-  const { name, version, built, before } = plan;
-  const { manifest } = built;
+function printVersion({ context }: SigningContext, plan: ReleasePlan, review: MoveReview): void {
+  const { name, version, before } = plan;
   const changes = before === null ? "" : `, with these changes since ${before.manifest.version}`;
   context.print(`${plan.isPublished ? "use the published" : "sign"} ${name}@${version}${changes}:`);
-  if (before !== null && before.manifest.epoch !== manifest.epoch) {
-    context.print(`  epoch of the delegation: ${before.manifest.epoch} -> ${manifest.epoch}`);
-  }
-  for (const line of commitChanges(before?.manifest.source.inputs ?? {}, manifest.source.inputs))
-    context.print(`  ${line}`);
-  // The version's place in the history is not final here, so the diff leaves it out.
-  const { epoch, seq, prev, floor } = manifest;
-  const base = { manifest: { ...(before ?? built).manifest, epoch, seq, prev, floor }, files: before?.files ?? [] };
-  const published = manifest.from === undefined ? [] : allVersions(await readHistory(checkout.repository, name));
-  const lines = diffBundles(base, built, { notes: diffNotes(before, built, moves), published });
-  context.print((lines.length > 0 ? lines : ["the same content"]).map((line) => `  ${line}`));
-  if (manifest.remove !== true) return;
-  const isHandedOver = moves.some(({ stage }) => stage === "handed-over");
-  context.print(
-    `  ${isHandedOver ? "the sites delete only the objects that are not marked to stay" : removalEffect([base], built)}`,
-  );
+  // The whole content of a first version would fill the terminal.
+  const lines = describeRelease(plan, review).filter(({ weight }) => before !== null || weight !== "field");
+  context.print(lines.map(({ text }) => `  ${text}`));
 }
 
 /** Anyone who can push can change a rollout file, so its signers are shown the whole file. */
@@ -152,7 +132,7 @@ async function printRollouts(
 ): Promise<void> {
   const { context } = signing;
   const { version, draft } = plan;
-  await printCommit(signing, [draft.path, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
+  await printCommit(signing, [...draft.paths, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
   for (const { file, deployed, written, text, firstText } of plan.outdated) {
     context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
     if (deployed !== null && written !== deployed && written !== version)

@@ -4,9 +4,10 @@ import { AppError } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { shellLine } from "../../shared/shell-line.ts";
 import { buildBundle } from "../build/build-bundle.ts";
+import { combineErrors } from "../build/error-list.ts";
 import { type StagedBundle, stageBundle } from "../build/staged-bundle.ts";
 import type { Checkout } from "../checkout/checkout.ts";
-import { saveDraft } from "../checkout/draft.ts";
+import { type Draft, saveDraft } from "../checkout/draft.ts";
 import { signNextRoot } from "../checkout/extend-root.ts";
 import { halfSigned, rolloutRule, signaturesPath } from "../checkout/half-signed.ts";
 import { type MissingSigners, missingSigners, waitsForSigner } from "../checkout/own-keys.ts";
@@ -27,7 +28,8 @@ import { publishToMirror } from "../publish/publish-to-mirror.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
-import { type FleetOfNewRollout } from "./first-files.ts";
+import { stopSentence } from "./describe-version.ts";
+import type { FleetOfNewRollout } from "./first-files.ts";
 import { type CompareValues, confirmMoves } from "./moves/review-moves.ts";
 import { planRelease, type ReleasePlan, type ReleaseRequest } from "./plan-release.ts";
 import {
@@ -58,7 +60,9 @@ export async function release(
   const planning = () => planRelease(context, checkout, roots, request);
   const mayPrompt = await mayFetch(checkout.repository.folder, `bundles/${request.folder}`);
   const plan = await context.progress.during(`building bundles/${request.folder}`, planning, { mayPrompt });
-  await checkContent(signing, plan);
+  const checked = await checkContent(signing, plan);
+  context.print((plan.outdated.length > 0 && stopSentence(plan.before, plan.built)) || [], plan.notes, checked.notes);
+  if (checked.faults.length > 0) throw combineErrors(checked.faults);
   const toSign = [...plan.outdated, ...(await halfSigned(checkout, plan))];
   await noteUntouchedFiles(signing, plan, toSign);
   if (plan.isPublished && !signing.dryRun) await copyPublished(signing, roots, plan, mirror);
@@ -85,6 +89,8 @@ interface ReleaseOrder {
   mirror: MirrorOptions;
   /** The commit of the rollout files ends with these lines. */
   trailers?: readonly string[];
+  /** The commit of the rollout files also makes these edits. */
+  laterEdits?: Draft["edits"];
 }
 
 /** Commits the sources, signs and publishes the version, and pushes the changed rollout files. */
@@ -96,7 +102,7 @@ export async function signRelease(
 ): Promise<void> {
   const { checkout, keys } = signing;
   const { name, version } = plan;
-  const { command, verb, mirror, trailers } = order;
+  const { command, verb, mirror, trailers, laterEdits = new Map() } = order;
   if (plan.newDelegation === null && !plan.isPublished)
     await keys.require(bundleRule(plan.root, name), `${name}@${version}`);
   await requireRolloutsForOthers(signing, plan);
@@ -104,9 +110,10 @@ export async function signRelease(
   await commitSources(signing, plan, order, author);
   if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
   const unsigned = await writeRollouts(signing, plan, toSign, fleet);
+  await saveDraft({ ...plan.draft, edits: laterEdits }, signing.context.journal);
   const subject = `${verb === "Restore" ? "Roll back to" : "Roll out"} ${name} ${version}`;
   await checkout.commit(
-    [...(await filesOfRollouts(checkout, toSign)), signaturesPath(name)],
+    [...(await filesOfRollouts(checkout, toSign)), signaturesPath(name), ...laterEdits.keys()],
     subject,
     author,
     trailers,
@@ -140,7 +147,7 @@ async function commitSources(
   const { name, version, root, draft, newDelegation } = plan;
   if (newDelegation !== null) await keys.require({ root, role: root.roles.root }, `root ${root.number}`);
   await saveDraft(draft, context.journal);
-  await checkout.commit([draft.path], `${verb} ${name} ${version}`, author);
+  await checkout.commit(draft.paths, `${verb} ${name} ${version}`, author);
   await requireUnchangedFiles(signing, plan);
   if (newDelegation !== null)
     await signNextRoot(signing, root, newDelegation, withRights(command, plan), plan.secondKey);
@@ -166,7 +173,7 @@ async function noteUntouchedFiles(
   }
   const paths = rollouts.filter((rollout) => !toSign.includes(rollout)).map(({ file }) => file);
   // Some settings, such as `cosign`, are not part of a version, but other clones need them too.
-  if (isPublished && toSign.length === 0) paths.push(draft.path);
+  if (isPublished && toSign.length === 0) paths.push(...draft.paths);
   const uncommitted = paths.length === 0 ? [] : await checkout.changedFiles(paths);
   context.printNotes(
     "warning",
@@ -222,7 +229,7 @@ async function requireRolloutsForOthers({ checkout, keys }: SigningContext, plan
 async function authorOfChange({ repository }: Checkout, { before, draft }: ReleasePlan): Promise<string | undefined> {
   const range = before === null ? "HEAD" : `${before.manifest.source.commit}..HEAD`;
   const log = ["-c", "log.showSignature=false", "log", "-1", "--no-merges", "--format=%an <%ae>"];
-  return (await gitTextOrNull(repository.folder, [...log, range, "--", draft.path])) || undefined;
+  return (await gitTextOrNull(repository.folder, [...log, range, "--", ...draft.paths])) || undefined;
 }
 
 async function publishVersion(signing: SigningContext, plan: ReleasePlan, command: string, mirror: MirrorOptions) {
@@ -232,7 +239,7 @@ async function publishVersion(signing: SigningContext, plan: ReleasePlan, comman
   const { folder } = checkout.repository;
   const roots = await readRootChain(folder);
   // Later commits, such as that of the first signature, must not change the bytes.
-  const repository = await lastChange(checkout.repository, draft.path);
+  const repository = await lastChange(checkout.repository, draft.paths);
   const history = async (bundle: string) => (await readSignedHistory(repository, bundle, roots.chain)).signed;
   const rule = bundleRule(roots.newest.document, name);
   const waiting = await readWaitingVersion(folder, name, rule);

@@ -64,7 +64,7 @@ function floorText(
   { floor, epoch, seq, prev }: VersionContent["manifest"],
   published: readonly NumberedVersion[],
 ): string {
-  if (prev === null || (floor[0] === epoch && floor[1] === seq - 1)) return "previous";
+  if (prev === null || floor[1] === seq - 1) return "previous";
   return floor[0] === epoch && floor[1] === seq ? "this" : orderText(floor, published);
 }
 
@@ -73,7 +73,7 @@ function orderText([epoch, seq]: VersionOrder, published: readonly NumberedVersi
   return named?.version ?? `version number ${seq} of epoch ${epoch}`;
 }
 
-function objectsByName(
+export function objectsByName(
   { manifest, files }: VersionContent,
   published: readonly NumberedVersion[],
 ): Map<string, JsonObject> {

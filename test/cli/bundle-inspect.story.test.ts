@@ -101,15 +101,21 @@ test("render prints the objects of a site, with the values of its record", async
 });
 
 test("diff lists changed objects and fields", async () => {
-  const image = (version: string) => `"registry.example.com/till:${version}@sha256:a1a1a1a1a1a1"`;
   expect((await fleet.skerry("bundle", "diff", "pos@1.4.2", "pos@1.5.0")).out).toEqual([
-    "~ apps/v1 Deployment shop/till",
+    "~ apps/v1 Deployment shop/till (restarts its Pods)",
     "    /spec/replicas: 2 -> 3",
-    `    /spec/template/spec/containers/0/image: ${image("1.4.2")} -> ${image("1.5.0")}`,
+    "    image of till: registry.example.com/till:1.4.2 -> registry.example.com/till:1.5.0",
     "~ bundle.json",
     '    /from: (none) -> "1.4.2"',
     '    /prune/share: "50%" -> "30%"',
     "+ v1 ConfigMap shop/new",
+    "    + apiVersion: v1",
+    "    + data:",
+    "    +   greeting: yes",
+    "    + kind: ConfigMap",
+    "    + metadata:",
+    "    +   name: new",
+    "    +   namespace: shop",
     "- v1 ConfigMap shop/till",
   ]);
   expect((await fleet.skerry("bundle", "diff", "pos@1.4.2", "pos@1.4.2")).out).toEqual(["no differences"]);

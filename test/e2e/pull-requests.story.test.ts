@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseDocument } from "yaml";
+import type { RolloutList } from "../../shared/api/fleet.ts";
+import { asAdvised } from "../cli/apply/team.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { labClusters } from "../lab/demo/clusters.ts";
 import { DELEGATION } from "../lab/demo/fleet.ts";
@@ -24,6 +26,7 @@ import { waitFor } from "../support/wait.ts";
 const AGENT = join(import.meta.dirname, "../../dist/skerry-agent.js");
 const LONG = { timeout: 900_000 };
 const SLOWLY = { everyMs: 500 };
+const CLOSED = `windows: [{ cron: "0 ${(new Date().getUTCHours() + 12) % 24} * * *", for: 1h, zone: UTC }]\n`;
 const undo = new Undo();
 let stage: JoinStage;
 let host: PullRequests;
@@ -38,6 +41,8 @@ async function succeed(clone: Clone, ...args: string[]): Promise<string> {
 }
 
 const apply = (...more: string[]): Promise<string> => succeed(host.job(), "apply", ...keys("pos", "site"), ...more);
+
+const scheduledJob = (key = "pos") => host.job().skerry("apply", "--catch-up", ...keys(key));
 
 /** Checks and merges one pull request, runs the job, and waits for all runs. */
 async function ship(change: string | ((clone: Clone) => unknown)): Promise<{ commit: string; plan: string }> {
@@ -157,8 +162,7 @@ test("a new image, a revert, a hotfix and a promotion each take one pull request
   for (const page of ["operate/pull-requests.md", "../README.md"])
     expect(`${bad.plan}\n`).toBe(blockOf(page, "Plan: "));
 
-  const closed = `windows: [{ cron: "0 ${(new Date().getUTCHours() + 12) % 24} * * *", for: 1h, zone: UTC }]\n`;
-  host.merge(host.open((clone) => clone.edit("rollouts/pos.yaml", /$/, closed)));
+  host.merge(host.open((clone) => clone.edit("rollouts/pos.yaml", /$/, CLOSED)));
   await ship(host.revert(bad.commit));
   expect(await images()).toEqual(["1.4.2", "1.4.2"]);
 
@@ -205,6 +209,13 @@ test("an application, a value, a label, a namespace and a removal each take one 
     code: 3,
     text: expect.stringContaining("values for team-menu wait at s-1"),
   });
+  await apply("--catch-up", "--watch", "--timeout", "3m");
+  expect(await texts("team-menu", "bar")).toEqual(["hello kiel", "welcome nowhere"]);
+
+  // The job after a merge stays green without its key, but the scheduled job does not.
+  host.merge(host.open((clone) => clone.edit("bundles/team-menu/text.yaml", 'text: "', 'text: "oh ')));
+  await succeed(host.job(), "apply", ...keys("site"));
+  expect(await scheduledJob("site")).toEqual({ code: 3, text: expect.stringContaining("a key holder runs") });
 
   await ship((clone) => clone.edit("bundles/team-menu/bundle.yaml", /content: .*/, "remove: true"));
   expect(await texts("team-menu", "bar")).toEqual([undefined, undefined]);
@@ -229,6 +240,7 @@ test("a merged secret is delivered, and one that was set for later travels with 
   await succeed(keyHolder(host.job(), "for later"), ...set, "-l", "env=prod");
   host.merge(host.open((clone) => setValue(clone, "s-1", "team-db", "welcome")));
   expect(await apply()).toMatch(/wait at s-1, because .* to s-2\. .*skerry rollout start team-db --records-only/);
+  expect(await scheduledJob()).toEqual({ code: 3, text: expect.stringContaining("would bring a secret to s-2") });
   await succeed(host.clone(), "rollout", "status", "team-db");
   expect([await pins(), await texts("team-db")]).toEqual([
     ["second", "second"],
@@ -241,6 +253,99 @@ test("a merged secret is delivered, and one that was set for later travels with 
   const { text } = await host.check(host.open((clone) => setValue(clone, "s-1", "team-db", "again")));
   expect(text).toMatch(/is rolling.*back to its wave first/s);
   await ship(host.revert(soak));
+});
+
+const setText = (name: string, text: string) => (clone: Clone) =>
+  clone.edit(`bundles/${name}/text.yaml`, /text: "\w+/, `text: "${text}`);
+const untilTexts = (name: string, ...expected: string[]) =>
+  waitFor(async () => expect(await texts(name)).toEqual(expected), SLOWLY);
+const lastRun = async (name: string) =>
+  ((await stage.get(`/api/v1/rollouts?rollout=${name}&last=1`)) as RolloutList).runs.at(-1);
+
+test("a person's pause outlasts a merge, but not a release", LONG, async () => {
+  const name = "team-pause";
+  const pause = () => succeed(host.clone(), "rollout", "pause", name, "--reason", "it looks wrong");
+  await ship((clone) => addApplication(clone, name, "good"));
+  const waves = "waves: [{ name: first, sites: { env: staging }, soak: 1h }, { name: last }]";
+  host.merge(host.open((clone) => clone.edit(`rollouts/${name}.yaml`, /waves: .*/, waves)));
+  host.merge(host.open(setText(name, "suspect")));
+  await apply();
+  await untilTexts(name, "suspect", "good");
+  await pause();
+
+  const branch = host.open(setText(name, "later"));
+  const { text } = await host.check(branch);
+  expect(text).toMatch(/has 1.4.2 at \d of 2 sites, and this replaces the run team-pause-\d.*"good" -> "later"/s);
+  const [, command = ""] = /the pause stays.*`skerry (.*)`/.exec(text) ?? [];
+  host.merge(branch);
+  await apply();
+  await waitFor(async () => expect(await lastRun(name)).toMatchObject({ version: "1.4.4", phase: "paused" }), SLOWLY);
+  expect(await scheduledJob()).toEqual({ code: 3, text: expect.stringContaining("is paused") });
+  expect(await texts(name)).toEqual(["suspect", "good"]);
+  await succeed(host.clone(), ...command.split(" "));
+  await untilTexts(name, "later", "good");
+
+  await pause();
+  const laptop = host.job();
+  setText(name, "fixed")(laptop);
+  laptop.edit(`rollouts/${name}.yaml`, ", soak: 1h", "");
+  await succeed(laptop, "release", name, ...keys("pos"), "--watch", "--timeout", "3m");
+  expect(await texts(name)).toEqual(["fixed", "fixed"]);
+});
+
+test("while the window is closed, each way back works as the plan advises it", LONG, async () => {
+  const name = "team-back";
+  const file = `rollouts/${name}.yaml`;
+  const close = () => host.merge(host.open((clone) => clone.edit(file, /$/, CLOSED)));
+  const shipNow = (text: string) => {
+    host.merge(host.open((clone) => clone.write(file, clone.read(file).replace(CLOSED, ""))));
+    return ship(setText(name, text));
+  };
+  const revert = (commit: string) => {
+    host.merge(host.revert(commit));
+    return apply();
+  };
+  await ship((clone) =>
+    addApplication(clone, name, `good \${VALUE}`, "floor: 1.4.2\nvariables: { VALUE: { default: a } }\n"),
+  );
+  await ship((clone) => setValue(clone, "s-2", name, "b"));
+
+  // One shop's earlier value does not stand in the way of a rollback.
+  const bad = await shipNow("bad");
+  close();
+  const undone = await ship(host.revert(bad.commit));
+  expect(await texts(name)).toEqual(["good a", "good b"]);
+
+  // The revert of that revert waits for the window, which is no difference to the scheduled job.
+  await revert(undone.commit);
+  await waitFor(async () => expect(await lastRun(name)).toMatchObject({ version: "1.4.4" }), SLOWLY);
+  expect([(await scheduledJob()).code, await texts(name)]).toEqual([0, ["good a", "good b"]]);
+
+  await shipNow("fine");
+  const older = await ship(setText(name, "worse"));
+  await ship((clone) => clone.edit(`bundles/${name}/bundle.yaml`, "default: a", "default: c"));
+  close();
+  const advice = await revert(older.commit);
+  expect(advice).toMatch(/no rollback: .*at the earliest/);
+  host.merge(host.open(asAdvised(advice, "version")));
+  await apply();
+  await untilTexts(name, "fine a", "fine b");
+
+  // The floor of this version leaves only the emergency lane.
+  await shipNow("best");
+  const last = await ship((clone) => [
+    setText(name, "worst")(clone),
+    clone.edit(`bundles/${name}/bundle.yaml`, "floor: 1.4.2", "floor: this"),
+  ]);
+  close();
+  host.merge(host.open(asAdvised(await revert(last.commit), "lane")));
+  for (const person of ["bob", "eve"]) {
+    const create = ["token", "create", "--config", join(stage.dir, "hub.yaml"), "--name", person, "--role", "approver"];
+    const { stdout } = await promisify(execFile)(process.execPath, [join(AGENT, "../skerry-hub.js"), ...create]);
+    const laptop = Object.assign(host.clone(), { env: { SKERRY_TOKEN: stdout.trim() } });
+    await waitFor(() => succeed(laptop, "rollout", "approve", name, "--reason", "urgent"), SLOWLY);
+  }
+  await untilTexts(name, "best c", "best b");
 });
 
 const SEED = Number(process.env["SKERRY_SEED"] ?? 1);

@@ -9,6 +9,7 @@ import { type BundleFolder, readFiles, readTree } from "../../git/repository.ts"
 import { gitText, runGit } from "../../git/run-git.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import type { BundleContent } from "../content/read-content.ts";
+import { sourcePaths } from "../content/source-paths.ts";
 
 /** See https://github.com/git-lfs/git-lfs/blob/main/docs/spec.md */
 export const LFS_POINTER: RegExp =
@@ -86,7 +87,7 @@ async function findReferences(
 ): Promise<{ submodules: string[]; pointers: Pointer[]; links: string[] }> {
   const { folder, treeish } = bundle;
   const { oid: tree } = await readTree(folder, treeish);
-  const args = ["ls-tree", "-r", "-z", "--long", "--full-tree", tree, "--", bundle.path];
+  const args = ["ls-tree", "-r", "-z", "--long", "--full-tree", tree, "--", ...(await sourcePaths(bundle))];
   const listing = await remembered([folder, ...args], () => runGit(folder, args));
   const entries = listing
     .toString()

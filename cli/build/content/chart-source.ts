@@ -111,7 +111,7 @@ export function chartsOf(
     ...chartOf(helm, keys.releaseName, `${at}/helm`, where),
     values: [values].flat().map((file, index) => {
       const location = where(Array.isArray(values) ? `${at}/values/${index}` : `${at}/values`);
-      return { file: pathInBundle(file, location), where: location };
+      return { file: valuesPath(file, location), where: location };
     }),
     groupValues: groupValues.filter((each) => (each.releaseName ?? onlyName) === keys.releaseName),
     apiVersions,
@@ -137,4 +137,15 @@ export function pathInBundle(text: string, where: string): string {
   const path = text.replace(/^\.\//, "").replace(/\/$/, "");
   if (path === "." || path.split("/").every((part) => /^[A-Za-z0-9_][A-Za-z0-9_.-]*$/.test(part))) return path;
   throw new AppError("schema", "must be a path inside the folder of bundle.yaml, such as `manifests`", { where });
+}
+
+/** Bundles can share a values file, so its path may begin with `../`. */
+export function valuesPath(text: string, where: string): string {
+  const [parents = ""] = /^(?:\.\.\/)*/.exec(text) ?? [];
+  return parents + pathInBundle(text.slice(parents.length), where);
+}
+
+/** Turns the path of a shared file into one that stays below the folder in which it is used. */
+export function withoutParents(path: string): string {
+  return path.replaceAll(/\.\.\//gy, "_/");
 }

@@ -1,12 +1,13 @@
 /**
  * Kustomize reads no file above the folder of a kustomization, but Flux does. Kustomize's option
- * for that would open the whole disk, so each such file of the bundle is copied into the
+ * for that would open the whole disk, so each such file of the commit is copied into the
  * kustomization's temporary folder instead.
  */
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
-import { dirname, join, posix } from "node:path";
+import { dirname, join, posix, relative, sep } from "node:path";
 import { isScalar, parseDocument } from "yaml";
 import { parseJsonPointer } from "../../../shared/documents/validate.ts";
+import { withoutParents } from "./chart-source.ts";
 
 const COPIES = ".files-above";
 
@@ -32,14 +33,15 @@ export async function copyFilesAbove(
   for (const { reference, pointer } of references) {
     // A generator may name the key for a file, as in `key=../file`.
     const [, key = "", file = ""] = /^([\w.-]+=)?(.*)$/s.exec(reference) ?? [];
-    const target = posix.join(folder, file);
+    const target = relative(content, join(content, folder, file)).replaceAll(sep, "/");
     const node = document.getIn(parseJsonPointer(pointer), true);
-    const isAbove = posix.relative(folder, target).startsWith("../");
+    const isAbove = !join(content, target).startsWith(join(content, folder, sep));
     if (!isAbove || !files.has(target) || !isScalar(node) || node.range == null) continue;
-    const copy = join(content, folder, COPIES, target);
+    const name = `${COPIES}/${withoutParents(target)}`;
+    const copy = join(content, folder, name);
     await mkdir(dirname(copy), { recursive: true });
     await copyFile(join(content, target), copy);
-    edits.push({ start: node.range[0], end: node.range[1], value: JSON.stringify(`${key}${COPIES}/${target}`) });
+    edits.push({ start: node.range[0], end: node.range[1], value: JSON.stringify(`${key}${name}`) });
   }
   const changed = edits
     .toSorted((a, b) => b.start - a.start)

@@ -6,7 +6,7 @@ import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { allVariables } from "../../../shared/render/secret-variables.ts";
 import { withDetails } from "../../error-details.ts";
-import { type BundleFolder, readCommittedText } from "../../git/repository.ts";
+import { type BundleFolder, isOutsideRepository, readCommittedText } from "../../git/repository.ts";
 import type { BundleSource } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
 import { checkChartSecrets, withGuards } from "../secrets/chart-secrets.ts";
@@ -17,7 +17,7 @@ import {
   sourceOf,
   withChangedTemplates,
 } from "./chart-files.ts";
-import type { HelmContent } from "./chart-source.ts";
+import { type HelmContent, withoutParents } from "./chart-source.ts";
 import type { ChartTrial } from "./chart-trial.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
 import { apiArguments, withListedApisOnly } from "./helm-capabilities.ts";
@@ -34,6 +34,7 @@ import { findLockedChart } from "./locked-chart.ts";
 import type { ObjectFile } from "./manifests.ts";
 import { findTool, runTool, versionOf } from "./run-tool.ts";
 import { siteGroups } from "./site-groups.ts";
+import { sharedValues } from "./source-paths.ts";
 import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
 import { findVariants, type Rendering, type Variant } from "./variants.ts";
 import { type Workspace, withWorkspace } from "./workspace.ts";
@@ -79,7 +80,7 @@ export async function renderHelm(
   const [, minor = "", patch = ".0"] = /^v?(\d+\.\d+)(\.\d+)?$/.exec(content.kubeVersion ?? KUBE_VERSION) ?? [];
   const kubernetes = `v${minor}${patch}`;
   const unknownApis = content.apiVersions === undefined ? queriedApis(templates) : [];
-  return await withChartWorkspace(bundle, path, async (workspace) => {
+  return await withChartWorkspace(bundle, path, sharedValues(bundle, content), async (workspace) => {
     const version = await versionOf(
       { file: helm, args: ["version", "--template", "{{.Version}}"], home: workspace.home },
       /^\s*(v\d+\.\d+\S*)/,
@@ -156,11 +157,12 @@ export async function renderHelm(
 function withChartWorkspace<T>(
   bundle: BundleFolder,
   chart: string,
+  shared: readonly string[],
   work: (workspace: Workspace) => Promise<T>,
 ): Promise<T> {
   const folder = posix.join(bundle.path, chart, "/");
   const change = (template: string): string => mapActions(template, withListedApisOnly);
-  return withWorkspace(bundle, work, (path, bytes) => {
+  return withWorkspace(bundle, shared, work, (path, bytes) => {
     if (!`${path}/`.startsWith(folder)) return bytes;
     requireBoundedChartFile(path, bytes);
     return withChangedTemplates(path, bytes, change);
@@ -213,7 +215,7 @@ function withoutObjects(trial: ChartTrial, changing: readonly ObjectFile[]): Cha
  */
 function valuesByGroup(content: HelmContent, where: string): (Omit<Rendering, "files"> & { values: string[] })[] {
   const groups = siteGroups(content.groupValues, where).toSorted((a, b) => a.matching.length - b.matching.length);
-  const byFolder = Map.groupBy(groups, ({ matching }) => matching.map(({ file }) => file).join("/"));
+  const byFolder = Map.groupBy(groups, ({ matching }) => matching.map(({ file }) => withoutParents(file)).join("/"));
   return [...byFolder].map(([folder, same]) => ({
     folder,
     selectors: same.map(({ sites }) => sites),
@@ -305,7 +307,7 @@ function suggestFix(error: unknown, hasVariables: boolean): unknown {
 
 async function readRequired(bundle: BundleFolder, file: string, where: string, fix: string): Promise<string> {
   const path = posix.join(bundle.path, file);
-  const text = await readCommittedText(bundle, path);
+  const text = isOutsideRepository(path) ? null : await readCommittedText(bundle, path);
   if (text !== null) return text;
   throw new AppError("config", `there is no ${path} in the commit`, { where, fix });
 }

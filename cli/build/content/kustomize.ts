@@ -7,9 +7,9 @@ import { isJsonObject, objectAt, objectsAt } from "../../../shared/kubernetes/ku
 import { readYamlAsKubectl } from "../../../shared/yaml/yaml-documents.ts";
 import type { YamlDocument } from "../../../shared/yaml/yaml-reader.ts";
 import { withDetails } from "../../error-details.ts";
-import { type BundleFolder, type CommittedFile, filesAt, readTexts } from "../../git/repository.ts";
+import { type BundleFolder, filesBelow, isOutsideRepository, readCommittedText } from "../../git/repository.ts";
 import { copyFilesAbove, type Kustomization } from "./files-above.ts";
-import { boundedInputs } from "./kustomize-inputs.ts";
+import { boundedInputs, KUSTOMIZATION_NAMES } from "./kustomize-inputs.ts";
 import type { ObjectFile } from "./manifests.ts";
 import { findTool, isKubectl, runTool, versionOf } from "./run-tool.ts";
 import { parseToolOutput, splitDocuments, stderrLines, toolError } from "./tool-output.ts";
@@ -32,17 +32,21 @@ const FILE_KEYS = new Set([
 ]);
 export const REMOTE: RegExp = /:\/\/|^git@|^git::|[?&]ref=|^(?:www\.)?(?:github|gitlab|bitbucket)\.(?:com|org)[/:]/i;
 
-/** Runs `kustomize build`, or `kubectl kustomize`, on a folder of the commit. */
+/**
+ * Runs `kustomize build`, or `kubectl kustomize`, on a folder of the commit. With `isConfined`, it
+ * reads nothing outside the bundle's folder.
+ */
 export async function renderKustomize(
   bundle: BundleFolder,
   folder: string,
   where: string,
+  { isConfined = false } = {},
 ): Promise<{ files: ObjectFile[]; faults: AppError[]; warnings: string[]; inputs: Record<string, string> }> {
-  const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`);
-  const kustomizations = await readKustomizations(bundle, committed, folder);
+  const { kustomizations, shared } = await readKustomizations(bundle, folder, isConfined);
+  const committed = await filesBelow(bundle, [bundle.path, ...shared]);
   const file = await findKustomize(where);
   const path = folder === "." ? bundle.path : `${bundle.path}/${folder}`;
-  return await withWorkspace(bundle, async ({ content, home }) => {
+  return await withWorkspace(bundle, shared, async ({ content, home }) => {
     const version = isKubectl(file)
       ? await versionOf({ file, home, args: ["version", "--client"] }, /^Kustomize Version: (v\S+)$/m)
       : await versionOf({ file, home, args: ["version"] }, /(v\d+\.\d+\.\d+[^\s}]*)/);
@@ -56,7 +60,7 @@ export async function renderKustomize(
     for (const kustomization of kustomizations) await copyFilesAbove(content, kustomization, paths);
     const args = [isKubectl(file) ? "kustomize" : "build", join(content, folder)];
     const { stdout, stderr } = await runTool({ file, args, home }).catch((error: unknown) => {
-      throw suggestFix(toolError(error, content, bundle.path, where), bundle.path);
+      throw suggestFix(toolError(error, content, bundle.path, where));
     });
     const documents = splitDocuments(stdout).map((text) => ({ path: `kustomize build ${path}`, text }));
     const warnings = stderrLines(stderr, content, bundle.path).map((line) => `${path}: kustomize: ${line}`);
@@ -73,53 +77,60 @@ export async function findKustomize(where: string): Promise<string> {
   });
 }
 
-function suggestFix(error: unknown, bundle: string): unknown {
+function suggestFix(error: unknown): unknown {
   if (!(error instanceof Error) || !error.message.includes("is not in or below")) return error;
   return withDetails(error, {
-    fix: `move the file into the folder of its kustomization; only a kustomization itself can name a file above it, and only inside ${bundle}/`,
+    fix: "move the file into the folder of its kustomization; only a kustomization itself can name a file above it",
   });
 }
 
 /**
- * Returns the kustomizations that `folder` leads to. It refuses references to files outside the
- * bundle's folder or on other machines, because they are not part of the signed commit.
+ * Returns the kustomizations that `folder` leads to, and the files and folders outside the bundle's
+ * folder that they name. It refuses references that leave the repository, because they are not part
+ * of the signed commit.
  */
-async function readKustomizations(
+export async function readKustomizations(
   bundle: BundleFolder,
-  committed: readonly CommittedFile[],
   folder: string,
-): Promise<Kustomization[]> {
-  const kustomizations = committed.filter(({ path }) => /\/(?:kustomization\.ya?ml|Kustomization)$/.test(path));
-  const unvisited = new Map(kustomizations.map((file) => [dirname(file.path), file]));
-  const found: Kustomization[] = [];
-  let next = [posix.join(bundle.path, folder)];
-  while (next.length > 0) {
-    const files = [...new Set(next)].flatMap((path) => unvisited.get(path) ?? []);
-    for (const { path } of files) unvisited.delete(dirname(path));
-    const texts = await readTexts(bundle.folder, files);
-    next = texts.flatMap(({ path, text }) => referencedPaths(text, path, bundle.path));
-    for (const { path, text } of texts) {
+  isConfined = false,
+): Promise<{ kustomizations: Kustomization[]; shared: string[] }> {
+  const kustomizations: Kustomization[] = [];
+  const reached = new Set([posix.join(bundle.path, folder)]);
+  for (const target of reached) {
+    for (const path of KUSTOMIZATION_NAMES.map((name) => `${target}/${name}`)) {
+      const text = await readCommittedText(bundle, path);
+      if (text === null) continue;
+      for (const each of referencedPaths(text, path, bundle.path, isConfined)) reached.add(each);
       const references = fileReferences(readYamlAsKubectl(text, path).documents[0]?.value, []);
-      found.push({ path: posix.relative(bundle.path, path), text, references });
+      kustomizations.push({ path: posix.relative(bundle.path, path), text, references });
     }
   }
-  return found;
+  const parents = [bundle.path, ...reached];
+  const shared = [...reached].filter(
+    (path) => path !== bundle.path && !parents.some((each) => path.startsWith(`${each}/`)),
+  );
+  return { kustomizations, shared };
 }
 
 /** Returns the paths that a kustomization refers to, relative to the top of the repository. */
-function referencedPaths(text: string, path: string, bundle: string): string[] {
+function referencedPaths(text: string, path: string, bundle: string, isConfined: boolean): string[] {
   const { documents } = readYamlAsKubectl(text, path);
   for (const document of documents) refuseCharts(document, path, bundle);
   return documents.flatMap(({ value, lineOf }) =>
     fileReferences(value, []).map(({ reference, pointer }) => {
-      const isRemote = REMOTE.test(reference);
-      const target = posix.join(dirname(path), reference).replace(/\/$/, "");
-      if (!isRemote && `${target}/`.startsWith(`${bundle}/`)) return target;
-      const location = isRemote ? "on another machine" : "outside the bundle's folder";
-      throw new AppError("unsupported", `${reference} is ${location}`, {
-        where: `${path}:${lineOf(pointer)}`,
-        fix: "copy it into the bundle's folder and commit it",
-      });
+      const refuse = (problem: string, fix: string) =>
+        new AppError("unsupported", `${reference} ${problem}`, { where: `${path}:${lineOf(pointer)}`, fix });
+      const copy = "copy it into the bundle's folder and commit it";
+      if (REMOTE.test(reference)) throw refuse("is on another machine", copy);
+      // A generator may name the key for a file, as in `key=../file`.
+      const target = posix.join(dirname(path), reference.replace(/^[\w.-]+=(?=\.)/, "")).replace(/\/$/, "");
+      if ([bundle, dirname(path)].some((folder) => `${target}/`.startsWith(`${folder}/`))) return target;
+      if (isConfined || isOutsideRepository(target)) throw refuse("is outside the repository", copy);
+      if (target === "." || bundle.startsWith(`${target}/`))
+        throw refuse("contains the bundle's own folder", "move the shared files into a folder of their own");
+      // Git would read such a name as a pattern.
+      if (/[*?[\\]|^:/.test(target)) throw refuse("has a character that a shared path cannot have", "rename it");
+      return target;
     }),
   );
 }

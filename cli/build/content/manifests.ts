@@ -86,7 +86,7 @@ export function readManifests(files: readonly { path: string; text: string }[]):
   };
   const objects = files.flatMap(({ path, text }) => {
     const documents = collectErrors(() => {
-      const yaml = readYamlAsKubectl(text, path);
+      const yaml = readWithoutQuotingSecrets(text, path);
       warnings.push(...yaml.warnings);
       return yaml.documents;
     });
@@ -107,6 +107,24 @@ export function readManifests(files: readonly { path: string; text: string }[]):
     }),
   );
   return { files: built, faults, warnings };
+}
+
+/** A pipeline posts errors and warnings as a comment, so they must not quote a Secret's value. */
+function readWithoutQuotingSecrets(text: string, path: string): ReturnType<typeof readYamlAsKubectl> {
+  const isInSecret = ({ where }: { where?: string | undefined }): boolean => {
+    const [lines, at] = [text.split("\n"), Number(where?.split(":").at(-1))];
+    const [above, below] = [lines.slice(0, at), lines.slice(at)].map((part) => part.join("\n").split(/^---/m));
+    return /\bkind"?: *["']?Secret\b/.test(`${above?.at(-1)}\n${below?.[0]}`);
+  };
+  try {
+    const yaml = readYamlAsKubectl(text, path);
+    // A value of a Secret that is not text is an error anyway.
+    return { ...yaml, warnings: yaml.warnings.filter((warning) => !isInSecret(warning)) };
+  } catch (error) {
+    if (!(error instanceof AppError) || !/\b(?:alias|tag|number) /.test(error.message) || !isInSecret(error))
+      throw error;
+    throw withDetails(error, { message: "YAML does not read this value as text", fix: "put it in quotes" });
+  }
 }
 
 export function formatYamlWarning({ where, text, asKubectl, asYaml12 }: YamlWarning): string {

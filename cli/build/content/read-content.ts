@@ -1,7 +1,7 @@
 import { AppError } from "../../../shared/errors.ts";
 import { withDetails } from "../../error-details.ts";
 import { type BundleFolder, filesAt, missingPath, readTexts } from "../../git/repository.ts";
-import { type BundleSource, type ContentSource, type FolderContent } from "../bundle-source.ts";
+import type { BundleSource, ContentSource, FolderContent } from "../bundle-source.ts";
 import { combineErrors, ErrorList } from "../error-list.ts";
 import { setDefaultNamespace } from "./default-namespace.ts";
 import { renderHelm } from "./helm.ts";
@@ -83,7 +83,7 @@ async function readFolder(
   const where = source.where("/content/kustomize");
   if (git === undefined) return await renderKustomize(bundle, folder, where);
   // A kustomization of another repository must not read the bundle's own files.
-  return await renderKustomize(copyOf(bundle, git), git.path, where);
+  return await renderKustomize(copyOf(bundle, git), git.path, where, { isConfined: true });
 }
 
 async function readCharts(

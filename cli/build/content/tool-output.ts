@@ -1,4 +1,3 @@
-import { dirname } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
 import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { withDetails } from "../../error-details.ts";
@@ -50,10 +49,10 @@ export function stderrLines(text: string, content: string, path: string): string
 /** Returns a tool's error with the paths in the repository instead of the temporary paths. */
 export function toolError(error: unknown, content: string, path: string, where: string): unknown {
   const message = withRepositoryPaths(error instanceof Error ? error.message : "", content, path);
-  const fix = `correct the error; a build can only use files inside ${path}/`;
+  const fix = "correct the error; a build can only use files of the fleet repository";
   return withDetails(error, { message, where, fix });
 }
 
 function withRepositoryPaths(text: string, content: string, path: string): string {
-  return text.replaceAll(content, path).replaceAll(dirname(content), dirname(path));
+  return text.replaceAll(content, path).replaceAll(content.slice(0, -path.length), "");
 }

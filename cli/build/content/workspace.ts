@@ -2,11 +2,11 @@ import { mkdir, mkdtemp, realpath, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { AppError } from "../../../shared/errors.ts";
-import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
+import { type BundleFolder, filesBelow, readFiles } from "../../git/repository.ts";
 
 /** Names the temporary folders in which a tool runs. */
 export interface Workspace {
-  /** This folder has the bundle's files. */
+  /** This folder has the bundle's files. Shared files lie around it as in the repository. */
   content: string;
   home: string;
 }
@@ -18,11 +18,12 @@ export interface Workspace {
  */
 export async function withWorkspace<T>(
   bundle: BundleFolder,
+  shared: readonly string[],
   work: (workspace: Workspace) => Promise<T>,
   change: (path: string, bytes: Buffer) => Buffer = (_, bytes) => bytes,
 ): Promise<T> {
-  const { folder, treeish, path } = bundle;
-  const committed = await filesAt(folder, treeish, `${path}/`);
+  const { folder, path } = bundle;
+  const committed = await filesBelow(bundle, [`${path}/`, ...shared]);
   const link = committed.find(({ mode }) => !mode.startsWith("100"));
   if (link !== undefined) {
     const fix = "commit the file itself";
@@ -31,10 +32,10 @@ export async function withWorkspace<T>(
   const files = await readFiles(folder, committed);
   const top = await realpath(await mkdtemp(join(tmpdir(), "skerry-build-")));
   try {
-    const workspace = { content: join(top, "content"), home: join(top, "home") };
-    await Promise.all([mkdir(workspace.content), mkdir(workspace.home)]);
+    const workspace = { content: join(top, "content", path), home: join(top, "home") };
+    await Promise.all([mkdir(workspace.content, { recursive: true }), mkdir(workspace.home)]);
     for (const file of files) {
-      const target = join(workspace.content, file.path.slice(path.length + 1));
+      const target = join(top, "content", file.path);
       await mkdir(dirname(target), { recursive: true });
       await writeFile(target, change(file.path, file.bytes), { flag: "wx" }).catch((cause: NodeJS.ErrnoException) => {
         if (cause.code !== "EEXIST") throw cause;

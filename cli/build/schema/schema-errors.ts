@@ -24,19 +24,24 @@ export interface SchemaError {
 const IN_ALTERNATIVE = /(?<!\/properties)\/(?:anyOf|oneOf)\/\d+\//;
 
 /** `releases` are the oldest and the newest Kubernetes release that the schemas cover. */
-export function schemaErrors(errors: readonly ErrorObject[], releases: readonly string[]): SchemaError[] {
+export function schemaErrors(
+  errors: readonly ErrorObject[],
+  releases: readonly string[],
+  isSecret: boolean,
+): SchemaError[] {
   // Kubernetes treats null as a missing field. `propertyNames` repeats the error of the name's
   // format.
   const relevant = errors.filter(
     ({ keyword, data, schemaPath }) => data !== null && keyword !== "propertyNames" && !IN_ALTERNATIVE.test(schemaPath),
   );
-  const translated = relevant.flatMap((error) => translateError(error, releases));
+  const translated = relevant.flatMap((error) => translateError(error, releases, isSecret));
   // A misspelt field gives one error, and is not also reported as missing.
   const meant = new Set(translated.flatMap(({ meantField }) => meantField ?? []));
   return translated.filter(({ missingField }) => missingField === undefined || !meant.has(missingField));
 }
 
-function translateError(error: ErrorObject, releases: readonly string[]): SchemaError[] {
+/** An error about a Secret quotes no value, because a pipeline posts errors as a comment. */
+function translateError(error: ErrorObject, releases: readonly string[], isSecret: boolean): SchemaError[] {
   const { keyword, params, schema, parentSchema, data, instancePath: path } = error;
   switch (keyword) {
     case "additionalProperties": {
@@ -51,13 +56,13 @@ function translateError(error: ErrorObject, releases: readonly string[]): Schema
     case "required":
       return [missingError(path, [String(params["missingProperty"])])];
     case "type":
-      return [typeError(path, schema as string | string[], data as Json)];
+      return [typeError(path, schema as string | string[], data as Json, isSecret)];
     case "format": {
       const rule = TEXT_RULES[String(schema)]?.description ?? "a whole number of 32 bits";
       const { propertyName: key } = error;
       if (key !== undefined)
         return [{ path: `${path}${jsonPointer([key])}`, what: `the key \`${key}\` must be ${rule}` }];
-      return [{ path, what: `\`${shorten(data)}\` must be ${rule}`, ofValue: true }];
+      return [{ path, what: `${isSecret ? "the value" : `\`${shorten(data)}\``} must be ${rule}`, ofValue: true }];
     }
     case "listKeys":
       return duplicateEntries(data as Json[], schema as ListKeys, path);
@@ -97,9 +102,9 @@ const LIMIT_MESSAGES: Readonly<Record<string, (limit: string) => string>> = {
   maxProperties: (limit) => `must have at most ${limit} keys`,
 };
 
-function typeError(path: string, expected: string | string[], data: Json): SchemaError {
+function typeError(path: string, expected: string | string[], data: Json, isSecret: boolean): SchemaError {
   const types = [expected].flat().map((type) => TYPE_NAMES[type] ?? type);
-  const what = `must be ${types.join(" or ")}, not ${describeValue(data)}`;
+  const what = `must be ${types.join(" or ")}${isSecret ? "" : `, not ${describeValue(data)}`}`;
   const isScalar = typeof data === "number" || typeof data === "boolean";
   return { path, what, ...(expected === "string" && isScalar && { fix: "put it in quotes" }) };
 }

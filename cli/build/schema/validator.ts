@@ -1,7 +1,7 @@
 import { brotliDecompressSync } from "node:zlib";
 import { Ajv, type ValidateFunction } from "ajv";
 import { isBuiltInGroup } from "../../../shared/kubernetes/built-in-groups.ts";
-import { groupKindOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { groupKindOf, isSecret, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { type CustomKind, customKinds } from "./custom-kinds.ts";
 import { nameRuleFor, TEXT_RULES } from "./formats.ts";
 import { PACKED_SCHEMAS } from "./kube-schemas.ts";
@@ -108,7 +108,7 @@ export class Validator {
     const copy = hasDefaults ? structuredClone(object) : object;
     // As in the API server, defaults are added before validation. The first run adds them.
     if (hasDefaults) validate(copy);
-    return validate(copy) ? [] : schemaErrors(validate.errors ?? [], SCHEMAS.releases);
+    return validate(copy) ? [] : schemaErrors(validate.errors ?? [], SCHEMAS.releases, isSecret(object));
   }
 
   #onlyIn(only: string | undefined): SchemaError[] {

@@ -4,8 +4,9 @@ import { AppError } from "../../../shared/errors.ts";
 import { MANIFEST_MAX_BYTES } from "../../../shared/files/file-size.ts";
 import { leafValues } from "../../../shared/kubernetes/sops-secret.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
-import { type BundleFolder, filesAt, readFiles } from "../../git/repository.ts";
+import { type BundleFolder, filesBelow, readFiles } from "../../git/repository.ts";
 import { locationIn, type ObjectFile } from "../content/manifests.ts";
+import { sourcePaths } from "../content/source-paths.ts";
 
 const CIPHERTEXT = /ENC\[AES256_GCM,data:[\w+/=]*,iv:[\w+/=]+,tag:[\w+/=]+,type:[a-z]+\]/;
 /** Matches the MAC of a whole file in YAML, JSON, dotenv or INI. */
@@ -33,7 +34,7 @@ export async function checkCiphertext(
   { open, encrypted }: { open: readonly ObjectFile[]; encrypted: readonly ObjectFile[] },
   mayBePublic: (file: ObjectFile) => boolean,
 ): Promise<CiphertextCheck> {
-  const committed = await readFiles(bundle.folder, await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`));
+  const committed = await readFiles(bundle.folder, await filesBelow(bundle, await sourcePaths(bundle)));
   // No object can come from a file above the limit.
   const texts = committed
     .filter(({ bytes }) => bytes.length <= MANIFEST_MAX_BYTES)

@@ -1,9 +1,12 @@
+import { posix } from "node:path";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { SINCE } from "../../../shared/features.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
-import { type BundleFolder, filesAt, readTexts } from "../../git/repository.ts";
+import { type BundleFolder, filesBelow, readTexts } from "../../git/repository.ts";
+import { withoutParents } from "../content/chart-source.ts";
 import type { ObjectFile } from "../content/manifests.ts";
+import { sourcePaths } from "../content/source-paths.ts";
 import { encryptedFile } from "./encrypted-files.ts";
 
 export interface SeparatedObjects {
@@ -22,7 +25,7 @@ export interface SeparatedObjects {
 export async function separateEncrypted(bundle: BundleFolder, files: readonly ObjectFile[]): Promise<SeparatedObjects> {
   const objects = files.filter(({ object }) => isJsonObject(object["sops"]));
   if (objects.length === 0) return { open: files, encrypted: [] };
-  const committed = await filesAt(bundle.folder, bundle.treeish, `${bundle.path}/`);
+  const committed = await filesBelow(bundle, await sourcePaths(bundle));
   const manifests = committed.filter(({ path, mode }) => /\.(?:ya?ml|json)$/.test(path) && mode.startsWith("100"));
   const texts = await readTexts(bundle.folder, manifests);
   let minAgent: string | undefined;
@@ -36,7 +39,7 @@ export async function separateEncrypted(bundle: BundleFolder, files: readonly Ob
       });
     }
     // Another repository may have folders such as `.k8s`, which a path in a version cannot have.
-    const name = source.path.slice(bundle.path.length + 1).replaceAll(/(?<=\/)[.-]|[^\w./-]/g, "_");
+    const name = withoutParents(posix.relative(bundle.path, source.path)).replaceAll(/(?<=\/)[.-]|[^\w./-]/g, "_");
     return encryptedFile(source.path, source.text, name, (committedObject) => {
       const changed = applyBuildChanges(committedObject, file);
       // Older agents refuse a namespace that was added after the encryption: it changes the MAC.

@@ -111,7 +111,7 @@ export function bundleAddCommand(context: CliContext): Command {
     for (const { name, draft, hasDownloads } of bundles) {
       if (keepsSites(name))
         context.print(`the sites of ${name} stay the same; --selector adds others, and --selector '' all`);
-      await printCommit(signing, [draft.path, ...ROOT_PATHS], hasDownloads ? draft.edits : undefined);
+      await printCommit(signing, [...draft.paths, ...ROOT_PATHS], hasDownloads ? draft.edits : undefined);
     }
     await requireNoDraftEdits(signing, changes);
     if (signing.dryRun) return context.print("dry run: nothing was changed");
@@ -126,7 +126,7 @@ export function bundleAddCommand(context: CliContext): Command {
     // Other signers need the manifests to arrive at the same roots.
     for (const { name, draft, hasDownloads } of bundles) {
       if (hasDownloads) await saveDraft(draft, context.journal);
-      await checkout.commit([draft.path], `Add ${name}`);
+      await checkout.commit(draft.paths, `Add ${name}`);
     }
     for (const { name, delegation, root } of bundles) {
       if (delegation !== null) await signNextRoot(signing, root, delegation, again);

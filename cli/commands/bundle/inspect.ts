@@ -69,7 +69,7 @@ export function addInspectCommands(command: Command, context: CliContext): void 
       const after = await findVersion(repository, ...parseVersion(two));
       if (wantsData(options.output)) return context.printData(changesBetween(before, after));
       const lines = diffBundles(before, after, { published: await publishedWith(repository, after) });
-      context.print(lines.length === 0 ? ["no differences"] : lines);
+      context.print(lines.length === 0 ? ["no differences"] : lines.map(({ text }) => text));
     });
 }
 

@@ -31,7 +31,7 @@ export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Pro
     const { version: next, epoch, seq } = manifest;
     if (!waiting.has(next)) continue;
     const advice = `release the content of ${next} as a new version for them`;
-    if (compareVersionOrder([epoch, seq], plan.floor) < 0) {
+    if (compareVersionOrder([epoch, seq], plan.position.floor) < 0) {
       warnings.push(`sites that run ${version} will refuse ${next}, which is below their floor; ${advice}`);
     } else if (hasJobs(await findVersion(repository, name, next))) {
       warnings.push(`agents before 0.6.0 run no Jobs when they go from ${version} to ${next}; ${advice}`);

@@ -6,10 +6,11 @@ import { differences } from "../../../shared/kubernetes/json-differences.ts";
 import type { JsonObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
 import { asSameVersion, toolsOf } from "../../build/same-version.ts";
+import { isDraftOf } from "../../checkout/draft.ts";
 import { signaturesPath } from "../../checkout/half-signed.ts";
 import { type SigningRule, signersOf } from "../../checkout/own-keys.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
-import { type Repository, treeAt } from "../../git/repository.ts";
+import type { Repository } from "../../git/repository.ts";
 import { gitTextOrNull } from "../../git/run-git.ts";
 import { diffContent } from "../../inspect/diff-bundles.ts";
 import type { ReleasePlan } from "../plan-release.ts";
@@ -37,7 +38,7 @@ export async function compareWithWaiting(
   );
   const own = await keys.namesFor(rule);
   if (signers.every((signer) => own.includes(signer))) return;
-  if ((await treeAt({ ...draft, treeish: manifest.source.commit })) !== (await treeAt(draft))) return;
+  if (!(await isDraftOf(manifest.source.commit, draft))) return;
   const [theirs, ours] = [toolsOf(manifest).join(", "), toolsOf(built.manifest).join(", ")];
   const tools = theirs === ours ? "the same versions of skerry and the other tools" : `${theirs} instead of ${ours}`;
   throw new AppError("digest", `the same sources give other content here than ${who} signed, so nothing was signed`, {

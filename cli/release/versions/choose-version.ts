@@ -19,7 +19,9 @@ export interface KnownVersions {
 
 /**
  * Chooses the version for a build. This is the version that a person named, or else a published
- * version with the same content, or else the next version. `wanted` is the value of `--version`.
+ * version with the same content, or else the next version. Each folder counts on from its own last
+ * version, which is that of `built`, so that a hotfix stays below the next release. `wanted` is the
+ * value of `--version`.
  */
 export function chooseVersion(built: BundleManifest, known: KnownVersions, wanted?: string): string {
   const { taken, reusable, deployed = [] } = known;
@@ -32,10 +34,10 @@ export function chooseVersion(built: BundleManifest, known: KnownVersions, wante
       fix: "name another version, or leave --version out: a published version is never replaced",
     });
   }
-  return nextVersion(taken, [named, ...deployed]);
+  return nextVersion([named, ...taken], deployed);
 }
 
-/** Returns a free version above the newest of `taken`, and above those in `deployed`. */
+/** Returns a free version above the first of `taken`, and above those in `deployed`. */
 export function nextVersion(taken: readonly string[], deployed: readonly string[]): string {
   let next = taken[0] as string;
   // The newest version may be a hotfix, and a lower number would revert what is deployed.

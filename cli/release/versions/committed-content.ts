@@ -4,14 +4,14 @@
  */
 import { AppError } from "../../../shared/errors.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
+import { isDraftOf } from "../../checkout/draft.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
-import { treeAt } from "../../git/repository.ts";
 import { diffContent } from "../../inspect/diff-bundles.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { hasSameContent } from "./choose-version.ts";
 
 export async function requireUnchangedFiles({ checkout }: SigningContext, { draft }: ReleasePlan): Promise<void> {
-  const files = await checkout.changedFiles([draft.path]);
+  const files = await checkout.changedFiles(draft.paths);
   if (files.length === 0) return;
   throw new AppError("config", "a Git hook or another program changed files during the commit, so nothing was signed", {
     where: [...new Set(files)].join(", "),
@@ -25,7 +25,7 @@ export async function requireReviewedContent(
   built: BuiltBundle,
 ): Promise<void> {
   if (hasSameContent(reviewed.manifest, built.manifest, { ignoresPosition: true })) return;
-  if ((await treeAt({ ...draft, treeish: "HEAD" })) === (await treeAt(draft))) return;
+  if (await isDraftOf("HEAD", draft)) return;
   context.print(
     "the commit differs from what was shown above:",
     diffContent(reviewed, built).map((line) => `  ${line}`),

@@ -3,12 +3,12 @@ import { listFirst } from "../../../shared/list-first.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
 import { askHub } from "../../agents/ask-hub.ts";
 import { namedVersions } from "../../checkout/rollout-files.ts";
-import { type SigningContext } from "../../checkout/signing-context.ts";
-import { type CliContext } from "../../context.ts";
+import type { SigningContext } from "../../checkout/signing-context.ts";
+import type { CliContext } from "../../context.ts";
 import { type BundleVersion, changesBetween } from "../../inspect/diff-bundles.ts";
 import type { VersionContent } from "../../inspect/versions.ts";
 import { findVersion } from "../../inspect/versions.ts";
-import { type ReleasePlan } from "../plan-release.ts";
+import type { ReleasePlan } from "../plan-release.ts";
 import { hasSameContent } from "./choose-version.ts";
 
 /**
@@ -63,7 +63,7 @@ function keptChanges(
 }
 
 /** Maps the name of each changed field, or of a new or deleted object, to what it has become. */
-function changedFields(before: BundleVersion, after: BundleVersion): Map<string, string> {
+export function changedFields(before: BundleVersion, after: BundleVersion): Map<string, string> {
   return new Map(
     changesBetween(before, after).flatMap(({ name, action, fields }): [string, string][] =>
       action === "change"

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
 import { ONE_SIGNER, SIGNAGE_YAML } from "../release/release-fleet.ts";
-import { greeting, replicas, rolloutYaml, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
+import { addHotfix, greeting, replicas, rolloutYaml, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
 
 function addMenu(clone: Clone, objects: string): void {
   clone.write("bundles/menu/bundle.yaml", SOURCE_YAML.replace("pos", "menu"));
@@ -60,10 +60,84 @@ test.each<[string, number, string, (clone: Clone) => unknown]>([
     "waiting: the change of root.yaml",
     (clone) => clone.edit("root.yaml", "[shop]", "[shop, bar]"),
   ],
+  [
+    "a new floor",
+    0,
+    '/floor: "previous" -> "this"',
+    (clone) => [replicas(3)(clone), clone.edit(SOURCE, /$/, "floor: this\n")],
+  ],
+  [
+    "an edit of the pipeline",
+    0,
+    "\n\nreview: this changes the pipeline",
+    (clone) => clone.write(".gitlab-ci.yml", "{}"),
+  ],
+  [
+    "an edit of the policies",
+    0,
+    "\n\nreview: this changes the policies",
+    (clone) => clone.write("skerry-policies.yaml", "folder: null"),
+  ],
+  [
+    "a setting of the build",
+    0,
+    'changes `plainSecrets` from [] to ["db"]',
+    (clone) => clone.edit(SOURCE, /$/, "plainSecrets: [db]\n"),
+  ],
+  [
+    "a wrong list of bundles",
+    0,
+    "warning: pos runs at s-2, but `bundles` no longer",
+    (clone) => clone.edit("sites/s-2.yaml", "[pos]", "[menu]"),
+  ],
   ["a new namespace", 0, "skerry release pos --delegate", (clone) => clone.write(TILL, SIGNAGE_YAML)],
 ])("the check of %s exits with %i", async (_name, code, words, change) => {
   const { host } = await team();
   expect(await host.check(host.open(change))).toMatchObject({ code, text: expect.stringContaining(words) });
+});
+
+test("the first line says that a version without any Pod stops the application, unless it is a removal", async () => {
+  const laptop = (await team()).host.clone();
+  const firstLines = async () =>
+    [await laptop.skerry("plan"), await laptop.skerry("release", "pos", "--dry-run")].map(
+      ({ text }) => text.split("\n")[0],
+    );
+  const stops = expect.stringMatching(/This stops the application pos, .* second wave needs a person/);
+  replicas(0)(laptop);
+  expect(await firstLines()).toEqual([stops, stops]);
+  laptop.edit(TILL, /^.*---\n/s, "");
+  expect(await firstLines()).toEqual([stops, stops]);
+  laptop.edit(SOURCE, /content: .*/, "remove: true");
+  expect(await firstLines()).not.toContainEqual(stops);
+});
+
+test("no error or warning quotes the value of a Secret", async () => {
+  const laptop = (await team()).host.clone();
+  const values = ['"Winter2661!"', "2661", "02661", "*Winter2661", "!Winter2661", "26612661266126612661", "[2661]"];
+  for (const [index, data] of [...values.map((value) => `password: ${value}`), "Winter2661"].entries())
+    laptop.write(
+      `bundles/pos/manifests/db-${index}.yaml`,
+      `apiVersion: v1\ndata:\n  ${data}\nkind: Secret\nmetadata: { name: db-${index}, namespace: shop }\n`,
+    );
+  const { code, text } = await laptop.skerry("plan");
+  expect(code).toBe(1);
+  expect(new Set(text.match(/db-\d\.yaml/g)).size).toBe(8);
+  expect(text).not.toContain("2661");
+});
+
+test("the plan names a key that the pipeline lacks", async () => {
+  const { host } = await team(ONE_SIGNER.replace("hub: hub.pub", "$&, release: eve.pub"));
+  expect((await host.check(host.open(replicas(3)))).text).toContain("needs the key for pos (ada or bob)");
+});
+
+test("`release` and `apply` give a second hotfix the same number", async () => {
+  const { host, ship } = await team();
+  await ship((clone) => [splitRollout(clone, "staging"), addHotfix(clone)]);
+  await ship(greeting("new"));
+  const laptop = host.clone();
+  laptop.edit("bundles/pos-hotfix/manifests/till.yaml", "fixed", "better");
+  expect((await laptop.skerry("plan")).text).toContain("-> 1.4.3-hotfix.2");
+  expect((await laptop.skerry("release", "pos-hotfix", "--dry-run")).text).toContain("sign pos@1.4.3-hotfix.2");
 });
 
 test("a broken bundle fails no other pull request, and no job signs a root", async () => {

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
 import { startFakeRegistry } from "../build/fake-registry.ts";
-import { greeting, replicas, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
+import { addHotfix, greeting, replicas, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
 
 const digest = (pair: string): string => `sha256:${pair.repeat(32)}`;
 
@@ -41,12 +41,77 @@ test("equal content without a revert goes forward, and the plan names the way ba
   expect(versionIn()).toBe("1.4.4");
 });
 
-test("a revert goes forward if a site's values have changed since", async () => {
+test("a revert rolls back although a site's values have changed, and names that site", async () => {
   const { host, ship, versionIn } = await team();
   const bad = await ship(replicas(3));
   await ship((clone) => clone.edit("sites/s-2.yaml", /$/, "values: { pos: { TILLS: 4 } }\n"));
-  expect((await ship(host.revert(bad.commit))).text).toContain("values or secrets of s-2 have changed since 1.4.2");
-  expect(versionIn()).toBe("1.4.4");
+  const revert = host.revert(bad.commit);
+  expect((await host.check(revert)).text).toMatch(/This is a rollback.*the values of s-2 have changed/s);
+  await ship(revert);
+  expect(versionIn()).toBe("1.4.2");
+});
+
+test("the revert of an older change names no version that has the change or is below the floor", async () => {
+  const { host, ship } = await team();
+  const bad = await ship(replicas(3));
+  await ship(greeting("later"));
+  const { text } = await host.check(host.revert(bad.commit));
+  expect(text).toMatch(/^Plan.*without a rollback.*\n\nno rollback: .*3 sites, at once.*lane: emergency/);
+  expect(text).not.toContain("`version:");
+});
+
+test("a revert that is merged together with an edit goes forward, and the job writes a comment", async () => {
+  const { host, ship, key } = await team();
+  const bad = await ship(replicas(3));
+  host.merge(host.open(greeting("later")));
+  const [merge, job] = [host.merge(host.revert(bad.commit)), host.job()];
+  expect(await job.skerry("apply", "--markdown", "revert.md", ...key("ada"))).toMatchObject({ code: 0 });
+  expect(job.read("revert.md")).toMatch(new RegExp(`^<!-- skerry apply ${merge} -->.*no rollback: pos`, "s"));
+});
+
+test("a second revert goes forward, because the first bad version has raised the floor", async () => {
+  const { host, ship, versionIn } = await team();
+  const [first, second] = [await ship(replicas(3)), await ship(greeting("bad"))];
+  await ship(host.revert(second.commit));
+  expect((await ship(host.revert(first.commit))).text).toContain("1.4.2 is below the floor");
+  expect(versionIn()).toBe("1.4.5");
+});
+
+test.each(["staging", "staging, pos"])(
+  "the revert of a hotfix with a new image rolls back (rollouts: [%s])",
+  async (released) => {
+    const [{ fleet, host, ship, apply, versionIn }, { tags, image }] = await Promise.all([team(), registryOfTills()]);
+    await ship((clone) => [image("1.0.0")(clone), splitRollout(clone, "staging, pos")]);
+    host.merge(host.open((clone) => clone.write(SOURCE, `${SOURCE_YAML}rollouts: [${released}]\n`)));
+    tags.set("till:1.0.1", digest("b2"));
+    const hotfix = await ship((clone) => {
+      addHotfix(clone, "1.4.4-hotfix.1");
+      clone.edit("bundles/pos-hotfix/manifests/till.yaml", "till:1.0.0", "till:1.0.1");
+      clone.write(SOURCE, `${SOURCE_YAML}rollouts: [staging]\n`);
+    });
+    expect(fleet.pushed(fleet.newest().source.commit, "bundles/pos-hotfix/lock.yaml")).toContain(digest("b2"));
+    tags.set("till:1.0.1", digest("c3"));
+    expect([await apply(), versionIn()]).toEqual([expect.stringContaining("nothing to apply"), "1.4.4-hotfix.1"]);
+    const revert = host.revert(hotfix.commit);
+    expect((await host.check(revert)).text).toMatch(/^Plan: 1 change. This is a rollback/);
+    await ship(revert);
+    expect([await apply(), versionIn()]).toEqual([expect.stringContaining("nothing to apply"), "1.4.3"]);
+  },
+);
+
+test("the plan says that a tag is not locked, and its command locks what was reviewed", async () => {
+  const [{ fleet, host, ship }, { tags, image }] = await Promise.all([team(), registryOfTills()]);
+  const branch = host.open(image("1.0.0"));
+  const [, now, command = ""] =
+    /not locked: \S+ is (\S+) now.*`skerry (.*)`/.exec((await host.check(branch)).text) ?? [];
+  const laptop = host.clone();
+  laptop.git("switch", branch);
+  await laptop.skerry(...command.split(" "));
+  for (const args of [["add", "."], ["commit", "-m", "Lock"], ["push"]]) laptop.git(...args);
+  expect((await host.check(branch)).text).not.toContain("not locked");
+  tags.set("till:1.0.0", digest("b2"));
+  await ship(branch);
+  expect([now, fleet.newest().images[0]?.digest]).toEqual([digest("a1"), digest("a1")]);
 });
 
 test("a revert goes forward if the floor forbids a rollback", async () => {

@@ -4,7 +4,7 @@ import type { Clone } from "../../lab/git/pull-requests.ts";
 import { boxOf } from "../../support/fleet.ts";
 import { ADA } from "../release/release-fleet.ts";
 import { SET, secretFleet } from "../secrets/secret-fleet.ts";
-import { rolloutYaml, teamOf } from "./team.ts";
+import { replicas, rolloutYaml, teamOf } from "./team.ts";
 
 /** s-1 and s-2 are in the south, and s-3 is in the north. */
 async function sites({ hasApplied = true } = {}) {
@@ -130,4 +130,14 @@ test("a version waits for the secret that a merged label gives to a site", async
   expect(host.origin.git("branch", "--list", "bundles/pos")).toBe("");
   await asAda(["apply"]);
   expect([values()[2], host.origin.git("branch", "--list", "bundles/pos")]).toEqual(["south-password", "bundles/pos"]);
+});
+
+test("a revert goes forward if a secret has changed since its target", async () => {
+  const { host, ship, asAda, versionIn } = await sites();
+  await asAda(SET, "first-password");
+  await ship((clone) => clone.write("rollouts/pos.yaml", rolloutYaml("pos")));
+  const bad = await ship(replicas(3));
+  await asAda([...SET, "-l", "region=north"], "second-password");
+  expect((await ship(host.revert(bad.commit))).text).toContain("because secrets of s-3 have changed since 1.4.2");
+  expect(versionIn()).toBe("1.4.4");
 });

@@ -1,3 +1,4 @@
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { type Clone, PullRequests } from "../../lab/git/pull-requests.ts";
@@ -58,3 +59,17 @@ export function splitRollout(clone: Clone, released: string, ofProduction = ""):
   clone.write("rollouts/pos.yaml", rolloutYaml("pos", "env: prod", ofProduction));
   clone.write(SOURCE, `${SOURCE_YAML}rollouts: [${released}]\n`);
 }
+
+/** Gives production to a copy of the folder, with another greeting. */
+export function addHotfix(clone: Clone, version = "1.4.3-hotfix.1"): void {
+  cpSync(join(clone.folder, "bundles/pos"), join(clone.folder, "bundles/pos-hotfix"), { recursive: true });
+  clone.write("bundles/pos-hotfix/bundle.yaml", `${SOURCE_YAML.replace("1.4.2", version)}rollouts: [pos]\n`);
+  clone.edit("bundles/pos-hotfix/manifests/till.yaml", "yes", "fixed");
+}
+
+/** Makes the edit of a rollout file that the text advises for this key. */
+export const asAdvised = (text: string, key: "version" | "lane") => (clone: Clone) => {
+  const [, line, file] = new RegExp(`write \`(${key}: \\S+)\` into (\\S+\\.yaml)`).exec(text) ?? [];
+  if (file === undefined) throw new Error(`there is no advice about ${key} in: ${text}`);
+  clone.edit(file, new RegExp(`${key}: .*\\n|$`), `${line}\n`);
+};

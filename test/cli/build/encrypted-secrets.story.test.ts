@@ -91,9 +91,7 @@ describe("a bundle with a Secret that sops encrypted", () => {
     fleet.commit("another password");
     await fleet.skerry("bundle", "build", "bundles/pos");
     const { out } = await fleet.skerry("bundle", "diff", "pos@1.4.2", "pos@1.4.3");
-    expect(out).toContainEqual(
-      expect.stringMatching(/\/data\/password: "sealed:[0-9a-f]{16}" -> "sealed:[0-9a-f]{16}"/),
-    );
+    expect(out).toContainEqual("    /data/password changes");
     expect(out.join("\n")).not.toMatch(/ENC\[|sops\//);
   });
 

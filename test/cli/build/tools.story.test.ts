@@ -140,8 +140,8 @@ describe("kustomize", () => {
     ]);
   });
 
-  test.each(["../../base", "../../../../etc", "/etc"])(
-    "a base outside the bundle's folder is refused: %s",
+  test.each(["../../..", "../../../../etc", "/etc"])(
+    "a base outside the repository, or around the bundle, is refused: %s",
     async (base) => {
       await tools.put("kustomize", "echo started >&2; exit 1");
       const more = {
@@ -150,7 +150,9 @@ describe("kustomize", () => {
       };
       const { err } = await build(content, { ...files, ...more });
       expect(err[0]).toMatch(
-        base === "/etc" ? /^config: / : /^unsupported: .* is outside the bundle's folder \(.*overlay/,
+        base === "/etc"
+          ? /^config: /
+          : /^unsupported: .* (?:is outside the repository|contains the bundle's own folder) \(.*overlay/,
       );
     },
   );

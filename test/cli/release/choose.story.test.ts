@@ -47,7 +47,7 @@ test.each([
   [["1.0.0-rc.1+b7"], "1.0.0-rc.2"],
   [["spring"], "spring.1"],
 ])("new content after %j is %s", (taken, next) => {
-  expect(chooseVersion(manifest(taken.at(-1) ?? "", "new"), { taken, reusable: [] })).toBe(next);
+  expect(chooseVersion(manifest(taken[0] ?? "", "new"), { taken, reusable: [] })).toBe(next);
 });
 
 test("the same content keeps its version, unless a person asks for another version or floor", () => {

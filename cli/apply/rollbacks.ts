@@ -1,0 +1,203 @@
+/** This file decides whether a rollout file can step back, and says what to do if it cannot. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
+import { sourceAt } from "../build/content/source-paths.ts";
+import { type NamedVersion, namedVersions } from "../checkout/rollout-files.ts";
+import { type PublishedVersion, readSignedManifest, versionOrder } from "../git/bundle-history.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
+import { findVersion } from "../inspect/versions.ts";
+import { isStillSigned } from "../release/plan-release.ts";
+import { changedFields } from "../release/versions/taken-back.ts";
+import { type Comparison, someOf } from "./comparison.ts";
+import type { OpenRollout } from "./fleet-files.ts";
+import { changeSince, type FolderChange, sitesWithOtherValues } from "./folder-history.ts";
+import type { RunPreview } from "./run-preview.ts";
+
+/** Describes a time during which a rollout file named a version that may still be published. */
+export interface PastVersion extends NamedVersion {
+  published: PublishedVersion | undefined;
+}
+
+/** Describes a rollout file with its past. */
+export interface TrackedRollout extends OpenRollout {
+  present: PastVersion;
+  /** Lists the versions that the file has named before, newest first. */
+  earlier: PastVersion[];
+  /** Says how the folder has changed since the file got its present version. */
+  change: FolderChange;
+}
+
+/** Says why a change is undone by a new version. A person could step back to `wayBack` instead. */
+export interface NoRollback {
+  why: string;
+  wayBack?: { version: string; alsoUndoes?: string } | undefined;
+}
+
+/** `path` is the folder that the files belong to, or null if they belong to none. */
+export async function trackRollouts(
+  folder: string,
+  path: string | null,
+  rollouts: readonly OpenRollout[],
+  versions: readonly PublishedVersion[],
+): Promise<TrackedRollout[]> {
+  const changes = new Map<string, FolderChange>();
+  const withContent = (named: NamedVersion): PastVersion => ({
+    ...named,
+    published: versions.find(({ manifest }) => manifest.version === named.version),
+  });
+  const tracked: TrackedRollout[] = [];
+  for (const rollout of rollouts) {
+    const { version } = rollout.spec;
+    const earlier = (await namedVersions(folder, rollout.file)).map(withContent);
+    const present = (earlier[0]?.version === version && earlier.shift()) || withContent({ version, commit: "HEAD" });
+    const own =
+      changes.get(present.commit) ??
+      (path === null ? "none" : await changeSince({ folder, path, treeish: present.commit }));
+    changes.set(present.commit, own);
+    const change = (await isRevertedHotfix(folder, rollout.name, present)) ? "reverted" : own;
+    tracked.push({ ...rollout, present, earlier, change });
+  }
+  return tracked;
+}
+
+/** Returns true if a revert has deleted the folder that gave the rollout its version. */
+async function isRevertedHotfix(folder: string, rollout: string, { published, commit }: PastVersion): Promise<boolean> {
+  const path = published?.manifest.source.path;
+  if (path === undefined || existsSync(join(folder, path, "bundle.yaml"))) return false;
+  const since = { folder, path, treeish: commit };
+  return (await sourceAt(since))?.rollouts?.includes(rollout) === true && (await changeSince(since)) === "reverted";
+}
+
+/**
+ * Lists the lower versions that a file can return to, newest first. The hub has stopped those from
+ * which the file has stepped back, so they are left out.
+ */
+export function returnableVersions({ present, earlier }: TrackedRollout): PastVersion[] {
+  const found: PastVersion[] = [];
+  for (const each of earlier) if (isHigherVersion((found.at(-1) ?? present).version, each.version)) found.push(each);
+  return found;
+}
+
+/** Returns null if the file steps back to the target. */
+export async function obstacleTo(
+  comparison: Comparison,
+  rollout: TrackedRollout,
+  target: PastVersion,
+  runs: RunPreview,
+): Promise<NoRollback | null> {
+  const { version, commit } = target;
+  const refusal = await whySitesRefuse(comparison, rollout, target, runs);
+  if (refusal !== null) return { why: refusal };
+  const { folder } = comparison.signing.checkout.repository;
+  const { secrets } = await sitesWithOtherValues(folder, commit, rollout.spec, runs.records);
+  if (secrets.length > 0)
+    return {
+      why: `secrets of ${someOf(secrets)} have changed since ${version}`,
+      wayBack: { version, alsoUndoes: "the new secrets" },
+    };
+  if (rollout.change === "reverted") return null;
+  return { why: `the change back to the content of ${version} is not marked as a revert`, wayBack: { version } };
+}
+
+async function whySitesRefuse(
+  { hub, roots, signing }: Comparison,
+  rollout: TrackedRollout,
+  target: PastVersion,
+  runs: RunPreview,
+): Promise<string | null> {
+  const { version, published } = target;
+  const document = published && (await readSignedManifest(signing.checkout.repository.folder, published.commit));
+  if (!published || !document || !isStillSigned({ ...published, document }, roots))
+    return `${version} is no longer published with valid signatures`;
+  const isTooOld =
+    hub === null ? isBelowOwnFloor(rollout, target, published) : await runs.isBelowFloor(rollout, published);
+  return isTooOld ? `${version} is below the floor of its sites` : null;
+}
+
+/** Without a hub, the sites are taken to have run each version that the file has named. */
+function isBelowOwnFloor(
+  { present, earlier }: TrackedRollout,
+  target: PastVersion,
+  { manifest }: PublishedVersion,
+): boolean {
+  const later = [present, ...earlier.slice(0, earlier.indexOf(target))].flatMap(
+    ({ published }) => published?.manifest ?? [],
+  );
+  return later.some(
+    (each) =>
+      compareVersionOrder(versionOrder(manifest), each.floor) < 0 &&
+      // A site may return to its previous version, unless the running version is its own floor.
+      (earlier[0] !== target || equalJson(each.floor, versionOrder(each))),
+  );
+}
+
+/**
+ * Finds the newest version that lacks the reverted change, if no version has the folder's content.
+ * It compares content, because few Git hosts say in a revert which commit it undoes.
+ */
+export async function wayBackBefore(
+  comparison: Comparison,
+  rollout: TrackedRollout,
+  reverted: BundleVersion,
+  runs: RunPreview,
+): Promise<NoRollback["wayBack"]> {
+  if (rollout.present.published === undefined) return undefined;
+  const contentOf = ({ version }: PastVersion) =>
+    findVersion(comparison.signing.checkout.repository, rollout.spec.bundle, version);
+  const present = await contentOf(rollout.present);
+  const undone = [...changedFields(present, reverted)];
+  for (const candidate of returnableVersions(rollout)) {
+    if ((await whySitesRefuse(comparison, rollout, candidate, runs)) !== null) break;
+    const fields = changedFields(present, await contentOf(candidate));
+    if (undone.length > 0 && undone.every(([field, value]) => fields.get(field) === value))
+      return { version: candidate.version, alsoUndoes: "all other changes since that version" };
+  }
+  return undefined;
+}
+
+/** `schedule` says when the run of the new version reaches the sites. */
+export function noRollbackText(
+  { name, file, spec }: OpenRollout,
+  { why, wayBack }: NoRollback,
+  schedule: string,
+): string {
+  return [
+    `${name} gets a new version, because ${why}`,
+    `Sites keep the undone change until that version reaches them (${schedule})`,
+    ...(spec.lane === "emergency"
+      ? []
+      : [
+          `To skip windows, soaks and freezes, write \`lane: emergency\` into ${file}, and let two people approve the run`,
+        ]),
+    ...wayBackAdvice(file, wayBack),
+  ].join(". ");
+}
+
+export function wayBackAdvice(file: string, wayBack: NoRollback["wayBack"]): string[] {
+  if (wayBack === undefined) return [];
+  const also = wayBack.alsoUndoes === undefined ? "" : `, which also takes back ${wayBack.alsoUndoes}`;
+  return [`To go back at once, write \`version: ${wayBack.version}\` into ${file} in a pull request of its own${also}`];
+}
+
+/** Returns what a person must know before they merge a revert that rolls back to `version`. */
+export async function rollbackRemarks(
+  { signing, changed }: Comparison,
+  { spec, earlier }: TrackedRollout,
+  version: string,
+  runs: RunPreview,
+): Promise<string[]> {
+  const commit = earlier.find((each) => each.version === version)?.commit ?? "HEAD";
+  const { values } = await sitesWithOtherValues(signing.checkout.repository.folder, commit, spec, runs.records);
+  return [
+    ...(values.length === 0
+      ? []
+      : [
+          `the values of ${someOf(values)} have changed; until their next window, they get those with which they last ran ${version}`,
+        ]),
+    ...(changed.size === 0 ? [] : ["keep the title of the revert when you merge, or there is no rollback"]),
+  ];
+}

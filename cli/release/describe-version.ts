@@ -1,0 +1,72 @@
+/** This file says what a version changes, in the same words for `release`, `plan` and `apply`. */
+
+import type { Rollout } from "../../shared/documents/rollout.ts";
+import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
+import { replicasOfWorkloads, runsPods } from "../../shared/kubernetes/runs-pods.ts";
+import { ownValue } from "../../shared/own-value.ts";
+import { commitChanges } from "../build/content/locked-git.ts";
+import { allVersions, type BundleHistory } from "../git/bundle-history.ts";
+import { type BundleVersion, diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
+import { type ChangeLine, weighted } from "../inspect/field-changes.ts";
+import { diffNotes } from "./moves/diff-notes.ts";
+import type { MoveReview } from "./moves/review-moves.ts";
+import type { ReleasePlan } from "./plan-release.ts";
+
+export function describeRelease(plan: ReleasePlan, { moves }: MoveReview): ChangeLine[] {
+  return describeVersion(plan.before, plannedContent(plan), plan.history, moves);
+}
+
+/** Returns the content with the name and the place in the history that the release gives it. */
+export function plannedContent({ built, version, position, history }: ReleasePlan): BundleVersion {
+  const published = history.versions.find(({ manifest }) => manifest.version === version);
+  return { files: built.files, manifest: published?.manifest ?? { ...built.manifest, version, ...position } };
+}
+
+export function describeVersion(
+  before: BundleVersion | null,
+  after: BundleVersion,
+  history: BundleHistory,
+  moves: MoveReview["moves"] = [],
+): ChangeLine[] {
+  const { epoch, source, remove } = after.manifest;
+  const oldEpoch = before?.manifest.epoch ?? epoch;
+  const lines = diffBundles(before, after, { notes: diffNotes(before, after, moves), published: allVersions(history) });
+  const removal = (): string =>
+    moves.some(({ stage }) => stage === "handed-over")
+      ? "the sites delete only the objects that are not marked to stay"
+      : removalEffect(before === null ? [] : [before], after);
+  return [
+    ...weighted("vital", [
+      ...(oldEpoch === epoch ? [] : [`epoch of the delegation: ${oldEpoch} -> ${epoch}`]),
+      ...commitChanges(before?.manifest.source.inputs ?? {}, source.inputs),
+      ...(lines.length > 0 ? [] : ["the same content"]),
+    ]),
+    ...lines,
+    ...weighted("vital", remove === true ? [removal()] : []),
+  ];
+}
+
+/**
+ * Returns a sentence if the bundle had Pods, and has none after this change. `values` are those of
+ * a rollout file, before and after the change.
+ */
+export function stopSentence(
+  before: BundleVersion | null,
+  after: BundleVersion,
+  values: readonly (Rollout["values"] | undefined)[] = [],
+): string | undefined {
+  const { name, remove } = after.manifest;
+  if (before === null || remove === true || hasPods(after, values[1]) || !hasPods(before, values[0])) return undefined;
+  return `This stops the application ${name}, because it leaves no Pod, so a second wave needs a person.`;
+}
+
+/** Like the hub, this leaves out the patches of overlays. */
+function hasPods(
+  { manifest: { overlays = [], variables }, files }: BundleVersion,
+  values: Rollout["values"] = {},
+): boolean {
+  const objects = files
+    .filter(({ path }) => overlays.every(({ patch }) => patch !== path))
+    .map(({ bytes }) => JSON.parse(Buffer.from(bytes).toString()) as KubeObject);
+  return runsPods(replicasOfWorkloads(objects), (name) => ownValue(values, name) ?? ownValue(variables, name)?.default);
+}
