@@ -10,6 +10,14 @@ import { schemaComment } from "../sign/editor-schemas.ts";
 import { readTextOrEmpty, writeJournaled } from "../sign/signed-files.ts";
 import { nameInYaml } from "./yaml-text.ts";
 
+const EXAMPLE = "manifests/hello.yaml";
+
+/** Returns true if somebody has put files into the bundle's folder, but no bundle.yaml. */
+export async function lacksOnlyBundleYaml(folder: string): Promise<boolean> {
+  const files = await filesBelow(folder);
+  return !files.includes("bundle.yaml") && files.some((file) => file !== EXAMPLE && !isUnfinished(file));
+}
+
 /** Returns the paths of the new files. An interrupted call can be repeated. */
 export async function createBundle(
   repository: string,
@@ -21,7 +29,7 @@ export async function createBundle(
   // Without a delegation, the first release adds one for the namespaces of the objects.
   const namespaces = delegationFor(root, name)?.namespaces ?? [];
   const folder = `bundles/${name}`;
-  const manifestFile = `${folder}/manifests/hello.yaml`;
+  const manifestFile = `${folder}/${EXAMPLE}`;
   const manifest = configMapYaml(name, (namespaces[0] ?? name).replace("*", name));
   const existingFiles = await filesBelow(join(repository, folder));
   const isInterrupted = existingFiles.every((file) => isUnfinished(file) || `${folder}/${file}` === manifestFile);

@@ -10,7 +10,7 @@ import { rootForCheck } from "../checkout/extend-root.ts";
 import type { CliContext } from "../context.ts";
 import type { SignedHistory } from "../git/bundle-history.ts";
 import type { Repository } from "../git/repository.ts";
-import { withBundleYaml } from "./first-bundle-yaml.ts";
+import { missingBundleYamlNotes, withBundleYaml } from "./first-bundle-yaml.ts";
 import { lockSources } from "./update-lock.ts";
 
 const NAMED_IMAGES = 3;
@@ -39,7 +39,11 @@ export async function buildWorkTree(
   const first = await build(draft);
   const images = [...new Set(first.faults.flatMap((fault) => (fault instanceof MissingDigest ? fault.image : [])))];
   const { built, faults, warnings } = images.length === 0 ? first : await build(await withPlaceholders(draft, images));
-  context.printNotes("warning", [...locked.warnings, ...warnings]);
+  context.printNotes("warning", [
+    ...locked.warnings,
+    ...warnings,
+    ...(built === null ? missingBundleYamlNotes(draft) : []),
+  ]);
   if (built === null) throw combineErrors(faults);
   const unlocked = [
     ...(locked.charts.length > 0 ? ["a chart"] : []),

@@ -1,5 +1,6 @@
 /** This file derives the bundle.yaml of a folder that has none from the folder's content. */
-import { posix } from "node:path";
+import { existsSync } from "node:fs";
+import { join, posix } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { variableName } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -33,6 +34,14 @@ export async function withBundleYaml(draft: Draft, lastLines: () => Promise<stri
   const plain = await withContent(folderContent(files));
   const namespace = await missingNamespace(plain, name);
   return namespace === null ? plain : await withContent(`${folderContent(files)}, namespace: ${nameInYaml(namespace)}`);
+}
+
+/** Errors often advise a setting of bundle.yaml, which a refused first release has not written. */
+export function missingBundleYamlNotes({ folder, path }: Draft): string[] {
+  if (existsSync(join(folder, path, "bundle.yaml"))) return [];
+  return [
+    `${path} has no bundle.yaml yet. If you need a setting there, run \`skerry bundle init ${posix.basename(path)}\` first.`,
+  ];
 }
 
 function firstBundleYaml(name: string, content: string): string {

@@ -29,7 +29,7 @@ import type { CliContext } from "../context.ts";
 import { allVersions, readSignedHistory, type SignedHistory } from "../git/bundle-history.ts";
 import { type Repository, readCommittedText } from "../git/repository.ts";
 import { findVersion, readSigners, type VersionContent } from "../inspect/versions.ts";
-import { withBundleYaml } from "../lock/first-bundle-yaml.ts";
+import { missingBundleYamlNotes, withBundleYaml } from "../lock/first-bundle-yaml.ts";
 import { setChartVersions } from "../lock/update-charts.ts";
 import { fixedTagWarnings, updateImages } from "../lock/update-images.ts";
 import { lockSources } from "../lock/update-lock.ts";
@@ -138,6 +138,7 @@ export async function buildRelease(
     bundle === name ? history : (await readSignedHistory(repository, bundle, roots.chain)).signed;
   const build = (root: RootDocument): Promise<BuildResult> => tryBuild(repository, draft, root, historyOf, version);
   const { result, ...rights } = await buildWithRights(context, roots.newest.document, { name, draft }, request, build);
+  if (result.built === null) context.printNotes("warning", missingBundleYamlNotes(draft));
   const built = requireBuilt(context, result, errors);
   refuseFutureEpoch(built.manifest, requireDelegation(rights.root, name, file), file);
   if (request.remove && published.length === 0) {

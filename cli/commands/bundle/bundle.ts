@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { Command } from "commander";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { delegationFor } from "../../../shared/documents/root.ts";
@@ -7,9 +8,10 @@ import { type OutputOption, outputOption, wantsData } from "../../../shared/outp
 import { repairLines } from "../../agents/repair-keys.ts";
 import { buildBundle } from "../../build/build-bundle.ts";
 import { bundleSource } from "../../build/bundle-source.ts";
-import { createBundle } from "../../build/new-bundle.ts";
+import { createBundle, lacksOnlyBundleYaml } from "../../build/new-bundle.ts";
 import { readStagedBundle, stageBundle } from "../../build/staged-bundle.ts";
 import { parseVersion } from "../../bundle-version.ts";
+import { openDraft, saveDraft } from "../../checkout/draft.ts";
 import type { CliContext } from "../../context.ts";
 import { fetchOrigin, isIncomplete, openRepository } from "../../git/repository.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
@@ -17,6 +19,7 @@ import type { MirrorOptions } from "../../images/version-images.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
 import { buildWorkTree } from "../../lock/build-work-tree.ts";
+import { withBundleYaml } from "../../lock/first-bundle-yaml.ts";
 import { updateLock } from "../../lock/update-lock.ts";
 import { mayFetch } from "../../lock/update-repositories.ts";
 import { enforcePolicies } from "../../policies/enforce-policies.ts";
@@ -40,13 +43,18 @@ export function bundleCommand(context: CliContext): Command {
   const command = new Command("bundle");
   command
     .command("init <name>")
-    .description("create a bundle with an example manifest and a commented bundle.yaml")
+    .description("write the bundle.yaml for the files in bundles/<name>, or create a bundle with an example manifest")
     .action(async (name: string) => {
       if (!dnsLabel.safeParse(name).success) {
         throw new AppError("usage", `${name} is not a bundle name`, { fix: "use lower-case letters, digits and `-`" });
       }
       const { repository, newest } = await openFleet(context);
       const repairs = await repairLines(context);
+      if (await lacksOnlyBundleYaml(join(repository.folder, "bundles", name))) {
+        const draft = await withBundleYaml(await openDraft(repository, `bundles/${name}`), async () => repairs);
+        await saveDraft(draft, context.journal);
+        return context.print([...draft.edits.keys()]);
+      }
       context.print(await createBundle(repository.folder, name, newest.document, context.journal, repairs));
     });
   command

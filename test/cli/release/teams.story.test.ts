@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
+import { VERSION } from "../../../shared/version.ts";
 import { createRepository } from "../../lab/git/repository.ts";
 import { ISOLATED_ENV } from "../../support/isolate-git.ts";
 
@@ -114,10 +115,10 @@ test("two people upgrade the agents after `init`, and the second one becomes an 
   const [first = "", second = ""] = blocks("sites/upgrade.md", "sh");
   const { stderr } = attempt("ada", first.replace(/sha256:\S+/, `sha256:${"a1".repeat(32)}`));
   expect(stderr).toContain(
-    "agent@0.10.0 has 1 of 2 required signatures; bob runs `git pull`, then `skerry release agent`",
+    `agent@${VERSION} has 1 of 2 required signatures; bob runs \`git pull\`, then \`skerry release agent\``,
   );
   run("bob", `git clone ${ADDRESS} && cd shops && ${second} cd .. && rm -rf shops`);
-  expect(pushed("main:rollouts/agent.yaml")).toContain("version: 0.10.0");
+  expect(pushed("main:rollouts/agent.yaml")).toContain(`version: ${VERSION}`);
   expect(JSON.parse(pushed("trust:root/4.json")).bundles).toContainEqual(
     expect.objectContaining({ keys: ["release", "bob"], threshold: 2, kinds: ["Deployment.apps"] }),
   );
