@@ -123,10 +123,12 @@ apply:
   - apply-object.ts
   - claim-guard.ts
   - config-marks.ts
+  - conflicting-fields.ts
   - differences.ts
   - dropped-fields.ts
   - execute-plan.ts
   - heal-limits.ts
+  - old-api-versions.ts
   - omit-foreign-fields.ts
   - release-claims.ts
   - retry-policy.ts

@@ -18,6 +18,7 @@ import { withHashOfMarks, withLiveMarks, withNewMarks } from "./config-marks.ts"
 import { type ConflictingFields, conflictingFields } from "./conflicting-fields.ts";
 import { areAllAccepted, type FieldDifference, findDifferences } from "./differences.ts";
 import { takeDroppedFields } from "./dropped-fields.ts";
+import { inOneApiVersion, isFromOldApiVersion } from "./old-api-versions.ts";
 import { omitForeignFields, withChanges } from "./omit-foreign-fields.ts";
 import { largerPvcSize } from "./pvc-size.ts";
 import { ownDefaults, refusedDefaults, staleServiceAccount } from "./stale-defaults.ts";
@@ -157,6 +158,7 @@ class ObjectWriter {
   private readonly ignored: readonly ObjectPath[];
   private readonly takenOver: ConflictingFields["taken"] = [];
   private hasTakenManualFields = false;
+  private hasLeftOldApiVersions = false;
   private readonly takenDefaults = new Set<string>();
   /** After a refusal, ignored fields keep their live value, even if the agent owns them. */
   private keepsIgnoredFields = false;
@@ -181,8 +183,9 @@ class ObjectWriter {
           (await this.takeDefaults(applied, staleServiceAccount(applied, this.desired)));
         if (base === null) return this.result("applied", applied);
       } catch (error) {
-        if (!refusesValues(error)) throw error;
-        if (this.ignored.length > 0 && !this.keepsIgnoredFields) {
+        if (isFromOldApiVersion(error)) base = await this.leaveOldApiVersions(error);
+        else if (!refusesValues(error)) throw error;
+        else if (this.ignored.length > 0 && !this.keepsIgnoredFields) {
           this.keepsIgnoredFields = true;
           base = await this.deps.kube.get(this.step.ref);
         } else if (error.errorClass === "immutable" && this.step.ifImmutable !== undefined)
@@ -258,6 +261,14 @@ class ObjectWriter {
     if (conflicts === null) throw refusal;
     this.takenOver.push(...conflicts.taken);
     return await this.setOwnership(live, conflicts.ownership);
+  }
+
+  private async leaveOldApiVersions(refusal: KubeError): Promise<KubeObject> {
+    const live = this.hasLeftOldApiVersions ? null : await this.deps.kube.get(this.step.ref);
+    const ownership = live && inOneApiVersion(live);
+    if (live === null || ownership === null) throw refusal;
+    this.hasLeftOldApiVersions = true;
+    return await this.setOwnership(live, ownership);
   }
 
   private async setOwnership(live: KubeObject, ownership: Ownership): Promise<KubeObject> {

@@ -34,9 +34,12 @@ export function conflictingFields(
   refused: readonly string[],
 ): ConflictingFields | null {
   const entries = managedFieldsEntries(live);
-  let owned = entries.find(isOurApply)?.fields;
-  if (owned === undefined) return null;
-  const lostFields = findLostFields(desired, owned, ignored).flatMap((lost) => withNestedFields(lost, desired));
+  const ours = entries.find(isOurApply);
+  let owned = ours?.fields ?? {};
+  const lostFields = findLostFields(desired, owned, ignored)
+    .flatMap((lost) => withNestedFields(lost, desired))
+    // In a takeover all fields count as lost, and a mistake in one must not take the whole `spec`.
+    .filter(({ fieldPath }) => ours !== undefined || fieldPath.length > 2);
   const causes = refused.map((field) => field.replaceAll(/\[[^\]]*\]/g, "").split("."));
   const taken: ConflictingFields["taken"] = [];
   const others: ReturnType<typeof entryWithFields> = [];
@@ -67,11 +70,14 @@ function fieldsInPlaceOf(
   const undesired = undesiredFieldsAt(fields, parent, desiredValueAt(desired, objectPath.slice(0, -1)));
   const step = objectPath.at(-1);
   if (typeof step !== "object" || !isJsonObject(step.item)) return undesired;
-  // Another list item replaces the bundle's item if both have the same name.
-  const { name } = step.item;
+  // Another list item replaces the bundle's item if both have the same name or node port. A port
+  // without a name must be the only port of its Service.
+  const { name, nodePort } = step.item;
   return undesired.filter((path) => {
     const item = valueAt(live, path);
-    return isJsonObject(item) && item["name"] === name;
+    if (!isJsonObject(item)) return false;
+    const isOnlyPort = live.kind === "Service" && (name === undefined || item["name"] === undefined);
+    return isOnlyPort || item["name"] === name || (nodePort !== undefined && item["nodePort"] === nodePort);
   });
 }
 

@@ -7,14 +7,13 @@ import { isJsonObject, type Json, type KubeObject, objectAt } from "../../shared
 import {
   type FieldSet,
   isOurApply,
-  type ManagedFieldsEntry,
   managedFieldsEntries,
   matchesLiveItem,
-  union,
 } from "../../shared/kubernetes/managed-fields.ts";
 import { isManualManager } from "../../shared/kubernetes/manual-edits.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { Ownership } from "../kube/kube.ts";
+import { mergedEntries } from "./take-ownership.ts";
 
 /** The result is compressed, because it becomes part of the bundle's state. */
 export function packValues({ status: _status, metadata, ...content }: KubeObject): string {
@@ -62,12 +61,7 @@ function withoutFields(value: Json, fields: FieldSet, keys: readonly string[] = 
 /** Gives the fields back to their earlier managers, which keep what they have written since. */
 export function earlierOwnership(earlier: KubeObject, live: KubeObject): Ownership {
   const entries = [...managedFieldsEntries(earlier), ...managedFieldsEntries(live).filter((each) => !isOurApply(each))];
-  const idOf = ({ manager, operation, subresource, raw }: ManagedFieldsEntry): string =>
-    JSON.stringify([manager, operation, subresource, raw["apiVersion"]]);
-  const managedFields = [...Map.groupBy(entries, idOf).values()].map((same) => ({
-    ...same.at(-1)?.raw,
-    fieldsV1: same.map(({ fields }) => fields).reduce(union),
-  }));
+  const managedFields = mergedEntries(entries);
   // The API server ignores an empty list, and clears the field for a list with one empty entry.
   return { managedFields: managedFields.length === 0 ? [{}] : managedFields, dropAnnotations: [] };
 }

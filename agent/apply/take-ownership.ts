@@ -5,6 +5,7 @@ import {
   fieldsAt,
   isOurApply,
   leafPaths,
+  type ManagedFieldsEntry,
   managedFieldsEntries,
   nestFields,
   type ObjectPath,
@@ -76,6 +77,16 @@ export function takeScaledReplicas(live: KubeObject): Ownership | null {
 /** Adds the agent's entry of `managedFields`, unless it has no fields. */
 export function withOurEntry(others: readonly JsonObject[], fields: FieldSet, apiVersion: string): JsonObject[] {
   return leafPaths(fields).length === 0 ? [...others] : [applyEntry(FIELD_MANAGER, fields, apiVersion), ...others];
+}
+
+/** Of two entries for the same manager, the API server would keep only the last. */
+export function mergedEntries(entries: readonly ManagedFieldsEntry[]): JsonObject[] {
+  const idOf = ({ manager, operation, subresource, raw }: ManagedFieldsEntry): string =>
+    JSON.stringify([manager, operation, subresource, raw["apiVersion"]]);
+  return [...Map.groupBy(entries, idOf).values()].map((same) => ({
+    ...same.at(-1)?.raw,
+    fieldsV1: same.map(({ fields }) => fields).reduce(union),
+  }));
 }
 
 /** An entry without fields is dropped. */

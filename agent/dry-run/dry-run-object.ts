@@ -17,6 +17,7 @@ import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import { BUNDLE_LABEL, type RenderedBundle, type RenderedObject } from "../../shared/render/render.ts";
 import { safePropagation } from "../apply/claim-guard.ts";
 import { CHANGED_ANNOTATION, changedKeys, withLiveMarks } from "../apply/config-marks.ts";
+import { conflictingFields } from "../apply/conflicting-fields.ts";
 import { valueAt } from "../apply/differences.ts";
 import { takeDroppedFields } from "../apply/dropped-fields.ts";
 import { omitForeignFields, withChanges } from "../apply/omit-foreign-fields.ts";
@@ -59,6 +60,7 @@ export interface DryRunContext {
   hasNewWebhooks: boolean;
 }
 
+const UNUSED_NAME = "skerry-dry-run";
 const OWN_GUARD = "the update changes or removes the admission webhook or policy that refuses it now";
 
 /** `again` says why the API server cannot give an answer now. */
@@ -92,8 +94,36 @@ export async function dryRunObject(
     if (is === "immutable" && (isJob(ref) || wanted.recreate))
       return (await volumeClaimProblem(ref, context, wanted.object)) ?? declared("recreate", wanted);
     const holder = message.includes("already allocated") ? formerHolder(wanted, context) : undefined;
-    if (holder === undefined) return refused(ref, message);
+    if (holder === undefined) return (await takesFieldsOver(error, wanted, context)) ?? refused(ref, message);
     return declared("not-checked", wanted, { message: `${holder.name} has its ${holder.claim} until the update` });
+  }
+}
+
+/**
+ * A real apply removes the fields of other managers that conflict with the manifest, but a dry run
+ * cannot. Returns null unless the server accepts the manifest for a new object.
+ */
+async function takesFieldsOver(
+  error: unknown,
+  wanted: RenderedObject,
+  { kube, desired, provided }: DryRunContext,
+): Promise<DryRunOutcome | null> {
+  if (!refusesValues(error) || error.errorClass !== "manifest") return null;
+  const { ref, object } = wanted;
+  const ignored = desired.overlooked.get(formatRef(ref))?.ignored ?? [];
+  try {
+    const live = await kube.get(ref);
+    const taken = live && conflictingFields(live, object, ignored, error.fields)?.taken[0];
+    if (taken == null) return null;
+    // A second Service cannot have the same node port or address.
+    if (serviceReservationsOf(object).length === 0) {
+      const copy = { ...object, metadata: { ...object.metadata, name: UNUSED_NAME } };
+      await kube.apply(copy, { manager: FIELD_MANAGER, force: true, dryRun: true });
+    }
+    return declared("not-checked", wanted, { message: `the update removes ${taken.field}, which ${taken.by} has set` });
+  } catch (failure) {
+    const { is, message } = classifyDryRunError(failure, ref, provided);
+    return is === "again" ? { again: `${formatRef(ref)}: ${message}` } : null;
   }
 }
 
@@ -226,7 +256,7 @@ async function serverDefaults(
   dryRun: (object: KubeObject) => Promise<Applied>,
 ): Promise<{ defaults?: KubeObject }> {
   try {
-    const { created, object } = await dryRun({ ...desired, metadata: { ...desired.metadata, name: "skerry-dry-run" } });
+    const { created, object } = await dryRun({ ...desired, metadata: { ...desired.metadata, name: UNUSED_NAME } });
     return created ? { defaults: object } : {};
   } catch (error) {
     // A quota or a fixed node port may prevent a second object.

@@ -240,7 +240,7 @@ export function errorFromStatus(
 ): KubeError {
   const details = asJsonObject(status["details"]);
   const causes = details?.["causes"];
-  const facts: StatusFacts = {
+  const facts = withDuplicateNodePort({
     status: answer.status,
     plain: status["kind"] !== "Status",
     reason: text(status["reason"]),
@@ -251,7 +251,7 @@ export function errorFromStatus(
       .filter((part) => part !== "")
       .join("."),
     causes: (Array.isArray(causes) ? causes : []).map(readCause),
-  };
+  });
   const { errorClass, message } = ERROR_RULES.find(
     (rule) => (rule.status === "any" || rule.status === facts.status) && (rule.when?.(facts) ?? true),
   ) as ErrorRule;
@@ -267,6 +267,13 @@ export function errorFromStatus(
     retryAfter: typeof retryAfter === "number" && retryAfter >= 0 ? Math.min(retryAfter, MAX_RETRY_AFTER) : undefined,
     where,
   });
+}
+
+/** Two ports with the same node port are invalid, but the server calls that an internal error. */
+function withDuplicateNodePort(facts: StatusFacts): StatusFacts {
+  if (facts.status !== 500 || !facts.message.startsWith("duplicate nodePort")) return facts;
+  const cause = { reason: "FieldValueDuplicate", message: facts.message, field: "spec.ports.nodePort" };
+  return { ...facts, status: 422, reason: "Invalid", causes: [cause] };
 }
 
 /** Returns the error for a successful answer with unexpected content. */

@@ -1,4 +1,5 @@
 import type { PodProblem } from "../../shared/kubernetes/kube-object.ts";
+import { ROOM_FIX } from "../../shared/kubernetes/pod-room.ts";
 import { admissionRefusalIn } from "../kube/admission-refusal.ts";
 import type { Suspect } from "./pod-health.ts";
 
@@ -15,7 +16,7 @@ const STOPPED_BY_SIGNAL = / code (?:0|137|143)\b(?! \()/;
  */
 export function describeCause(
   message: string,
-  { name, problem, verdict }: Pick<Suspect, "name" | "problem" | "verdict">,
+  { name, problem, verdict, lacksRoom }: Pick<Suspect, "name" | "problem" | "verdict" | "lacksRoom">,
   warnings: readonly string[],
 ): string {
   const cause = problem === null ? lastReason(warnings) : `${problem.message}${failedProbe(problem, warnings)}`;
@@ -23,7 +24,8 @@ export function describeCause(
   const isRepeated = problem !== null && verdict.health !== "healthy" && verdict.reason.endsWith(problem.message);
   const rest = (isRepeated ? message.replace(`${name} ${verdict.reason}`, "") : message).replace(`${name} `, "");
   const context = rest.split(": ").filter((part) => part !== "");
-  return `${cause}, in ${name}${context.length === 0 ? "" : `; ${context.join(": ")}`}`;
+  const fix = lacksRoom ? `; ${ROOM_FIX}` : "";
+  return `${cause}, in ${name}${fix}${context.length === 0 ? "" : `; ${context.join(": ")}`}`;
 }
 
 function failedProbe({ kind, message }: PodProblem, warnings: readonly string[]): string {

@@ -9,7 +9,7 @@ const NO_DEADLINE = 2 ** 31 - 1;
 
 export function deployment(_object: KubeObject, spec: JsonObject, status: JsonObject): HealthVerdict {
   const progress = condition(status, "Progressing");
-  if (progress?.["reason"] === "ProgressDeadlineExceeded") return failed("its progress deadline is exceeded");
+  if (hasMissedDeadline(status)) return failed("its progress deadline is exceeded");
   if (isUnprocessed(status)) return progressing(UNPROCESSED);
   if (spec["paused"] === true) return progressing("is paused");
   const wanted = numberAt(spec, "replicas", 1);
@@ -27,6 +27,10 @@ export function deployment(_object: KubeObject, spec: JsonObject, status: JsonOb
     return progressing(withReason("its rollout is not complete", progress));
   }
   return isTrue(condition(status, "Available")) ? HEALTHY : progressing("is not Available");
+}
+
+export function hasMissedDeadline(status: JsonObject): boolean {
+  return condition(status, "Progressing")?.["reason"] === "ProgressDeadlineExceeded";
 }
 
 /**

@@ -1,4 +1,5 @@
-import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
+import { nodeResourcesOf } from "../../shared/kubernetes/pod-room.ts";
 
 /** These kinds refuse or change other objects, or their traffic. */
 const RESTRICTING: ReadonlySet<string> = new Set([
@@ -24,12 +25,6 @@ export function mayBeInTheWay(object: KubeObject): boolean {
     RESTRICTING.has(object.kind) ||
     pod["hostNetwork"] === true ||
     objectsAt(pod, "volumes").some((volume) => "persistentVolumeClaim" in volume || "hostPath" in volume) ||
-    objectsAt(pod, "containers").some(usesPortOrDevice)
+    nodeResourcesOf(pod).length > 0
   );
-}
-
-/** Devices have names with a domain, such as `nvidia.com/gpu`. */
-function usesPortOrDevice(container: JsonObject): boolean {
-  const limits = Object.keys(objectAt(objectAt(container, "resources"), "limits"));
-  return objectsAt(container, "ports").some((port) => "hostPort" in port) || limits.some((name) => name.includes("/"));
 }

@@ -13,6 +13,7 @@ import {
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { fieldsAt, isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
+import { needsSpareRoom } from "../../shared/kubernetes/pod-room.ts";
 import {
   isScaled,
   isSetByAutoscaler,
@@ -26,8 +27,10 @@ import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { BUNDLE_LABEL, type RenderedBundle } from "../../shared/render/render.ts";
 import { caBundlesOf } from "./ca-bundles.ts";
+import { condition } from "./conditions.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
 import { healthOf, mayLackStatus } from "./health.ts";
+import { hasMissedDeadline } from "./health-workloads.ts";
 import { helmJobHealth, helmJobOf } from "./helm-job.ts";
 import { mayBeInTheWay } from "./in-the-way.ts";
 import { STARTED_BY } from "./job-health.ts";
@@ -75,7 +78,9 @@ export function observeObject(
     uid,
     resourceVersion: String(object.metadata["resourceVersion"] ?? ""),
     ...fingerprint(object, rules?.overlooked.get(formatRef(ref))),
-    verdict: healthOf(object, rule),
+    ...timedVerdict(object, healthOf(object, rule), now, previous),
+    ...podRefusalOf(object),
+    ...(needsSpareRoom(object) && { needsSpareRoom: true }),
     ...deletionOf(object),
     ...guardOf(object),
     ...(mayBeInTheWay(object) && { mayBeInTheWay: true }),
@@ -95,6 +100,23 @@ export function observeObject(
     ...(rule === undefined && helmJobOf(object, now, previous)),
     ...(hasGrace && { graceEnds: (previous?.uid === uid ? previous.graceEnds : undefined) ?? now + STATUS_GRACE_MS }),
   };
+}
+
+function timedVerdict(
+  object: KubeObject,
+  verdict: HealthVerdict,
+  now: number,
+  previous: ObservedObject | undefined,
+): Pick<ObservedObject, "verdict" | "failedSince"> {
+  // A Deployment keeps its missed deadline across generations, until a Pod makes progress.
+  if (verdict.health !== "failed" && !hasMissedDeadline(objectAt(object, "status"))) return { verdict };
+  return { verdict, failedSince: previous === undefined ? Number.NEGATIVE_INFINITY : (previous.failedSince ?? now) };
+}
+
+function podRefusalOf(object: KubeObject): Pick<ObservedObject, "podRefusal"> {
+  const failure = condition(objectAt(object, "status"), "ReplicaFailure");
+  if (failure === undefined || object.kind !== "Deployment") return {};
+  return { podRefusal: String(failure["message"]).includes("exceeded quota") ? "quota" : "other" };
 }
 
 function hasOtherManagers(object: KubeObject): boolean {

@@ -27,6 +27,8 @@ const LOOP_CRASHES_ALONE = 2;
  * failing probes.
  */
 const CAUSES_FIRST: readonly (PodProblem["kind"] | undefined)[] = ["blocked", "crashed", "unready", undefined];
+/** With these words, the scheduler says that other Pods are in the way. */
+const NO_ROOM = /^Unschedulable: .*(?:free ports|Insufficient |Too many pods|anti-affinity|ReadWriteOncePod)/;
 
 type NamedVerdict = readonly [name: string, verdict: HealthVerdict];
 
@@ -37,6 +39,7 @@ export interface Suspect {
   verdict: HealthVerdict;
   pod: ObservedPod | null;
   problem: PodProblem | null;
+  lacksRoom?: true;
 }
 
 export interface PodHealth {
@@ -66,8 +69,9 @@ export function withPodHealth(
   const awaited = new Map<string, string>();
   const hasLostNode = Number.isFinite(startedAt) && (live.nodeDownAt ?? Number.NEGATIVE_INFINITY) >= startedAt;
   let crashedAt = Number.NEGATIVE_INFINITY;
-  const health = verdicts.map(([name, byStatus]): NamedVerdict => {
+  const health = verdicts.map(([name, reported]): NamedVerdict => {
     const workload = live.objects.get(name);
+    const byStatus = withoutEarlierFailure([name, reported], workload, startedAt);
     const installation = failingInstallation([name, byStatus], workload, live, startedAt);
     if (installation !== null) {
       suspects.push(installation);
@@ -102,7 +106,7 @@ export function withPodHealth(
     const looping = counted.find((pod) => isInCrashLoop(pod, startedAt));
     const found = worstOf(looping === undefined ? pods : [looping], workload, startedAt);
     const verdict = hasRule ? own : verdictOf(own, found, looping !== undefined);
-    suspects.push({ name, workload, verdict, ...found });
+    suspects.push({ name, workload, verdict, ...found, ...(lacksRoom(name, live) && { lacksRoom: true }) });
     return [name, verdict];
   });
   return {
@@ -112,6 +116,34 @@ export function withPodHealth(
     recoveryTimes,
     awaited,
   };
+}
+
+/**
+ * A failure from before the update says nothing about the new version, which may add what was
+ * missing. Such an object has time until the deadline. A failed Job never recovers.
+ */
+function withoutEarlierFailure(
+  [name, verdict]: NamedVerdict,
+  object: ObservedObject | undefined,
+  startedAt: number,
+): HealthVerdict {
+  if (verdict.health !== "failed" || isJob(name) || !Number.isFinite(startedAt)) return verdict;
+  return (object?.failedSince ?? startedAt) < startedAt ? progressing(verdict.reason) : verdict;
+}
+
+/**
+ * Returns true if a Deployment's new Pod finds no room, while the Deployment keeps an old Pod for
+ * it. If a node is down, the room may return with the node.
+ */
+export function lacksRoom(name: string, { objects, pods, downNodes = [] }: LiveView): boolean {
+  const workload = objects.get(name);
+  if (workload?.needsSpareRoom !== true) return false;
+  const present = (pods?.get(name) ?? []).filter(({ deleting, hasEnded }) => !deleting && !hasEnded);
+  const placed = present.filter(({ node }) => node !== undefined);
+  if (workload.podRefusal === "quota") return placed.some((pod) => !hasCurrentTemplate(pod, workload));
+  const waitsForOldPod = ({ problem, revision }: ObservedPod): boolean =>
+    NO_ROOM.test(problem?.message ?? "") && placed.some((old) => old.revision !== revision);
+  return downNodes.length === 0 && present.some(waitsForOldPod);
 }
 
 /** Only the Pod of its Job shows why a HelmChart or HelmChartConfig is not installed. */

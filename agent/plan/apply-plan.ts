@@ -206,6 +206,8 @@ export interface PlanInput {
   /** The name and health of each desired object, in the order of the objects. */
   health: readonly (readonly [string, HealthVerdict])[];
   isUpdating: boolean;
+  /** This is true if the update is a rollback or a revert. */
+  goesBack?: boolean;
   /** This is true if the desired version is committed, or a rollback to it is complete. */
   isSettled: boolean;
   committed: CommittedObjects;

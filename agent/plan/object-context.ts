@@ -3,6 +3,7 @@ import { type LiveView, type ObservedObject, unseenReason } from "../../shared/k
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import type { InventoryRow } from "../store/store.ts";
 import type { ApplyReason, PlanInput } from "./apply-plan.ts";
+import { withHelpToStart } from "./stalled-deployments.ts";
 
 /**
  * A desired object with everything that is known about it. It is looked up only once, because
@@ -19,14 +20,13 @@ export interface ObjectContext {
 }
 
 /** The result is in the order of the bundle's objects. */
-export function objectContexts(
-  { desired, live, health, moves, unserved }: PlanInput,
-  rows: ReadonlyMap<string, InventoryRow>,
-): ObjectContext[] {
-  return desired.objects.map((wanted, index) => {
+export function objectContexts(input: PlanInput, rows: ReadonlyMap<string, InventoryRow>): ObjectContext[] {
+  const { desired, live, health, moves, unserved } = input;
+  return desired.objects.map((declared, index) => {
     const [name, verdict] = health[index] as PlanInput["health"][number];
     const row = rows.get(name);
     const observed = live.objects.get(name);
+    const wanted = withHelpToStart(declared, { name, row, verdict }, input);
     // An object that comes back from another bundle has not drifted, even if it still has a row.
     const isHandedOver = observed !== undefined && observed.bundle !== desired.bundle && moves?.has(name) === true;
     const because = isHandedOver ? "changed" : applyReason(wanted, row, observed, live);

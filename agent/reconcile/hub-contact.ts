@@ -4,7 +4,7 @@ import { durationMs } from "../../shared/documents/schema-types.ts";
 import { progressing } from "../observe/conditions.ts";
 import { summariseHealth } from "../observe/observe-object.ts";
 import type { AgentStore, BundleState } from "../store/store.ts";
-import { isSameRevision, isUpdating } from "../target/bundle-state.ts";
+import { goesBack, isUpdating } from "../target/bundle-state.ts";
 import type { Evaluation } from "./evaluate.ts";
 import type { Progress } from "./progress.ts";
 
@@ -44,6 +44,7 @@ export class HubContact {
   begin(before: BundleState | null, next: BundleState, checks: readonly Check[] | undefined): BundleState {
     const isInReach = this.hub?.isInReach() === true;
     this.announcement = isInReach ? { lastReport: this.store.counters().report } : null;
+    // A revert must not fail for the link, because the site would return to the reverted version.
     if (hubCheckOf(checks) === undefined || goesBack(next)) return next;
     // The unfinished update that this update replaces may already have cut the link.
     const awaitsHub = isInReach || (before?.awaitsHub === true && isUpdating(before));
@@ -93,12 +94,4 @@ export class HubContact {
       summary: { ...summariseHealth([[`check ${check.name}`, verdict]]), total: total + 1, healthy },
     };
   }
-}
-
-/** A revert must not fail for the link, because the site would return to the reverted version. */
-function goesBack({ up, running, committed, previous }: BundleState): boolean {
-  if (up === true || committed === null) return false;
-  return (
-    running.digest !== committed.digest || [committed, previous].some((each) => each && isSameRevision(each, running))
-  );
 }

@@ -144,3 +144,11 @@ export function isMoving(state: BundleState): boolean {
 export function isUpdating({ state }: BundleState): boolean {
   return ["applying", "verifying", "reverting", "stuck"].includes(state);
 }
+
+/** Returns true if the running revision is the target of a rollback or a revert. */
+export function goesBack({ up, running, committed, previous }: BundleState): boolean {
+  if (up === true || committed === null) return false;
+  return (
+    running.digest !== committed.digest || [committed, previous].some((each) => each && isSameRevision(each, running))
+  );
+}

@@ -14,7 +14,7 @@ phases:
   - { name: controller, objects: { kind: Deployment }, noReturn: true }
 floor: this
 health:
-  # For all nodes of a site, with the download of the image.
+  # This covers all Plans and nodes of a site, with the downloads of the images.
   deadline: 2h
   rules:
     # A changed Plan is still Complete for its old version, until the controller has seen it.

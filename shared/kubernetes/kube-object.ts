@@ -111,6 +111,11 @@ export interface ObservedObject extends Fingerprint {
   uid: string;
   resourceVersion: string;
   verdict: HealthVerdict;
+  /**
+   * Since this time (monotonic ms), the status has shown a failure. It is -Infinity if this process
+   * has never seen the object without that failure.
+   */
+  failedSince?: number;
   /** Until this time (monotonic ms), a custom object without a status does not count as healthy. */
   graceEnds?: number;
   deleting: boolean;
@@ -151,6 +156,10 @@ export interface ObservedObject extends Fingerprint {
   podRevision?: string;
   /** Set for a workload that does not replace a Pod while the Pod is still being deleted. */
   waitsForOldPods?: true;
+  /** Set for a Deployment that stops no old Pod until an additional Pod is ready. */
+  needsSpareRoom?: true;
+  /** Set for a Deployment whose next Pod the API server refuses. */
+  podRefusal?: "quota" | "other";
   /** For a Job, the version and secret values that started it. Older agents did not record this. */
   startedBy?: string;
   /** The `caBundle` of each webhook in the object, by the webhook's name. */

@@ -42,12 +42,14 @@ export function ignoredFieldsOf(
 
 /**
  * The control plane overwrites the rules of an aggregated ClusterRole, and controllers fill in the
- * empty certificate of a Secret.
+ * empty certificates and keys of a Secret.
  */
 function controllerOwnedPaths(object: KubeObject, ref: ObjectRef): ObjectPath[] {
   if (groupKindOf(ref) === "Secret") {
     const data = objectAt(object, "data");
-    return ["ca.crt", "tls.crt", "tls.key"].filter((key) => isPlaceholder(data[key])).map((key) => ["data", key]);
+    const keys = Object.keys(data).filter((key) => /\.(?:crt|cert|key|pem)$/.test(key) && isPlaceholder(data[key]));
+    // The order is part of the object's hash.
+    return keys.toSorted().map((key) => ["data", key]);
   }
   const isAggregated =
     groupKindOf(ref) === "ClusterRole.rbac.authorization.k8s.io" && isJsonObject(object["aggregationRule"]);

@@ -20,6 +20,7 @@ import { hotfixWarnings } from "./hotfix-warnings.ts";
 import { immutableChanges, recreatesWorkload } from "./immutable-changes.ts";
 import { installerWarnings } from "./installer-warnings.ts";
 import { linkWarnings } from "./link-warnings.ts";
+import { roomWarnings } from "./room-warnings.ts";
 import { stepWarnings } from "./step-warnings.ts";
 import { hasReruns, hasRestarts, unseenChanges } from "./unseen-changes.ts";
 
@@ -30,6 +31,7 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
   if (before !== null) {
     const earlier = await versionBefore(checkout.repository, before.manifest);
     context.printNotes("warning", [...unseenChanges(before, built), ...immutableChanges(before, built, earlier)]);
+    context.printNotes("warning", roomWarnings(before, built));
   }
   context.printNotes("warning", await missingValueWarnings(checkout.repository.folder, built.manifest));
   context.printNotes("warning", await hotfixWarnings(checkout, plan));

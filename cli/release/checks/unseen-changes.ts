@@ -61,7 +61,7 @@ function warningsOf(workload: KubeObject, old: Content, next: Content): string[]
   });
 }
 
-function dataOf({ ref, key }: ConfigRead, { objects, textOf }: Content): string {
+export function dataOf({ ref, key }: ConfigRead, { objects, textOf }: Content): string {
   const config = objects.get(formatRef(ref));
   if (config === undefined) return "";
   const data = { ...objectAt(config, "data"), ...objectAt(config, "binaryData"), ...objectAt(config, "stringData") };

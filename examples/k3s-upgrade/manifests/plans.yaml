@@ -1,21 +1,43 @@
-# For the next upgrade, replace the version everywhere in this file. Write `-` for its `+`, as the
-# tags of the image do. Do not skip a minor version of Kubernetes.
+# A server must not skip a minor version of Kubernetes, so each minor version has a Plan. A Plan
+# waits until all servers have the version AFTER, which is that of the Plan before it. In the first
+# Plan, AFTER is the oldest k3s that this bundle upgrades. Write `-` for the `+` of a version.
 #
 # The Plans neither cordon nor drain. Containers keep running while k3s restarts, and a failed Job
 # would leave the only node of a site cordoned.
 apiVersion: upgrade.cattle.io/v1
 kind: Plan
-metadata: { name: k3s-server, namespace: system-upgrade }
+metadata: { name: k3s-server-1-33, namespace: system-upgrade }
+spec:
+  version: v1.33.5-k3s1
+  concurrency: 1
+  nodeSelector:
+    matchExpressions: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]
+  serviceAccountName: system-upgrade
+  jobActiveDeadlineSecs: 7200
+  upgrade:
+    image: rancher/k3s-upgrade:v1.33.5-k3s1
+    envs: [{ name: AFTER, value: v1.32.0-k3s1 }]
+    envFrom: [{ configMapRef: { name: k3s-upgrade } }]
+    command: [sh, -ec, 'eval "$SCRIPT"']
+---
+apiVersion: upgrade.cattle.io/v1
+kind: Plan
+metadata: { name: k3s-server-1-34, namespace: system-upgrade }
 spec:
   version: v1.34.3-k3s1
   concurrency: 1
   nodeSelector:
     matchExpressions: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]
   serviceAccountName: system-upgrade
-  jobActiveDeadlineSecs: 3600
-  upgrade: { image: "rancher/k3s-upgrade:v1.34.3-k3s1" }
+  jobActiveDeadlineSecs: 7200
+  upgrade:
+    image: rancher/k3s-upgrade:v1.34.3-k3s1
+    envs: [{ name: AFTER, value: v1.33.5-k3s1 }]
+    envFrom: [{ configMapRef: { name: k3s-upgrade } }]
+    command: [sh, -ec, 'eval "$SCRIPT"']
 ---
-# At a site with one node this Plan selects nothing, and is Complete at once.
+# The other nodes follow the servers in one step. At a site with one node, this Plan selects
+# nothing, and is Complete at once.
 apiVersion: upgrade.cattle.io/v1
 kind: Plan
 metadata: { name: k3s-agent, namespace: system-upgrade }
@@ -25,7 +47,9 @@ spec:
   nodeSelector:
     matchExpressions: [{ key: node-role.kubernetes.io/control-plane, operator: DoesNotExist }]
   serviceAccountName: system-upgrade
-  jobActiveDeadlineSecs: 3600
-  # Waits until the servers are upgraded.
-  prepare: { image: "rancher/k3s-upgrade:v1.34.3-k3s1", args: [prepare, k3s-server] }
-  upgrade: { image: "rancher/k3s-upgrade:v1.34.3-k3s1" }
+  jobActiveDeadlineSecs: 7200
+  upgrade:
+    image: rancher/k3s-upgrade:v1.34.3-k3s1
+    envs: [{ name: AFTER, value: v1.34.3-k3s1 }]
+    envFrom: [{ configMapRef: { name: k3s-upgrade } }]
+    command: [sh, -ec, 'eval "$SCRIPT"']

@@ -84,7 +84,8 @@ describe("a workload with a node that is down", () => {
     downNodes = [DEAD],
     nodeDownAt = Number.POSITIVE_INFINITY,
   ) {
-    const observed = observeObject(object, fingerprint, () => undefined, 0);
+    const applied = observeObject({ ...object, status: {} }, fingerprint, () => undefined, 0);
+    const observed = observeObject(object, fingerprint, () => undefined, 0, applied);
     const name = formatRef(observed.ref);
     const live = {
       objects: new Map([[name, observed]]),

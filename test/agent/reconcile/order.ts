@@ -334,6 +334,7 @@ export const ORDER_ROOT = (unique: string) => ({
       threshold: 2,
       epoch: 1,
       namespaces: [`${unique}-*`, "kube-system"],
+      podSecurity: "privileged" as const,
       kinds: [
         "*",
         "Namespace",

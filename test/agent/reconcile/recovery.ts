@@ -101,11 +101,11 @@ export async function claimsIn({ kube }: OrderSite, namespace: string): Promise<
   return objects.flatMap(({ metadata }) => ("deletionTimestamp" in metadata ? [] : [String(metadata["uid"])]));
 }
 
-async function specOf({ kube }: OrderSite, object: KubeObject): Promise<JsonObject> {
+export async function specOf({ kube }: OrderSite, object: KubeObject): Promise<JsonObject> {
   return objectAt((await kube.get(refOf(object))) ?? {}, "spec");
 }
 
-async function dryRun({ kube }: OrderSite, object: KubeObject, recreate = false) {
+export async function dryRun({ kube }: OrderSite, object: KubeObject, recreate = false) {
   const objects = [{ ref: refOf(object), object, hash: "", recreate }];
   const { changes } = await dryRunBundle({
     manifest: { prune: { share: "100%" } } as Parameters<typeof dryRunBundle>[0]["manifest"],
@@ -290,11 +290,14 @@ export const RECOVERY_SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise
       kind: "Secret",
       metadata: { name: "tls", namespace, labels },
       type: "kubernetes.io/tls",
-      data: { "tls.crt": value, "tls.key": value },
+      data: { "tls.crt": value, "tls.key": value, "ca.key": value, "server-key.pem": value },
     });
     await reach(site, "committed", 1, [secret("")]);
     await site.edit(secret("Y2VydA=="));
     await reach(site, "committed", 2, [secret("", { chart: "2" })]);
     expect(await site.kube.get(refOf(secret("")))).toMatchObject(secret("Y2VydA==", { chart: "2" }));
+    const { data: _, ...withoutPlaceholders } = secret("");
+    await reach(site, "committed", 3, [withoutPlaceholders]);
+    expect(await site.kube.get(refOf(secret("")))).toMatchObject(secret("Y2VydA=="));
   },
 };
