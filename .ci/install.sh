@@ -18,6 +18,11 @@ install_packages() {
   need bin/zsh zsh
   need bin/fish fish
   need sbin/haproxy haproxy
+  # They keep a signing key as an HSM does.
+  need bin/softhsm2-util softhsm2
+  need bin/pkcs11-tool opensc
+  # gitlab-ci-local copies a project with it.
+  need bin/rsync rsync
   # rclone serves the repository of the backup example.
   need bin/rclone rclone
   # They play the proxy and the slow line of a shop.

@@ -112,7 +112,7 @@ export function notePause(
     );
 }
 
-/** Waiting for a window or an approval is part of a run, but a pause keeps `main` from the sites. */
+/** Windows and approvals are part of a run, but a pause keeps `main` from the sites. */
 export async function notePausedRuns(
   { hub, notice }: Comparison,
   rollouts: readonly OpenRollout[],

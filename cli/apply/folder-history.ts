@@ -29,7 +29,7 @@ export function isMarkedAsRevert(message: string): boolean {
   return REVERT.test(message) && !REAPPLY.test(message);
 }
 
-/** `reverted` means that only reverts have changed the content, and `mixed` that edits have, too. */
+/** With `reverted`, only reverts have changed the content. With `mixed`, edits have too. */
 export type FolderChange = "none" | "reverted" | "edited" | "mixed";
 
 /** Says how the folder's content has changed since the commit `treeish`. */

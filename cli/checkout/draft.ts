@@ -19,7 +19,7 @@ export interface Draft extends BundleFolder {
   edits: ReadonlyMap<string, string | Uint8Array | null>;
 }
 
-/** A shared file of the work tree can name further ones, so the tree grows until it has them all. */
+/** An uncommitted shared file can name further ones, so the tree grows until it has them all. */
 export async function openDraft(repository: Repository, path: string): Promise<Draft> {
   const { folder, commit } = repository;
   const added = new Set([path]);

@@ -1,47 +1,74 @@
 import {
-  APPLY,
+  apply,
+  applyAndComment,
   GIT_LOGIN,
   INSTALL,
   LOGIN,
   PACKAGE,
+  PACKAGE_CACHE,
   type PipelineTemplate,
   postComment,
   READ_ONLY_LOGINS,
   RELEASE_TOKEN,
   script,
+  WITH_APPROVAL,
   withoutPlan,
 } from "./pipeline-steps.ts";
 
 const PLAN_FILE = '"$RUNNER_TEMP/plan.md"';
 
-const SET_UP = `- uses: actions/setup-node@v6
+/** The owner of an action can move its tags, and these jobs have the keys. */
+const CHECKOUT = "actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3";
+const SETUP_NODE = "actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0";
+const CACHE = "actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5";
+const APP_TOKEN = "actions/create-github-app-token@f8d387b68d61c58ab83c6c016672934102569859 # v3.0.0";
+
+const SET_UP = `- uses: ${SETUP_NODE}
         with: { node-version: 24 }
-      - run: ${INSTALL}`;
+      - uses: ${CACHE}
+        if: \${{ startsWith(env.SKERRY_PACKAGE, 'git+') }}
+        with: { path: ${PACKAGE_CACHE}, key: "skerry-\${{ env.SKERRY_PACKAGE }}" }
+      - name: Install Skerry
+        run: ${script(10, [INSTALL])}`;
 
 const LOGINS = `DOCKER_AUTH_CONFIG: \${{ secrets.DOCKER_AUTH_CONFIG }}
+          DOCKER_AUTH_COMMAND: \${{ secrets.DOCKER_AUTH_COMMAND }}
           GIT_CREDENTIALS: \${{ secrets.GIT_CREDENTIALS }}
           SKERRY_TOKEN: \${{ secrets.SKERRY_TOKEN }}`;
 
-const COMMENT = postComment({ me: '"github-actions[bot]"', author: "each.user?.login", replace: '"PATCH", old.url' });
+const API = { me: '"github-actions[bot]"', author: "each.user?.login", replace: '"PATCH", old.url' };
+const MERGED = '(await call("GET", process.env.COMMITS + commit + "/pulls")).map((each) => each.comments_url)';
+const COMMENT_ENV = `
+          COMMITS: \${{ github.api_url }}/repos/\${{ github.repository }}/commits/
+          TOKEN: \${{ github.token }}`;
 
-function applySteps(keySecret: string): string {
-  return `- uses: actions/checkout@v6
+function applySteps(keySecret: string, lines: readonly string[], env = ""): string {
+  return `- uses: ${APP_TOKEN}
+        id: app
+        if: \${{ vars.SKERRY_APP_ID != '' }}
+        with:
+          app-id: \${{ vars.SKERRY_APP_ID }}
+          private-key: \${{ secrets.SKERRY_APP_KEY }}
+      - uses: ${CHECKOUT}
         with:
           ref: main # the newest commit, also if this job had to wait
           ssh-key: \${{ secrets.SKERRY_PUSH_KEY }} # GITHUB_TOKEN cannot bypass a ruleset
+          token: \${{ steps.app.outputs.token || github.token }}
       ${SET_UP}
       - name: Apply
         env:
           ${LOGINS}
           SKERRY_RELEASE_TOKEN: \${{ secrets.SKERRY_RELEASE_TOKEN }}
-          KEY: \${{ secrets.${keySecret} }}
-        run: ${script(10, [LOGIN, GIT_LOGIN, ...APPLY])}`;
+          KEY: \${{ secrets.${keySecret} }}${env}
+        run: ${script(10, [LOGIN, GIT_LOGIN, ...lines])}`;
 }
 
-const text = `# Shows the plan in each pull request, and applies main: after a merge, and each hour for tag policies.
+const text = `# Shows the plan in each pull request, and applies main after a merge. Each hour, it follows tag
+# policies, does what earlier jobs have left undone, and fails if the sites still lack a part of main.
 name: skerry
 on:
   pull_request: { branches: [main] }
+  merge_group:
   push: { branches: [main] }
   schedule: [{ cron: "17 * * * *" }]
   workflow_dispatch:
@@ -50,14 +77,14 @@ env:
   SKERRY_PACKAGE: \${{ vars.SKERRY_PACKAGE }} # forks get no variables, so write the address here for them
 jobs:
   check:
-    if: github.event_name == 'pull_request'
+    if: github.event_name == 'pull_request' || github.event_name == 'merge_group'
     runs-on: ubuntu-latest
     concurrency: { group: "skerry-\${{ github.ref }}", cancel-in-progress: true }
     permissions: { contents: read, pull-requests: write }
     steps:
       - run: ${script(10, [withoutPlan(PLAN_FILE)])}
-      - uses: actions/checkout@v6 # the pull request, merged into main
-        with: { fetch-depth: 0 }
+      - uses: ${CHECKOUT}
+        with: { fetch-depth: 0 } # the pull request, merged into main
       ${SET_UP}
       - name: Plan
         env:
@@ -72,32 +99,41 @@ jobs:
           COMMENTS: \${{ github.event.pull_request.comments_url }}
           PLAN: \${{ runner.temp }}/plan.md
           TOKEN: \${{ github.token }}
-        run: ${script(10, COMMENT)}
+        run: ${script(10, postComment(API))}
   release:
-    if: github.event_name != 'pull_request'
+    if: github.event_name == 'push' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     environment: release # limit it to the branch main, so that no pull request can read the keys
     concurrency: skerry-release
-    permissions: { contents: write }
+    permissions: { contents: write, pull-requests: write }
     outputs:
       differs: \${{ steps.compare.outputs.differs }}
     steps:
-      ${applySteps("SKERRY_RELEASE_KEY")}
+      ${applySteps("SKERRY_RELEASE_KEY", applyAndComment(postComment({ ...API, merged: MERGED })), COMMENT_ENV)}
       - name: Find out whether anything is left, so that nobody approves the next job in vain
         id: compare
-        if: \${{ !cancelled() && vars.SKERRY_SIGNS_SITES == 'true' && github.event_name != 'schedule' }}
+        if: \${{ !cancelled() && (vars.SKERRY_SIGNS_SITES == 'true' || vars.SKERRY_SIGNS_SITES == 'with-approval') }}
         env:
           ${LOGINS}
         run: ${script(10, [LOGIN, 'skerry plan --exit-code || echo differs=true >> "$GITHUB_OUTPUT"'])}
   sites:
     needs: release
-    if: \${{ !cancelled() && needs.release.outputs.differs == 'true' }}
+    if: \${{ !cancelled() && (needs.release.outputs.differs == 'true' || (github.event_name == 'schedule' && vars.SKERRY_SIGNS_SITES == 'true')) }}
     runs-on: ubuntu-latest
     environment: sites # limit it to the branch main; it can also require an approval
     concurrency: skerry-sites # a job that waits for its approval must not hold up releases
     permissions: { contents: write }
     steps:
-      ${applySteps("SKERRY_SITE_KEY")}
+      ${applySteps("SKERRY_SITE_KEY", apply())}
+  catch-up:
+    needs: sites
+    if: \${{ !cancelled() && github.event_name == 'schedule' }}
+    runs-on: ubuntu-latest
+    environment: release
+    concurrency: skerry-release
+    permissions: { contents: write }
+    steps:
+      ${applySteps("SKERRY_RELEASE_KEY", apply("--catch-up"))}
 `;
 
 export const GITHUB: PipelineTemplate = {
@@ -110,9 +146,12 @@ export const GITHUB: PipelineTemplate = {
     "  SKERRY_RELEASE_KEY: the private key that signs bundles",
     "  SKERRY_PUSH_KEY: the private part of the deploy key",
     `  SKERRY_RELEASE_TOKEN: ${RELEASE_TOKEN}`,
+    "If your organisation allows no deploy keys, install a GitHub App that may write contents, and let it bypass the",
+    "ruleset. Set the variable SKERRY_APP_ID, and its private key as SKERRY_APP_KEY in place of SKERRY_PUSH_KEY.",
     "Set these secrets of the repository, which pull requests can read:",
     ...READ_ONLY_LOGINS,
     "To let merges change labels and values of sites, set the variable SKERRY_SIGNS_SITES to true, and create",
     "the environment `sites` like `release`, but with SKERRY_SITE_KEY in place of SKERRY_RELEASE_KEY.",
+    WITH_APPROVAL,
   ],
 };

@@ -1,28 +1,48 @@
 import {
-  APPLY,
+  apply,
+  applyAndComment,
   GIT_LOGIN,
   INSTALL,
   LOGIN,
   PACKAGE,
+  PACKAGE_CACHE,
   type PipelineTemplate,
   postComment,
   READ_ONLY_LOGINS,
   RELEASE_TOKEN,
   script,
+  WITH_APPROVAL,
   withoutPlan,
 } from "./pipeline-steps.ts";
 
 const PLAN_FILE = "skerry-plan.md";
 
+const API = {
+  me: '(await call("GET", process.env.CI_API_V4_URL + "/user")).username',
+  author: "each.author.username",
+  replace: '"PUT", list + "/" + old.id',
+};
+
+const API_LOGIN = [
+  'export TOKEN="${SKERRY_COMMENT_TOKEN:?set this variable to write comments in the merge request}"',
+  'export NODE_EXTRA_CA_CERTS="${NODE_EXTRA_CA_CERTS:-$CI_SERVER_TLS_CA_FILE}"',
+];
+
 const COMMENT = [
   `[ -f ${PLAN_FILE} ] || ${withoutPlan(PLAN_FILE)}`,
-  'export TOKEN="${SKERRY_COMMENT_TOKEN:?set this variable to show the plan in the merge request}"',
+  ...API_LOGIN,
   'export COMMENTS="$CI_API_V4_URL/projects/$CI_MERGE_REQUEST_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"',
-  `export PLAN=${PLAN_FILE} NODE_EXTRA_CA_CERTS="\${NODE_EXTRA_CA_CERTS:-$CI_SERVER_TLS_CA_FILE}"`,
+  `export PLAN=${PLAN_FILE}`,
+  ...postComment(API),
+];
+
+const COMMENT_AFTER_MERGE = [
+  ...API_LOGIN,
+  'export PROJECT="$CI_API_V4_URL/projects/$CI_PROJECT_ID"',
   ...postComment({
-    me: '(await call("GET", process.env.CI_API_V4_URL + "/user")).username',
-    author: "each.author.username",
-    replace: '"PUT", COMMENTS + "/" + old.id',
+    ...API,
+    merged: `(await call("GET", process.env.PROJECT + "/repository/commits/" + commit + "/merge_requests"))
+    .map((each) => process.env.PROJECT + "/merge_requests/" + each.iid + "/notes")`,
   }),
 ];
 
@@ -32,13 +52,21 @@ const PUSH_LOGIN = [
   'export GIT_CONFIG_VALUE_0="${CI_PROJECT_URL%%://*}://oauth2:${SKERRY_PUSH_TOKEN:?}@${CI_PROJECT_URL#*://}.git"',
 ];
 
-const text = `# Shows the plan in each merge request, and applies main: after a merge, and on a schedule for tag policies.
+function applyScript(keyVariable: string, lines: readonly string[]): string {
+  return script(6, [...PUSH_LOGIN, `KEY="$(cat "$${keyVariable}")"`, ...lines]);
+}
+
+const text = `# Shows the plan in each merge request, and applies main after a merge. On a schedule, it follows tag
+# policies, does what earlier jobs have left undone, and fails if the sites still lack a part of main.
+workflow:
+  auto_cancel: { on_new_commit: interruptible } # by default, a merge cancels the waiting jobs of the one before it
 .skerry:
   image: node:24 # add helm or kustomize if your bundles need them
   variables: { GIT_DEPTH: "0", GIT_STRATEGY: clone }
+  cache: { key: skerry, paths: [${PACKAGE_CACHE}], when: always }
   before_script:
-    - ${INSTALL}
-    - ${LOGIN}
+    - ${script(6, [INSTALL])}
+    - ${script(6, [LOGIN])}
     - ${GIT_LOGIN}
     - git fetch origin +refs/heads/main:refs/remotes/origin/main # the newest commit, also if this job had to wait
     - git checkout -B main origin/main
@@ -57,21 +85,31 @@ skerry-check:
 .skerry-apply:
   extends: .skerry
   stage: deploy
+  interruptible: false
   resource_group: skerry-release
-  script:
-    - ${script(6, [...PUSH_LOGIN, 'KEY="$(cat "$(printenv "$KEY_VARIABLE")")"', ...APPLY])}
 skerry-release:
   extends: .skerry-apply
-  variables: { KEY_VARIABLE: SKERRY_RELEASE_KEY }
   rules:
-    - if: $CI_COMMIT_BRANCH == "main"
+    - if: $CI_COMMIT_BRANCH == "main" && $CI_PIPELINE_SOURCE != "schedule"
+  script:
+    - ${applyScript("SKERRY_RELEASE_KEY", applyAndComment(COMMENT_AFTER_MERGE))}
 skerry-sites:
   extends: .skerry-apply
-  variables: { KEY_VARIABLE: SKERRY_SITE_KEY }
   environment: sites # a protected environment can require an approval
   rules:
-    - if: $CI_COMMIT_BRANCH == "main" && $SKERRY_SIGNS_SITES == "true" && $CI_PIPELINE_SOURCE != "schedule"
-      changes: [sites/*.yaml]
+    - if: $CI_COMMIT_BRANCH == "main" && $CI_PIPELINE_SOURCE == "schedule" && $SKERRY_SIGNS_SITES == "true"
+    - if: $CI_COMMIT_BRANCH == "main" && $CI_PIPELINE_SOURCE != "schedule" && ($SKERRY_SIGNS_SITES == "true" || $SKERRY_SIGNS_SITES == "with-approval")
+      changes: [sites/*.yaml, stale-drafts.txt]
+  script:
+    - ${applyScript("SKERRY_SITE_KEY", apply())}
+skerry-catch-up:
+  extends: .skerry-apply
+  needs: [{ job: skerry-sites, optional: true }]
+  rules:
+    - if: $CI_COMMIT_BRANCH == "main" && $CI_PIPELINE_SOURCE == "schedule"
+      when: always
+  script:
+    - ${applyScript("SKERRY_RELEASE_KEY", apply("--catch-up"))}
 `;
 
 export const GITLAB: PipelineTemplate = {
@@ -88,5 +126,6 @@ export const GITLAB: PipelineTemplate = {
     "Do not protect the other variables, because merge requests need them.",
     "To let merges change labels and values of sites, set SKERRY_SIGNS_SITES to true, and set SKERRY_SITE_KEY",
     "like SKERRY_RELEASE_KEY, but only for the environment `sites`.",
+    WITH_APPROVAL,
   ],
 };

@@ -36,7 +36,7 @@ export function withNewNames(object: JsonObject, former: ReadonlyMap<string, str
   return JSON.parse(text) as JsonObject;
 }
 
-/** Says whose Pods restart for the change of an object. `all` are the objects of the new version. */
+/** Says whose Pods restart for the change of an object. `all` are the new version's objects. */
 export function restartNotes(before: JsonObject, after: JsonObject, all: Objects): string[] {
   if (restartsItself(after)) {
     const [from, to] = [before, after].map((object) => objectAt(objectAt(object, "spec"), "template"));

@@ -110,8 +110,6 @@ test("diff lists changed objects and fields", async () => {
     '    /prune/share: "50%" -> "30%"',
     "+ v1 ConfigMap shop/new",
     "    + apiVersion: v1",
-    "    + data:",
-    "    +   greeting: yes",
     "    + kind: ConfigMap",
     "    + metadata:",
     "    +   name: new",

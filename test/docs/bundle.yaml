@@ -211,7 +211,7 @@ keys:
   content.charts[].values: As `content.values`.
   content.charts[].skipHooks: As `content.skipHooks`.
   content.releaseName: The name of the Helm release, which charts put into the names of objects. Only with `helm`.
-  content.values: The values file of the chart, or a list in which a later file has priority. Only with `helm`.
+  content.values: The values file of the chart, or a list in which a later file has priority. A file may be anywhere in the fleet repository. Only with `helm`.
   content.namespace: The namespace of objects that name none; patches and encrypted files must still name it. With `helm`, it is required, and applies only to the chart.
   content.apiVersions: APIs that the sites have in addition to the stable ones of Kubernetes. Only with charts.
   content.kubeVersion: The oldest Kubernetes version of the sites. Only with charts.

@@ -20,6 +20,7 @@ export const PREBUILT = {
   conftest: "0.68.0",
   "kyverno-cli": "1.17.1",
   restic: "0.18.1",
+  act: "0.2.87",
   flux: "2.8.8",
 } as const;
 export type PrebuiltPackage = keyof typeof PREBUILT;

@@ -33,6 +33,10 @@ export async function serveComments(kind: keyof typeof HOSTS, comments: Comment[
         : { id, body, author: { username: by } };
     if (request.headers.authorization !== "Bearer comment-token") return answer(403, { message: "Forbidden" });
     if (route === "GET /api/v4/user") return answer(200, { username: bot });
+    if (/^GET \/repos\/shops\/fleet\/commits\/\w{40}\/pulls$/.test(route))
+      return answer(200, [{ comments_url: origin + list }]);
+    if (/^GET \/api\/v4\/projects\/7\/repository\/commits\/\w{40}\/merge_requests$/.test(route))
+      return answer(200, [{ iid: 1 }]);
     if (route === `GET ${list}`) {
       const [size, page] = [Number(searchParams.get("per_page")), Number(searchParams.get("page"))];
       return answer(200, comments.map(view).slice((page - 1) * size, page * size));

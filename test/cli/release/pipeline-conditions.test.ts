@@ -6,11 +6,11 @@ import { GITHUB } from "../../../cli/init/github-pipeline.ts";
 import { GITLAB } from "../../../cli/init/gitlab-pipeline.ts";
 
 interface HostEvent {
-  kind: "pull_request" | "push" | "schedule";
+  kind: "pull_request" | "push" | "schedule" | "merge_group";
   /** For a pull request, this is the branch into which it is to be merged. */
   branch: string;
   editsSite?: boolean;
-  signsSites?: boolean;
+  signsSites?: "true" | "with-approval";
 }
 
 /** The conditions of both hosts mean the same in JavaScript. */
@@ -20,9 +20,9 @@ function holds(condition: string, names: object): boolean {
 
 function jobsAtGitHub({ kind, branch, editsSite, signsSites }: HostEvent): string[] {
   const { on, jobs } = parse(GITHUB.text);
-  if (on[kind].branches?.includes(branch) === false) return [];
+  if (!(kind in on) || on[kind]?.branches?.includes(branch) === false) return [];
   const outputs = { differs: "" };
-  const vars = { SKERRY_SIGNS_SITES: signsSites ? "true" : "" };
+  const vars = { SKERRY_SIGNS_SITES: signsSites ?? "" };
   const names = { github: { event_name: kind }, vars, needs: { release: { outputs } }, cancelled: () => false };
   const compare = jobs.release.steps.find(({ id }: { id?: string }) => id === "compare");
   if (editsSite && holds(jobs.release.if, names) && holds(compare.if, names)) outputs.differs = "true";
@@ -36,7 +36,7 @@ function jobsAtGitLab({ kind, branch, editsSite, signsSites }: HostEvent): strin
     $CI_PIPELINE_SOURCE: isRequest ? "merge_request_event" : kind,
     $CI_COMMIT_BRANCH: isRequest ? null : branch,
     $CI_MERGE_REQUEST_TARGET_BRANCH_NAME: isRequest ? branch : null,
-    $SKERRY_SIGNS_SITES: signsSites ? "true" : null,
+    $SKERRY_SIGNS_SITES: signsSites ?? null,
   };
   // A scheduled pipeline has no push to compare, so `changes` is always true there.
   const hasChanges = editsSite || kind === "schedule";
@@ -45,16 +45,27 @@ function jobsAtGitLab({ kind, branch, editsSite, signsSites }: HostEvent): strin
     .map(([name]) => name.replace("skerry-", ""));
 }
 
-const SITE = { editsSite: true, signsSites: true };
+const SITE = { editsSite: true, signsSites: "true" as const };
 
 test.each<[HostEvent, string[]]>([
   [{ kind: "pull_request", branch: "main", ...SITE }, ["check"]],
   [{ kind: "pull_request", branch: "feature", ...SITE }, []],
   [{ kind: "push", branch: "feature", ...SITE }, []],
-  [{ kind: "push", branch: "main", signsSites: true }, ["release"]],
+  [{ kind: "push", branch: "main", signsSites: "true" }, ["release"]],
   [{ kind: "push", branch: "main", editsSite: true }, ["release"]],
   [{ kind: "push", branch: "main", ...SITE }, ["release", "sites"]],
-  [{ kind: "schedule", branch: "main", ...SITE }, ["release"]],
+  [{ kind: "schedule", branch: "main", ...SITE }, ["sites", "catch-up"]],
+  [{ kind: "push", branch: "main", ...SITE, signsSites: "with-approval" }, ["release", "sites"]],
+  [{ kind: "schedule", branch: "main", ...SITE, signsSites: "with-approval" }, ["catch-up"]],
+  [{ kind: "schedule", branch: "main" }, ["catch-up"]],
 ])("%j starts the jobs %j", (event, jobs) => {
   expect({ github: jobsAtGitHub(event), gitlab: jobsAtGitLab(event) }).toEqual({ github: jobs, gitlab: jobs });
+});
+
+test("GitHub's merge queue gets its required check, and no key", () => {
+  expect(jobsAtGitHub({ kind: "merge_group", branch: "main", ...SITE })).toEqual(["check"]);
+});
+
+test("each action is pinned by its hash", () => {
+  expect(GITHUB.text.match(/uses: \S+/g)?.filter((line) => !/@[0-9a-f]{40}$/.test(line))).toEqual([]);
 });

@@ -34,11 +34,13 @@ async function propose(fleet: ReleaseFleet, branch: string, file: string, text: 
 }
 
 test.each([
-  ["github", "this release"],
-  ["gitlab", "this release"],
-  ["github", "0.8.0"],
-  ["gitlab", "0.8.0"],
-] as const)("the pipeline for %s of %s releases private content and images", async (kind, release) => {
+  ["github", "this release", ""],
+  ["gitlab", "this release", ""],
+  ["github", "0.9.0", ""],
+  ["gitlab", "0.9.0", ""],
+  ["github", "0.8.0", " @long"],
+  ["gitlab", "0.8.0", " @long"],
+] as const)("the pipeline for %s of %s releases private content and images%s", async (kind, release, _tag) => {
   const [fleet, registry] = await Promise.all([releaseFleet(), startFakeRegistry()]);
   onTestFinished(() => registry.stop());
   const image = imageOf([noise("app", 100)]);
@@ -53,23 +55,24 @@ test.each([
   const [mirror, token] = [join(fleet.base, "mirror"), "a-long-random-word"];
   const hub = await serveApi(new ScriptedHub(), { mirror, token });
   const app = await startApplication(fleet);
+  const login = JSON.stringify({ auths: { [registry.host]: { auth } } });
   const set = {
     GIT_CREDENTIALS: app.login,
     ...LOGINS[kind],
     SKERRY_PACKAGE: PACKAGE,
     SKERRY_RELEASE_KEY: keyOf(fleet, "ada"),
     SKERRY_RELEASE_TOKEN: token,
-    DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [registry.host]: { auth } } }),
+    ...(release === "this release" ? { DOCKER_AUTH_COMMAND: `echo '${login}'` } : { DOCKER_AUTH_CONFIG: login }),
   };
   const run = (job: Job) => RUNNERS[kind](fleet, { ...job, env: { SKERRY_HUB: hub.url } });
   await fleet.ok("release", "pos", ...ADA);
   const instructions = (await fleet.ok("init", "--pipeline", kind)).join();
   expect(instructions).not.toMatch(/Start the hub|--new-hub/);
   expect(Object.keys(set).filter((name) => !instructions.includes(name))).toEqual([]);
-  if (release === "0.8.0")
+  if (release !== "this release")
     await fleet.write(
       FILES[kind],
-      readFileSync(join(import.meta.dirname, `../../golden/released/0.8.0-${kind}.yml`), "utf8"),
+      readFileSync(join(import.meta.dirname, `../../golden/released/${release}-${kind}.yml`), "utf8"),
     );
   const source = BUNDLE_YAML.replace(/manifests: [\w./]+/, `manifests: { git: "${app.url}", branch: main }`);
   const till = TILL_YAML.replace("replicas: 2", "replicas: 3").replace(/image: .*/, `image: ${registry.host}/till:2`);
