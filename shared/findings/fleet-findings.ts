@@ -78,14 +78,21 @@ function revertedVersionsInUse({ runs }: FleetState): Finding[] {
 export function causeOfRun(
   run: Pick<Run, "because" | "blockers">,
   paused?: FleetState["paused"],
-): "run-failed" | "run-conflict" | "run-harms" | "run-silent" | "run-paused" | "approval" | null {
+): "run-failed" | "run-conflict" | "run-harms" | "run-silent" | "run-quorum" | "run-paused" | "approval" | null {
   if ("harm" in run.because) return "run-harms";
   if ("silent" in run.because) return "run-silent";
+  if (lacksSites(run.because)) return "run-quorum";
   const verdict = judgeRun({ status: run.because, blockers: blockersOf(run, paused) });
   if (!verdict.needsPerson) return null;
   if (run.because.kind === "approval") return "approval";
   if ("conflict" in run.because) return "run-conflict";
   return verdict.hasFailed ? "run-failed" : "run-paused";
+}
+
+/** Sites that wait for their window come by themselves, and the status says when. */
+function lacksSites(status: Run["because"]): boolean {
+  if (status.kind !== "quorum" || status.returning || status.byDrive) return false;
+  return status.counted + status.deferred.count < status.needed;
 }
 
 /** Another finding explains a pause only if the run would go on without that finding. */

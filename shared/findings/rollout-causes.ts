@@ -146,6 +146,11 @@ export const ROLLOUT_CAUSES = {
       steps: stepsOf(run, "revert", "promote"),
     }),
   ),
+  "run-quorum": runRow(
+    { severity: "notice", label: "wave lacks its quorum" },
+    "waits for offline or held sites",
+    () => ({}),
+  ),
   "run-paused": runRow({ severity: "warning", label: "paused run", alert: "paused" }, "is paused", (run) => ({
     steps: stepsOf(run, "revert", "resume"),
   })),

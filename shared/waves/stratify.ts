@@ -60,7 +60,9 @@ export function spreadWarnings(
   { waves }: Pick<Plan, "waves">,
   fleet: readonly PlanSite[],
 ): string[] {
-  const labels = [...new Set(spec.waves.flatMap(({ spread = [] }) => spread))];
+  const labels = [
+    ...new Set(spec.waves.flatMap(({ name, spread = [] }) => (name === waves.at(-1)?.name ? [] : spread))),
+  ];
   const values = new Map(fleet.map((member) => [member.id, spreadValues(labels, member)]));
   const valuesIn = (some: Plan["waves"]) =>
     new Set(some.flatMap(({ sites }) => sites.flatMap((site) => values.get(site) ?? [])));

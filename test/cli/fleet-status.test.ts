@@ -126,6 +126,8 @@ test("two rollouts of one bundle can be told apart", async () => {
   });
   await lab.push(files("1.0.0"));
   for (const site of ["s-1", "s-2"]) lab.site(site).sick.add("1.1.0");
+  // A run that was under way would pause for the failure of the other one.
+  await lab.push({ ...files("1.1.0"), shops: files("1.0.0").shops });
   await lab.push(files("1.1.0"));
   expect(entriesOf(await status(lab))).toEqual([
     expect.stringMatching(/^✗ pos 1.1.0 is paused in rollout lab,.*: s-1\n/s),

@@ -65,6 +65,9 @@ meanings:
   settings-given-up: its new network settings do not work
   proxy-failed: its proxy does not work
   kept: keeps objects that the bundle no longer has
+  restarting: its agent has started four times within 45 minutes
+  run-harms: a run waits, because another bundle has turned unhealthy at its sites
+  run-silent: a run waits, because a wave that has passed is silent
   approval: a run waits for an approval
   outrun: releases come faster than the soak
   certificate-ends: the hub's certificate expires soon
@@ -99,6 +102,7 @@ rules: |
   | `catch-up-paused` | The stable version has failed at too many late sites. `skerry rollout resume` lets the other sites catch up |
   | `stable-stopped` | The stable version is stopped. Only sites that run nothing still get it |
   | `after-stopped` | The candidate waits for a rollout in `after` that has stopped the version |
+  | `stopped-elsewhere` | A person with a limited role has reverted or aborted the version in another rollout |
   | `outrun` | Releases come faster than the soak: at least two versions in a row were superseded before their last wave. Only a role for all sites sees this warning |
   | `file-deleted` | The rollout has [no file any more](rollout-rules.md#deleted-and-renamed-files), and no other rollout has taken over all its sites |
 

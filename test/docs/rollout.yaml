@@ -95,7 +95,8 @@ keys:
     passed over. Not with `upTo`.
   waves[].upTo: How many sites of the whole rollout, including those of earlier waves. Not with `take`.
   waves[].spread: >-
-    The sites that `take` or `upTo` chooses represent the values of these labels evenly.
+    The sites that `take` or `upTo` chooses represent the values of these labels in proportion, with
+    at least one site of each value if the wave has room.
   waves[].soak: How long the sites of the wave must stay healthy before the next wave starts.
   waves[].success: The share of the counted sites that must stay healthy for `soak`, and until the run completes.
   waves[].approve: How many people must approve before the next wave starts. The person who started the run does not count.

@@ -12,7 +12,7 @@ import { GIT_CHILD } from "../support/git-child.ts";
 import { quiet } from "../support/quiet-log.ts";
 
 /** Writes the assign key to `dir`, and returns the settings of a hub that follows `fleet.git`. */
-export function configureHub(dir: string, git: GitServer): HubConfig {
+export function configureHub(dir: string, git: Pick<GitServer, "url">): HubConfig {
   writeFileSync(join(dir, "assign"), formatEd25519(keys.assign));
   return {
     fleet: "shops",

@@ -4,6 +4,7 @@ import { replace, restoreAll } from "../sim/replace-functions.ts";
 import { leaveOutSignatures } from "../sim/unsigned-frames.ts";
 import { parseOptions } from "../support/parse-options.ts";
 import { closeWith } from "../support/run-vitest.ts";
+import { BAD_CHANGES } from "./bad-changes.ts";
 import { CASES } from "./cases.ts";
 import { describe, describeClusters, describeHistory } from "./describe.ts";
 import {
@@ -58,6 +59,8 @@ export async function main(args: string[]): Promise<void> {
       "play-move": { type: "string" },
       ships: { type: "string" },
       "play-ship": { type: "string" },
+      "bad-changes": { type: "string" },
+      "play-bad-change": { type: "string" },
       reorganized: { type: "boolean", default: false },
     },
   });
@@ -69,6 +72,9 @@ export async function main(args: string[]): Promise<void> {
   if (values["play-ship"] !== undefined) return playGame(SHIPS, values["play-ship"]);
   rememberWindows();
   leaveOutSignatures();
+  if (values["bad-changes"] !== undefined)
+    return exploreGame(BAD_CHANGES, Number(values.seed), Number(values["bad-changes"]), Number(values.length ?? 4));
+  if (values["play-bad-change"] !== undefined) return playGame(BAD_CHANGES, values["play-bad-change"]);
   if (values.play !== undefined) return playOne(values.play, values.reorganized);
   if (values.planted) return playPlanted(values.name);
   if (values.cases) return playCases(values.name);

@@ -13,6 +13,8 @@
  *  npm run promises -- --play-move "ACTION, ACTION"              one such sequence
  *  npm run promises -- --ships N [--length N]                    a ship that is served by drive, and its online twin
  *  npm run promises -- --play-ship "ACTION, ACTION"              one such sequence
+ *  npm run promises -- --bad-changes N [--length N]              versions that their own gate would let pass
+ *  npm run promises -- --play-bad-change "ACTION, ACTION"        one such sequence
  *  npm run promises -- --cases                                   sequences with a written result
  *  npm run promises -- --planted                                 the oracle must notice each planted bug
  *

@@ -19,9 +19,20 @@ export async function main(args: string[]): Promise<void> {
       plant: { type: "string" },
       weeks: { type: "boolean" },
       calm: { type: "boolean", default: false },
+      releases: { type: "string" },
       twice: { type: "boolean", default: false },
     },
   });
+  if (values.releases !== undefined) {
+    const { playGoodReleases } = await import("./releases/good-releases.ts");
+    const { lines, isMet } = playGoodReleases(
+      Number(values.releases),
+      Number(values.sites ?? 300),
+      Number(values.seed ?? 1),
+    );
+    process.stdout.write(`${lines.join("\n")}\n`);
+    return closeWith({ passed: isMet ? 1 : 0, failed: isMet ? 0 : 1, skipped: 0 });
+  }
   leaveOutSignatures();
   const within = Number(values.planted);
   const planted = values.plant === undefined || within > 0 ? undefined : plant(values.plant);

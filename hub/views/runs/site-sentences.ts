@@ -1,6 +1,6 @@
 import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
-import { isHealthy } from "../../../shared/messages/report.ts";
+import { isHealthy, isSettled } from "../../../shared/messages/report.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { isOrAre } from "../../../shared/texts/site-health.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
@@ -23,7 +23,7 @@ export function whatSitesWaitFor(status: RunStatus, { sites, target }: Run, memb
   for (const [site, { outcome, since }] of sites) {
     const member = outcome === "applying" || outcome === "verifying" ? members.get(site) : undefined;
     const item = member && itemOf(member.site, target.bundle);
-    if (item?.waitingOn === undefined || isHealthy(item) || !isSameVersion(item, target)) continue;
+    if (item?.waitingOn === undefined || isSettled(item) || isHealthy(item) || !isSameVersion(item, target)) continue;
     if (slowest === undefined || since < slowest.since) slowest = { site, since, words: item.waitingOn };
   }
   return slowest && aboutSites([slowest.site], (name) => `${name} reports: ${slowest.words}`);

@@ -71,6 +71,8 @@ export class FakeSite {
   images: BundleImageState[] = [];
   /** Returns the crash counts for an item of a report. By default, the site does not count. */
   crashesOf: (item: ReportItem) => ReportItem["crashes"] = () => undefined;
+  /** Says by bundle what is wrong with the version that runs. */
+  readonly unhealthy = new Map<string, string>();
   /** The time in its reports is ahead of the hub's clock by this much. */
   clockAheadMs = 0;
   /** It neither receives nor sends anything. */
@@ -171,7 +173,9 @@ export class FakeSite {
     });
     const items = report.items.map((item) => {
       const crashes = this.crashesOf(item);
-      return crashes === undefined ? item : { ...item, crashes };
+      const waitingOn = this.unhealthy.get(item.bundle);
+      const fault = waitingOn && { waitingOn, healthyFor: 0, objects: { total: 1, healthy: 0, drifted: 0 } };
+      return { ...item, ...fault, ...(crashes && { crashes }) };
     });
     return this.say("up/report", { number: this.number, ...report, items });
   }

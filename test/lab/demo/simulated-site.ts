@@ -41,8 +41,6 @@ export interface SavedSite {
  * starts, commits and rolls back, and the demo decides what is healthy.
  */
 export class SimulatedSite extends FakeSite {
-  /** For each bundle that is not healthy, what the site says about it. */
-  readonly unhealthy = new Map<string, string>();
   /** In percent. */
   diskFree = 50;
   /** An update takes no time, so that months can be played in seconds. */
@@ -147,7 +145,7 @@ export class SimulatedSite extends FakeSite {
       .map((event) => ({ ...event, at, number: (this.#events += 1) }));
     this.#reported = items;
     if (events.length > 0) await this.event(...events);
-    await super.say(kind, { ...body, items: items.map((item) => this.#withHealth(item)), facts: this.#facts() });
+    await super.say(kind, { ...body, facts: this.#facts() });
   }
 
   async #greet(): Promise<void> {
@@ -176,12 +174,6 @@ export class SimulatedSite extends FakeSite {
       else this.verifies = false;
       this.#step();
     }, delay);
-  }
-
-  #withHealth(item: ReportItem): ReportItem {
-    const waitingOn = this.unhealthy.get(item.bundle);
-    if (waitingOn === undefined) return item;
-    return { ...item, waitingOn, healthyFor: 0, objects: { total: 1, healthy: 0, drifted: 0 } };
   }
 
   #objects(): SiteObjects {

@@ -25,6 +25,8 @@ export class SimRepository {
   away = false;
   /** How long an answer takes, ms. It has the state of when it was asked for. */
   slowMs = 0;
+  /** Holds the names of the versions whose workloads have no replicas. */
+  readonly withoutPods = new Set<string>();
   private readonly queue: EventQueue;
   private readonly root: AcceptedRoot;
   private readonly records = new Map<string, AcceptedRecord>();
@@ -70,7 +72,14 @@ export class SimRepository {
     };
     const read = { ref, digest, pair, floor, from, variables: VARIABLES, filesChecked: true, publication };
     const noReturn = phases?.some((phase) => phase.noReturn === true) === true;
-    versions.set(version, { kind: "accepted", ...read, scope, noReturn, ...(requires && { requires }) });
+    versions.set(version, {
+      kind: "accepted",
+      ...read,
+      replicas: [this.withoutPods.has(version) ? 0 : 1],
+      scope,
+      noReturn,
+      ...(requires && { requires }),
+    });
     this.bundles.set(bundle, versions);
     this.commits += 1;
   }
@@ -110,7 +119,12 @@ export class SimRepository {
 
 function read(name: string, text: string, { commit, author: who }: { commit: string; author: string }): RolloutFile {
   const bytes = Buffer.from(text);
-  const author = { commit, name: who, email: `${who}@example.com` };
+  const author = {
+    commit,
+    name: who,
+    email: `${who}@example.com`,
+    ...(who === "pipeline" && { isOfApply: true as const }),
+  };
   const file = { commit, author, sha256: sha256Hex(bytes), move: null };
   try {
     return { ...file, kind: "read", ...openRolloutFile(bytes, `rollouts/${name}.yaml`) };

@@ -1,0 +1,133 @@
+import { expect, test } from "vitest";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { limitedHub } from "../../../hub/views/limited/limited-hub.ts";
+import { headline } from "../../../shared/findings/status/headline.ts";
+import type { Grant } from "../../../shared/grants/grant.ts";
+import { BY_ADA, ShopLab, SOAKING } from "./shop-lab.ts";
+import { statusAtHub } from "./shown.ts";
+
+const WAVES = {
+  waves: [{ name: "lab", sites: { ring: "lab" }, soak: "1h" }],
+  site: { deadline: "20s", reportEvery: "5s" },
+};
+const viewFor = (lab: ShopLab, limits: Omit<Grant, "roles">) =>
+  fleetView(limitedHub(lab.hub, [{ roles: ["viewer"], ...limits }]).read());
+
+/** `pos` 1.1.0 soaks at s-1, where the bundle `pos-scale` has just broken. */
+async function harmedLab(): Promise<ShopLab> {
+  const lab = await ShopLab.open();
+  lab.repository.commit("bundles/pos-scale", lab.bundleFiles(1, { name: "pos-scale" }), "1.0.0");
+  const scale = { bundle: "pos-scale", version: "1.0.0" };
+  await lab.push({ scale, pos: { version: "1.0.0" } });
+  await lab.push({ scale, pos: { version: "1.1.0", ...WAVES } });
+  lab.site("s-1").unhealthy.set("pos-scale", "cannot resolve the name of its server");
+  await lab.pass(2);
+  return lab;
+}
+
+test("harm is in the status at once, outlasts a restart, and sends an alert with its pause", async () => {
+  const lab = await harmedLab();
+  expect(statusAtHub(lab.hub.read()).entries).toMatchObject([
+    { title: "pos 1.1.0 may harm another bundle", explains: [{ title: "pos-scale is unhealthy at 1 site" }] },
+  ]);
+  expect(lab.alerts().paused.size).toBe(0);
+  await lab.kill();
+  await lab.start();
+  await lab.pass(22);
+  expect(lab.alerts().paused.get("pos-2")?.words).toContain(
+    "pos-scale turned unhealthy at 1 of 1 sites after the update to 1.1.0, and at 0 of 3 elsewhere",
+  );
+  expect(lab.commitStatus("pos")?.state).toBe("failure");
+});
+
+test("a limited role learns neither the name of a foreign bundle nor the counts of foreign sites", async () => {
+  const lab = await harmedLab();
+  for (const phase of ["rolling", "paused"]) {
+    const ofTeam = viewFor(lab, { bundles: ["pos"] });
+    expect(ofTeam.runs.at(-1)).toMatchObject({
+      phase,
+      words: expect.stringContaining("another bundle turned unhealthy"),
+    });
+    expect(JSON.stringify(ofTeam)).not.toMatch(/pos-scale|"others"/);
+    expect(JSON.stringify(viewFor(lab, { sites: { ring: "shop" } }).runs.at(-1))).not.toMatch(
+      /"s-1"|pos-scale|"others"/,
+    );
+    await lab.pass(22);
+  }
+});
+
+test("a run quotes an updating site long before its deadline", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-1").verifies = true;
+  await lab.release("1.1.0", SOAKING);
+  lab.site("s-1").unhealthy.set("pos", "apps/v1 Deployment shop/till keeps crashing");
+  await lab.pass(2);
+  expect(lab.view("pos-2")?.words).toContain("s-1 reports: apps/v1 Deployment shop/till keeps crashing.");
+});
+
+test("a wave that has fallen silent is a finding with an alert, and its sites are not just behind after a revert", async () => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", {
+    ...WAVES,
+    waves: [
+      { name: "lab", sites: { ring: "lab" } },
+      { name: "rest", soak: "35s" },
+    ],
+  });
+  await lab.disconnect("s-1");
+  await lab.pass(35);
+  expect(lab.alerts().paused.get("pos-2")?.words).toContain('In the earlier wave "lab", 1 of 1 sites fell silent');
+  expect(JSON.stringify(viewFor(lab, { sites: { ring: "shop" } }))).not.toContain('"s-1"');
+  await lab.follow(lab.view("pos-2")?.next);
+  expect(lab.row("s-1")?.findings?.map(({ cause }) => cause)).toEqual(["offline", "offline-reverted"]);
+  expect(lab.alerts()["offline-reverted"].get("s-1")?.words).toBe(
+    "s-1: went offline with pos 1.1.0, which was reverted",
+  );
+  await lab.reconnect("s-1");
+  expect(lab.attention()).toEqual([]);
+});
+
+test("a site whose agent keeps starting again has a finding", async () => {
+  const lab = await ShopLab.running();
+  for (const boot of ["a", "b", "c", "d"]) {
+    expect(lab.alerts().restarting.size).toBe(0);
+    lab.clock.advance(120_000);
+    await lab.site("s-1").hello({ boot: boot.repeat(16) });
+  }
+  expect(lab.alerts().restarting.get("s-1")?.words).toBe("s-1: its agent starts again about every 2 min");
+});
+
+const twoRollouts = (shops: object = {}) => ({
+  lab: { version: "1.1.0", sites: { ring: "lab" }, waves: [{ name: "all", soak: "1h" }] },
+  shops: { version: "1.1.0", sites: { ring: "shop" }, waves: [{ name: "first", take: 1, soak: "1h" }], ...shops },
+});
+
+test("the headline does not call a version paused that goes on in another rollout", async () => {
+  const lab = await ShopLab.open();
+  await lab.push(twoRollouts());
+  await lab.ask("pause", "lab-1");
+  const status = statusAtHub(lab.hub.read());
+  expect(headline(status.entries, status).text).toBe("pos 1.1.0 is paused but goes on in another rollout.");
+});
+
+test("a failed run counts the sites of all rollouts that have its version, also offline ones", async () => {
+  const lab = await ShopLab.running();
+  lab.site("s-1").sick.add("1.1.0");
+  await lab.push({ shops: twoRollouts({ waves: undefined }).shops });
+  await lab.push(twoRollouts({ waves: undefined }));
+  await lab.disconnect("s-2");
+  expect(lab.view("lab-1")?.words).toContain("In all rollouts, 1.1.0 runs at 3 sites, of which 1 is offline.");
+});
+
+test.each(["revert", "abort"] as const)(
+  "a customer's %s lets the run of another customer go on, with a warning",
+  async (verb) => {
+    const lab = await ShopLab.open();
+    await lab.push(twoRollouts());
+    await limitedHub(lab.hub, [{ roles: ["operator"], sites: { ring: "lab" } }]).act({ run: "lab-1", verb, ...BY_ADA });
+    await lab.pass(2);
+    const { runs, rollouts } = viewFor(lab, { sites: { ring: "shop" } });
+    expect(runs).toMatchObject([{ id: "shops-1", phase: "rolling" }]);
+    expect(rollouts).toMatchObject([{ warnings: [{ code: "stopped-elsewhere" }] }]);
+  },
+);
