@@ -1,3 +1,4 @@
+import { AppError } from "../../shared/errors.ts";
 import { FIELD_MANAGER, formatRef, type KubeObject, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import {
   type FieldPath,
@@ -13,7 +14,7 @@ import { type Kube, type KubeError, type Ownership, refusesValues } from "../kub
 import { caBundlesOf, withCaBundles } from "../observe/ca-bundles.ts";
 import type { Step } from "../plan/apply-plan.ts";
 import type { InventoryRow } from "../store/store.ts";
-import { safePropagation } from "./claim-guard.ts";
+import { safePropagation, whyReleaseMustStay, withPolicyOfChart } from "./claim-guard.ts";
 import { withHashOfMarks, withLiveMarks, withNewMarks } from "./config-marks.ts";
 import { type ConflictingFields, conflictingFields } from "./conflicting-fields.ts";
 import { areAllAccepted, type FieldDifference, findDifferences } from "./differences.ts";
@@ -79,8 +80,11 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
     if (live !== null && !wasInterrupted && areAllAccepted(differences)) return { outcome: "kept", ...untouched };
     if (!deps.mayHeal(formatRef(step.ref), differences)) return { outcome: "left", ...untouched };
   }
+  const refusal = await whyReleaseMustStay(desired, deps.allow, deps.kube);
+  if (refusal !== null) throw new AppError("kube", refusal);
+  const sent = await withPolicyOfChart(withInjectedCa(step, desired, live), step.ownChart, deps.kube);
   const versions = live === null || isHealing(step) ? null : storedVersions(desired, live);
-  const written = await new ObjectWriter(step, withInjectedCa(step, desired, live), deps).write(live);
+  const written = await new ObjectWriter(step, sent, deps).write(live);
   return { ...(versions !== null && { retainedMessage: versions.message }), ...written, differences };
 }
 

@@ -1,4 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
+import { overriddenChartIn } from "../../shared/kubernetes/helm-releases.ts";
 import {
   FIELD_MANAGER,
   formatRef,
@@ -15,7 +16,7 @@ import { serviceReservationsOf, servicesInTheWay } from "../../shared/kubernetes
 import type { FieldChange } from "../../shared/messages/diff.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import { BUNDLE_LABEL, type RenderedBundle, type RenderedObject } from "../../shared/render/render.ts";
-import { safePropagation } from "../apply/claim-guard.ts";
+import { safePropagation, whyReleaseMustStay, withPolicyOfChart } from "../apply/claim-guard.ts";
 import { CHANGED_ANNOTATION, changedKeys, withLiveMarks } from "../apply/config-marks.ts";
 import { conflictingFields } from "../apply/conflicting-fields.ts";
 import { valueAt } from "../apply/differences.ts";
@@ -176,7 +177,10 @@ async function askServer(
 ): Promise<DryRunOutcome> {
   const { desired: bundle, live: view, others, kube, provided } = context;
   const { ref } = wanted;
-  const desired = wanted.opened?.reveal() ?? wanted.object;
+  const ownChart = overriddenChartIn(bundle.objects, wanted.object);
+  const desired = await withPolicyOfChart(wanted.opened?.reveal() ?? wanted.object, ownChart, kube);
+  const refusal = await whyReleaseMustStay(desired, context.allow, kube);
+  if (refusal !== null) return refused(ref, refusal);
   const dryRun = (object: KubeObject) => kube.apply(object, { manager: FIELD_MANAGER, force: true, dryRun: true });
   // If no watch shows the object, the dry run itself tells whether it exists. That saves one
   // request for each new object.

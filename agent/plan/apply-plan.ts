@@ -91,6 +91,8 @@ export type Step =
       readonly restart?: RestartRole;
       /** If somebody has scaled the workload to this number, the version sets its own again. */
       readonly replacesReplicas?: number;
+      /** This HelmChartConfig takes its `failurePolicy` from this HelmChart of the same version. */
+      readonly ownChart?: KubeObject;
       /**
        * The `caBundle` fields that other clients had filled in. They are sent if the object would
        * otherwise lack them.

@@ -1,5 +1,5 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import { installsRelease } from "../../shared/kubernetes/helm-releases.ts";
+import { installsRelease, overriddenChartIn } from "../../shared/kubernetes/helm-releases.ts";
 import { formatRef, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn, setsReplicas } from "../../shared/kubernetes/replicas.ts";
 import type { RenderedObject } from "../../shared/render/render.ts";
@@ -42,6 +42,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
   const lastApplied = isShared && because === "changed" ? lastAppliedOf(wanted, row, input) : null;
   const caBundles = input.caBundles?.[name];
   const replacesReplicas = because === "drift" ? undefined : earlierReplicas(context, input);
+  const ownChart = overriddenChartIn(desired.objects, object);
   return {
     do: "apply",
     ...target,
@@ -53,6 +54,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     ...(wanted.restart !== undefined && { restart: wanted.restart }),
     ...(caBundles !== undefined && { caBundles }),
     ...(replacesReplicas !== undefined && { replacesReplicas }),
+    ...(ownChart && { ownChart }),
   };
 }
 

@@ -153,6 +153,44 @@ export const K3S_SCRIPTS: Readonly<Record<string, (stage: Stage) => Promise<void
   "k3s: a HelmChart stays while its release has a claim": keepsRelease(HELM_CHART, ({ unique }) => unique),
   "k3s: so does a HelmRelease of Flux": keepsRelease(HELM_RELEASE, ({ namespace, unique }) => `${namespace}-${unique}`),
 
+  "k3s: a HelmRelease keeps its name and namespaces while its release has a claim": async ({
+    site,
+    namespace,
+    unique,
+  }) => {
+    await defineHelmKinds(site);
+    const release = (change: JsonObject = {}): KubeObject => ({
+      ...helmChart(unique, namespace, HELM_RELEASE),
+      spec: { releaseName: unique, targetNamespace: namespace, ...change },
+    });
+    await reach(site, "committed", 1, [release({ releaseName: "without-data" })], WITH_HELM);
+    await reach(site, "committed", 2, [release()], WITH_HELM);
+    await installed(site, unique, claim(namespace));
+    const { generation } = (await read(site, release())).metadata;
+    for (const [index, key] of ["releaseName", "targetNamespace", "storageNamespace"].entries()) {
+      site.assign(3 + index, [release({ [key]: "other" })], WITH_HELM);
+      await site.until("refused", () => site.hold()?.failed.length === index + 1 && site.state() === "reverted 1.1.0");
+      expect(site.hold()?.failed.at(-1)?.words).toContain(`Flux would delete the volume claim ${namespace}/files`);
+    }
+    expect((await read(site, release())).metadata).toMatchObject({ generation });
+    const prune = { share: "100%", allow: [{ kind: "HelmRelease" }] };
+    await reach(site, "committed", 6, [release({ releaseName: "other" })], { ...WITH_HELM, prune });
+  },
+
+  "k3s: a HelmChartConfig without a failure policy gets that of its chart": async ({ site, namespace, unique }) => {
+    await defineHelmKinds(site);
+    const of = (kind: typeof HELM_CHART, name: string, failurePolicy?: string): KubeObject => ({
+      ...helmChart(`${unique}-${name}`, namespace, kind),
+      spec: { valuesContent: "a: 1", ...(failurePolicy && { failurePolicy }) },
+    });
+    await createAs(site, DEPLOY, of(HELM_CHART, "foreign", "abort"));
+    const charts = [of(HELM_CHART, "own", "retry"), of(HELM_CHART, "chosen", "retry")];
+    const configs = [of(HELM_CONFIG, "own"), of(HELM_CONFIG, "foreign"), of(HELM_CONFIG, "chosen", "reinstall")];
+    await reach(site, "committed", 1, [...configs, ...charts], WITH_HELM);
+    const live = await Promise.all(configs.map((config) => read(site, config)));
+    expect(live.map((config) => objectAt(config, "spec")["failurePolicy"])).toEqual(["retry", "abort", "reinstall"]);
+  },
+
   "k3s: a chart stays with its configuration for the claim of an object that it has installed": async ({
     site,
     namespace,
