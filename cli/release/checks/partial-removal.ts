@@ -73,7 +73,7 @@ export async function openPartialRemoval(
   const windows = serving?.text ? (parse(serving.text) as Record<string, unknown>)["windows"] : undefined;
   const firstText = toYaml({ kind: "Rollout/v1", bundle, version, sites, ...FIRST_SETTINGS, windows });
   return {
-    draft: await withFile({ ...application, path }, `${path}/bundle.yaml`, toYaml(content)),
+    draft: await withFile({ ...application, paths: [path], path }, `${path}/bundle.yaml`, toYaml(content)),
     rollout: rollouts.find((each) => each.name === name) ?? {
       name,
       file,
