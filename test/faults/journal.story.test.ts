@@ -79,6 +79,7 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "cli/sign/signed-files.ts": "the commands that write signed files",
   "cli/commands/drive.ts": "deletes a join request that the hub has; reading it again changes nothing",
   "cli/commands/login.ts": "one file, written whole: without it, the person signs in again",
+  "cli/commands/apply.ts": "a comment for a pull request, which no command reads",
   "cli/commands/plan.ts": "the comment for a pull request, which the next job writes again",
   "cli/publish/write-drive.ts": "temporary files",
   "cli/git/hooks.ts": "temporary files",

@@ -132,10 +132,15 @@ test("two different edits of one value never give the same lines", () => {
   const value = (): unknown =>
     pick<() => unknown>(
       text,
-      () => pick(1, null, true),
-      () => some(() => pick(1, "1", 2)),
+      () => pick<unknown>(1, null, true),
+      () => some(() => pick<unknown>(1, "1", 2)),
     )();
-  const shapes = [text, value, () => some(value), () => some(() => ({ name: pick("a", "b", "1", 1), v: pick(1, 2) }))];
+  const shapes = [
+    text,
+    value,
+    () => some(value),
+    () => some(() => ({ name: pick<unknown>("a", "b", "1", 1), v: pick(1, 2) })),
+  ];
   for (let round = 0; round < 40; round += 1) {
     const make = pick(...shapes);
     const before = make();
