@@ -45,10 +45,12 @@ const CUTS = [
 
 export function stepLines({ title, changes = [], effects }: Step, limits: Limits = WHOLE): string[] {
   const left = { ...limits };
-  const shown = changes.flatMap(({ text, weight }) => {
-    if (weight !== "field" && !text.startsWith(" ")) left.field = left[weight] > 0 ? limits.field : 0;
-    return left[weight]-- > 0 ? text : [];
-  });
+  const shown = changes
+    .filter(({ text, weight }) => {
+      if (weight !== "field" && !text.startsWith(" ")) left.field = left[weight] > 0 ? limits.field : 0;
+      return left[weight]-- > 0;
+    })
+    .map(({ text }) => text);
   return [title, ...[...shown, ...leftOut(changes.length - shown.length), ...effects].map((line) => `  ${line}`)];
 }
 
@@ -65,12 +67,15 @@ export function planLines(own: FleetPlan, elsewhere: FleetPlan): string[] {
  */
 export function planMarkdown(own: FleetPlan, elsewhere: FleetPlan): string {
   const write = (limits: Limits, ofRest: Limits): string => {
+    const hasRest = elsewhere.steps.length + elsewhere.notices.length > 0 && ofRest.parts > 0;
+    const shorter = (): string => (hasRest ? write(limits, tighter(ofRest)) : write(tighter(limits), ofRest));
+    // Formatting thousands of lines only to cut them would take many seconds.
+    if (leastLength(own, limits) + leastLength(elsewhere, ofRest) > MARKDOWN_MAX) return shorter();
     const rest = blocksOf(elsewhere, ofRest);
     const folded =
       rest.length === 0 ? [] : ["<details><summary>Not from this pull request</summary>", ...rest, "</details>"];
     const text = `${[`${PLAN_MARKER}\n### ${headline(own)}`, ...blocksOf(own, limits), ...folded].join("\n\n")}\n`;
-    if (Buffer.byteLength(text) <= MARKDOWN_MAX) return text;
-    return rest.length > 0 && ofRest.parts > 0 ? write(limits, tighter(ofRest)) : write(tighter(limits), ofRest);
+    return Buffer.byteLength(text) <= MARKDOWN_MAX ? text : shorter();
   };
   return write(OF_COMMENT, OF_COMMENT);
 }
@@ -84,6 +89,11 @@ export function forwardRevertMarkdown(commits: readonly string[], notices: reado
 function blocksOf(plan: FleetPlan, limits: Limits): string[] {
   const all = partsOf(plan, limits);
   return [...all.slice(0, limits.parts).map(codeBlock), ...leftOut(all.length - limits.parts)];
+}
+
+function leastLength(plan: FleetPlan, limits: Limits): number {
+  const lines = partsOf(plan, limits).slice(0, limits.parts).flat();
+  return lines.reduce((sum, { length }) => sum + Math.min(length, LINE_MAX), 0);
 }
 
 function tighter(limits: Limits): Limits {

@@ -10,7 +10,7 @@ import {
 import type { NumberedVersion } from "../../shared/version-order.ts";
 import type { ChangeLine } from "./field-changes.ts";
 import { objectLines } from "./object-lines.ts";
-import { formerNames, restartNotes, withNewNames } from "./object-pairs.ts";
+import { formerNames, restartNotes, restartsItself, withNewNames } from "./object-pairs.ts";
 
 export type BundleVersion = VersionContent;
 
@@ -53,6 +53,7 @@ export function diffBundles(
   const old = before === null ? new Map<string, JsonObject>() : objectsByName(before, published);
   const next = objectsByName(after, published);
   const former = formerNames(old, next);
+  const workloads = [...next.values()].filter(restartsItself);
   const replaced = new Set(former.values());
   const names = [...new Set([...old.keys(), ...next.keys()])].filter(
     (name) => !replaced.has(name) && !staysInRemoval(name, after),
@@ -61,7 +62,7 @@ export function diffBundles(
     const [from, to] = [old.get(former.get(name) ?? name), next.get(name)];
     if (from && to && equalJson(from, to)) return [];
     const fields = to ? objectLines(from && withNewNames(from, former), to) : [];
-    const restarts = from && to ? restartNotes(from, to, next) : [];
+    const restarts = from && to ? restartNotes(from, to, workloads) : [];
     const remarks = [notes?.get(name) ?? [], restarts].flat().join(", ");
     const isVital = !to || restarts.length > 0 || fields.some(({ weight }) => weight === "vital");
     const text = `${from && to ? "~" : to ? "+" : "-"} ${name}${remarks && ` (${remarks})`}`;
