@@ -97,7 +97,7 @@ page: none
 export function holdsBadChange({ cluster: { store } }: DrillSite): boolean {
   const objects = ["configmaps", "secrets"].flatMap((kind) => store.list(kindNamed(kind), "shop"));
   const values = objects.flatMap((object) => Object.values(objectAt(object, "data")));
-  return objects.length < 3 || values.includes("bad") || values.includes(btoa("bad"));
+  return objects.length < 3 || values.some((value) => value === "bad" || value === btoa("bad"));
 }
 
 export function isWorking({ cluster: { store }, damage }: DrillSite): boolean {

@@ -8,7 +8,7 @@ import { named, World } from "./world.ts";
 
 const NORTH = WAVES.flat();
 const STEP_MS = 4_000;
-const REST_MS = 200_000;
+const REST_MS = 220_000;
 
 class Play {
   readonly world = new World(false);
@@ -33,7 +33,7 @@ class Play {
     await world.pass(STEP_MS);
     this.commit("base", { bundle: "base", version: world.publish({}, "base"), sites: {} });
     this.release([]);
-    this.commitNorth("ada", "0");
+    this.commitNorth("ada", 0);
     await this.pass(DEADLINE_MS + 4 * STEP_MS);
   }
 
@@ -59,8 +59,12 @@ class Play {
     this.commitSouth(this.version);
   }
 
-  commitNorth(author: string, soak = "60s"): void {
-    const waves = WAVES.slice(0, 2).map((sites, index) => ({ name: `wave-${index}`, sites: named("In", sites), soak }));
+  commitNorth(author: string, soakSeconds = 50): void {
+    const waves = WAVES.slice(0, 2).map((sites, index) => ({
+      name: `wave-${index}`,
+      sites: named("In", sites),
+      soak: `${(index + 1) * soakSeconds}s`,
+    }));
     this.commit("north", { version: this.version, sites: named("In", NORTH), waves }, author);
   }
 

@@ -80,7 +80,7 @@ test("a wave that has fallen silent is a finding with an alert, and its sites ar
   expect(JSON.stringify(viewFor(lab, { sites: { ring: "shop" } }))).not.toContain('"s-1"');
   await lab.follow(lab.view("pos-2")?.next);
   expect(lab.row("s-1")?.findings?.map(({ cause }) => cause)).toEqual(["offline", "offline-reverted"]);
-  expect(lab.alerts()["offline-reverted"].get("s-1")?.words).toBe(
+  expect(lab.alerts()["offline-reverted"]?.get("s-1")?.words).toBe(
     "s-1: went offline with pos 1.1.0, which was reverted",
   );
   await lab.reconnect("s-1");
@@ -90,11 +90,11 @@ test("a wave that has fallen silent is a finding with an alert, and its sites ar
 test("a site whose agent keeps starting again has a finding", async () => {
   const lab = await ShopLab.running();
   for (const boot of ["a", "b", "c", "d"]) {
-    expect(lab.alerts().restarting.size).toBe(0);
+    expect(lab.alerts().restarting?.size).toBe(0);
     lab.clock.advance(120_000);
     await lab.site("s-1").hello({ boot: boot.repeat(16) });
   }
-  expect(lab.alerts().restarting.get("s-1")?.words).toBe("s-1: its agent starts again about every 2 min");
+  expect(lab.alerts().restarting?.get("s-1")?.words).toBe("s-1: its agent starts again about every 2 min");
 });
 
 const twoRollouts = (shops: object = {}) => ({

@@ -23,11 +23,11 @@ export const badVersion: Part<SimulatedFleet> = {
   play: async (fleet, say) => {
     for (const [index, site] of fleet.sites.entries()) if (index % 70 === 3) site.sick.add(RELEASE.version);
     const hasArrived = ({ rollout, phase, step, waves }: RunView): boolean =>
-      rollout.endsWith("south")
-        ? phase === "paused" && waves.every(({ counts }) => !counts.applying && !counts.verifying)
-        : step === "soaking";
+      rollout.endsWith("staging")
+        ? step === "soaking"
+        : phase === "paused" && waves.every(({ counts }) => !counts.applying && !counts.verifying);
     const runs = await rollOut(fleet, "Print the new VAT rates on receipts", [RELEASE], hasArrived);
-    say(runs.find(({ phase }) => phase === "paused")?.words ?? "");
+    say(runs.find(({ rollout }) => rollout.endsWith("south"))?.words ?? "");
     const rest = new Set(runs.flatMap(({ waves }) => waves[1]?.sites.map(({ site }) => site) ?? []));
     const isSpared = fleet.sites.every((site) => !rest.has(site.id) || site.version(BUNDLE) !== RELEASE.version);
     check(rest.size > 0 && isSpared, `no site of the last waves has got ${RELEASE.version}`);

@@ -121,10 +121,10 @@ describe("plan", () => {
     fc.assert(
       fc.property(ids, percentages, seeds, (numbers, first, seed) => {
         const { fleet, taken, of } = spreadWave(numbers, first, seed);
-        const withShare = [...countByLabels(fleet)].flatMap(([key, size]) =>
-          size * of >= fleet.length ? key.split(" ") : [],
+        const withShare = new Set(
+          [...countByLabels(fleet)].flatMap(([key, size]) => (size * of >= fleet.length ? key.split(" ") : [])),
         );
-        const rare = valuesOf(fleet).filter((value) => !withShare.includes(value)).length;
+        const rare = valuesOf(fleet).filter((value) => !withShare.has(value)).length;
         for (const [key, size] of countByLabels(fleet)) {
           const proportional = (size * of) / fleet.length;
           expect(Math.abs((countByLabels(taken).get(key) ?? 0) - proportional)).toBeLessThan(1 + rare);

@@ -6,7 +6,7 @@ import { Random } from "../random.ts";
 import { DAY, HOUR, MINUTE, Shop, TICK } from "./everyday-trouble.ts";
 import { ModelFleet } from "./model-fleet.ts";
 
-const RELEASE_HOURS = [8, 10, 12, 14, 16, 18, 20, 21];
+const RELEASE_HOURS = new Set([8, 10, 12, 14, 16, 18, 20, 21]);
 const LAB_SITES = 5;
 const WAVES = [
   { name: "canary", take: "5%", soak: "1h", success: "80%" },
@@ -57,8 +57,7 @@ export function playGoodReleases(releases: number, sites: number, seed: number):
   let [released, outages] = [0, 0];
   for (let rest = DAY; rest > 0; rest -= released < releases ? 0 : TICK) {
     const hour = (hub.now % DAY) / HOUR;
-    if (released < releases && RELEASE_HOURS.includes(hour))
-      release(BUNDLES[(released += 1) % BUNDLES.length] as string);
+    if (released < releases && RELEASE_HOURS.has(hour)) release(BUNDLES[(released += 1) % BUNDLES.length] as string);
     if (released < releases && hour >= 8 && random.chance(TICK / (16 * HOUR))) {
       const [bundle, forMs, step] = [random.pick(BUNDLES), random.between(20 * MINUTE, 3 * HOUR), random.pick([1, 2])];
       for (const [index, shop] of shops.entries()) if (index % step === 0) shop.suffer([bundle], forMs);
