@@ -167,7 +167,7 @@ test("a revert can include other rollouts, and one card offers the rest", async 
   await expectToFit(page, "revert");
   await confirm();
   await page.goto(fleet.hub.url);
-  const card = page.locator(".card", { hasText: "point-of-sale 1.20.0 was reverted, but still runs at 1 site" });
+  const card = page.locator(".card", { hasText: "point-of-sale 1.20.0 was reverted, but still runs at 2 sites" });
   await card.getByRole("button").first().click();
   await confirm();
   // This store has been offline for two days.

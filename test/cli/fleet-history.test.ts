@@ -44,6 +44,15 @@ test("a bundle has one row, with its rollouts in the order of `after`", async ()
   expect(out).toContain("pos  1.1.0  staging done > north 1 of 3, south done; next at 10:00");
 });
 
+test("the entry of a reverted version also counts the sites of a run that has not completed", async () => {
+  const lab = await stagedLab({ waves: [{ name: "first", take: 1, soak: "2h" }, { name: "rest" }] });
+  await (await commandsOf(lab))(...REVERT.map((word) => word.replace("pos-north", "pos-south")));
+  expect((await versionsOf(lab)).split(" ").filter((version) => version === "1.1.0")).toHaveLength(2);
+  expect(statusAtHub(lab.hub.read()).entries.map(({ title }) => title)).toContain(
+    "pos 1.1.0 was reverted, but still runs at 2 sites",
+  );
+});
+
 test("a revert names the other rollouts of its version, and one entry then offers to revert them", async () => {
   const lab = await stagedLab();
   const skerry = await commandsOf(lab);

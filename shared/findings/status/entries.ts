@@ -36,6 +36,7 @@ export function entriesOf(
   return [
     ...fleetEntries(
       cards.filter((card) => card.sites.length === 0),
+      sites,
       context,
     ),
     ...silenceEntries(sites, context),
@@ -106,7 +107,7 @@ function entriesOfCause(cards: readonly Card[], context: EntryContext): StatusEn
 }
 
 /** A revert stops its version in all rollouts. Those that had completed with it share one entry. */
-function fleetEntries(cards: readonly Card[], context: EntryContext): StatusEntry[] {
+function fleetEntries(cards: readonly Card[], all: readonly StatusSite[], context: EntryContext): StatusEntry[] {
   const kept = cards.flatMap((notice) => {
     const run = notice.cause === "reverted-in-use" && context.fleet.runs.find(({ id }) => id === notice.run);
     const warning = cards.find(({ cause, rollout }) => cause === "stable-stopped" && rollout === notice.rollout);
@@ -116,7 +117,12 @@ function fleetEntries(cards: readonly Card[], context: EntryContext): StatusEntr
   const merged = [...Map.groupBy(kept, ({ run }) => releaseName(run))].map(([name, group]): StatusEntry => {
     const { notice, warning, run } = group[0] as (typeof kept)[number];
     const count = group.reduce((sum, each) => sum + each.sites.count, 0);
-    const sites = formatCount(count, "site");
+    // Sites of unfinished runs have the version too, and so do those that have yet to roll back.
+    const running = run.removes
+      ? []
+      : all.filter(({ bundles }) => bundles.some(({ digest }) => digest !== null && run.digest.startsWith(digest)));
+    const elsewhere = Math.max(running.length - count, 0);
+    const sites = formatCount(count + elsewhere, "site");
     const names = group.flatMap((each) => each.sites.first.map(({ site }) => site));
     const rollouts = listFirst(
       group.map((each) => each.run.rollout),
@@ -128,7 +134,10 @@ function fleetEntries(cards: readonly Card[], context: EntryContext): StatusEntr
       title: run.removes
         ? `The removal of ${run.bundle} was reverted, but not at ${sites}`
         : `${name} was reverted, but still runs at ${sites}`,
-      lines: [`The revert did not include ${rollouts}, so it did not reach ${listFirst(names, MAX_NAMES, count)}.`],
+      lines: [
+        `The revert did not include ${rollouts}, so it did not reach ${listFirst(names, MAX_NAMES, count)}.`,
+        ...(elsewhere === 0 ? [] : [`It also runs at ${formatCount(elsewhere, "site")} of other rollouts.`]),
+      ],
       explains: group.flatMap((each) => each.warning.explains),
       next: `To take it back there too, run ${command(`rollout revert ${run.rollout}${group.length > 1 ? " --all-rollouts" : ""}`)}.`,
       steps: [...group.flatMap((each) => each.notice.steps), ...warning.steps],
