@@ -8,6 +8,7 @@ const FILES = [
   "deploy/hub.yaml",
   "deploy/values.yaml",
   "docs/develop/release.md",
+  "docs/operate/daily-work.md",
   "docs/reference/openapi.json",
   "docs/sites/upgrade.md",
   "docs/start/images.md",
@@ -15,7 +16,7 @@ const FILES = [
   "shared/version.ts",
 ];
 /** A sentence such as "needs agent 0.9.0" stays true, so only these texts precede a match. */
-const BEFORE = /skerry-(?:agent|hub)[:-]|(?:--|npm )version |[vV]ersion"?: ?"?|VERSION = "|\bv/;
+const BEFORE = /skerry-(?:agent|hub)[:-]|(?:--|npm )version |[vV]ersion"?: ?"?|VERSION = "|agent {2,}|\bv/;
 
 const { version } = JSON.parse(readFileSync("package.json", "utf8")) as { version: string };
 const old = new RegExp(`(?<=${BEFORE.source})${VERSION.replaceAll(/[.+]/g, "\\$&")}\\b`, "g");

@@ -22,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        leg: ["", stories, promises, sim, drills, k8s, node, browser]
+        leg: ["", stories, promises, drills, sim, k8s, node, browser]
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits

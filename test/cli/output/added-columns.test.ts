@@ -20,6 +20,7 @@ test.each([
   ["rollout ls", "Rollout", rolloutView],
   ["rollout status", "Run", runView],
   ["rollout watch", "Run", runView],
+  ["rollout pause", "Run", runView],
   ["rollout resume", "Run", runView],
   ["rollout history", "GetRolloutAnswer.runs", rolloutDetails.shape.runs.def.element],
 ] as const)("each field that `skerry %s` has gained since 0.8.0 is in ADDED_COLUMNS", (command, name, schema) => {
