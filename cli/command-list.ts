@@ -50,7 +50,7 @@ const ROLLOUT: Sections = {
   ],
   "Stop a version:": [
     ["pause", "give the version to no further site for now", runVerbs],
-    ["revert", "roll all sites back to their previous version", runVerbs],
+    ["revert", "revert a run: its sites roll back", runVerbs],
     ["abort", "end the run, and let the sites keep what they have", runVerbs],
   ],
   "Go on with a version:": [
@@ -90,7 +90,7 @@ const SITE: Sections = {
       "restart the Pods of a workload",
       async () => (await import("./commands/site/restart.ts")).siteRestartCommand,
     ],
-    ["revert", "roll back to the previous version", siteVerbs],
+    ["revert", "revert to the previous version", siteVerbs],
     ["run", "run an action of a bundle", async () => (await import("./commands/site/run.ts")).siteRunCommand],
     ["result", "print the result of an action", async () => (await import("./commands/site/run.ts")).siteResultCommand],
   ],
@@ -143,7 +143,7 @@ const SECRET: Sections = {
   "Values:": [
     ["set", "set or rotate a secret value", secrets],
     ["unset", "remove a secret value", secrets],
-    ["revert", "after a revert, go back to the values that sites run", secrets],
+    ["revert", "after a revert, restore the values that sites run", secrets],
     ["ls", "list the variables and who can read them", secrets],
     ["get", "print a value", secrets],
     ["sign", "add your signature to the values", secrets],
@@ -176,7 +176,7 @@ const network: Loader = async () => (await import("./commands/network.ts")).netw
 const NETWORK: Sections = {
   "Commands:": [
     ["set", "change the proxy, CA or keep-alive of sites", network],
-    ["reset", "return to the settings of the installation", network],
+    ["reset", "restore the settings of the installation", network],
     ["status", "show which sites use their settings", network],
   ],
 };

@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { messagesIn } from "./support/texts.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -19,4 +20,31 @@ it("comments wrap at 100 columns", () => {
     }),
   );
   expect(wide).toEqual([]);
+});
+
+/** Other names for a revert or a rollback. Readers take each name for a different thing. */
+const OTHER_NAMES = [
+  /\b(?:go|goes|going|gone|went|steps?|stepped|stepping|way) back\b/,
+  /\b(?:takes?|taken|taking|took)(?: \S+){0,3} back\b/,
+  /\b(?:sends?|sent) (?:(?:a|one|the) site )?back\b/,
+  /\b(?:a|the) return\b|\breturn(?:s|ed)? to\b/,
+].map(({ source }) => new RegExp(`.{0,30}(?:${source}).{0,30}`, "gi"));
+
+/** These uses are not about versions. */
+const OTHER_MEANINGS = /\bclock\b|the terminal/;
+
+function otherNamesIn(path: string, text: string): string[] {
+  return OTHER_NAMES.flatMap((name) => text.match(name) ?? [])
+    .filter((phrase) => !OTHER_MEANINGS.test(phrase))
+    .map((phrase) => `${path}: ${phrase}`);
+}
+
+it("in messages and help texts, a person reverts and a site rolls back", () => {
+  // The converters recognise the texts that old releases have stored.
+  const found = sources
+    .filter(
+      ({ path, text }) => !/old-releases|hub.ui/.test(path) && /\bback\b|(?:a|the) return|return\w* to/i.test(text),
+    )
+    .flatMap(({ path, text }) => messagesIn(path, text).flatMap((message) => otherNamesIn(path, message.text)));
+  expect(found).toEqual([]);
 });

@@ -130,7 +130,7 @@ export function chooseRollback({ state, newestRecord }: SiteBundle): Choice {
   const revision = committed?.digest === running.digest ? previous : committed;
   // After a rollback, the previous version is the one that the site has just left.
   if (revision === null || (revision === previous && compareVersions(revision, running) >= 0))
-    return { do: "refuse", version: running.version, why: "this site has no earlier version to go back to" };
+    return { do: "refuse", version: running.version, why: "this site has no earlier version to roll back to" };
   const { version, digest, given } = revision;
   const record = revision.record < (running.recordFloor ?? 0) ? newestRecord : revision.record;
   return { do: "adopt", version, steps: [], adoption: { digest, given, record, back: true } };

@@ -43,7 +43,9 @@ export function adoptCommand(program: Command): Command {
     .addOption(new Option("--kubeconfig <file>", "the cluster (default: that of k3s or kubectl)").conflicts("config"))
     .option("--stdin", "with --config: read the folder as a tar archive from standard input")
     .addOption(
-      new Option("--back <bundle>", "go back to the committed or previous version; needs no folder").conflicts("stdin"),
+      new Option("--back <bundle>", "roll back to the committed or previous version; needs no folder").conflicts(
+        "stdin",
+      ),
     )
     .option("--report", "wait for the result, and write the site's report to the folder for `skerry drive read`")
     .addOption(

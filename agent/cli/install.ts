@@ -191,7 +191,7 @@ async function install(kube: Kube, options: Options, network: KnownNetwork): Pro
     return 0;
   }
   if (plan.fallback !== null) {
-    warn("Going back to the image that worked before.");
+    warn("Rolling back to the image that worked before.");
     await applyObjects(kube, [plan.fallback], systemClock);
     if (await comesUp(kube, options)) warn("The agent is up again, with its old image.");
   }

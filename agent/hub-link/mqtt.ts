@@ -59,7 +59,7 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
     const attempt = { ...options, ...options.beforeAttempt?.(hub), url, password, transport, keepalive };
     const returnToWebSocket = (): void => {
       search = { ...search, route: { ...search.route, transport: "websocket" } };
-      connection.leave("a WebSocket gets through again, so the agent returns to it");
+      connection.leave("a WebSocket gets through again, so the agent switches to it");
     };
     keepalive.onAttempt(transport);
     const connection: MqttConnection = new MqttConnection(attempt, {
@@ -71,7 +71,7 @@ export function mqttLink(options: MqttOptions, events: LinkEvents): Link {
           webSocketProbe.start({ ...attempt, url: urlOf(hub, "websocket") }, returnToWebSocket);
         else webSocketProbe.reset();
         if (connection.network.failedProxy === undefined) proxyProbe.reset();
-        else proxyProbe.start(attempt, () => connection.leave("the proxy works again, so the agent returns to it"));
+        else proxyProbe.start(attempt, () => connection.leave("the proxy works again, so the agent switches to it"));
         on.onUp();
       },
       onMessage: on.onMessage,

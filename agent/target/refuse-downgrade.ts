@@ -51,7 +51,7 @@ export function checkRecordFloor(desired: DesiredState, { bundleState }: Version
  */
 export function forbiddenRollback({ recordFloor = 0 }: Revision, { record }: Pick<Revision, "record">): string | null {
   if (record >= recordFloor) return null;
-  return `refusing the return to site record ${record}: record ${recordFloor} forbids older values of secrets`;
+  return `refusing the rollback to site record ${record}: record ${recordFloor} forbids older values of secrets`;
 }
 
 export function checkDowngrade(desired: DesiredState, { bundleState, versionMarks }: Versions): Blocked | null {

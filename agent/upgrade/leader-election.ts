@@ -161,7 +161,7 @@ export class LeaderElection {
     const reason = takeBackReason(this.standby, lease.probationSeconds ?? 0);
     if (reason === null) return false;
     trial.takenBack = { from: lease.holder, message: await withPodReason(reason, lease.holder, this.deps) };
-    log.warn({ deployment: lease.holder, words: trial.takenBack.message }, "taking the site back from the new agent");
+    log.warn({ deployment: lease.holder, words: trial.takenBack.message }, "rolling back from the new agent");
     return this.acquireLease(lease);
   }
 
@@ -207,7 +207,7 @@ const MESSAGES: Readonly<Record<Role, string>> = {
   act: "this agent acts",
   acquire: "taking over: the Deployment that the Lease skerry-agent names is gone",
   trial: "another agent acts; this one is on trial",
-  standby: "a newer agent acts; this one takes back if it fails",
+  standby: "a newer agent acts; this one takes over if it fails",
   replaced: "a newer agent has taken over; waiting for the end",
   wait: "another agent may act, or the Lease skerry-agent is missing; run `skerry-agent install` if none does",
 };

@@ -118,7 +118,7 @@ async function isHeldBack(
   const wentBack = isHigherVersion(left.version, present.version);
   if (wentBack && (await changeSince({ ...draft, treeish: left.commit })) !== "none") return false;
   const what = wentBack
-    ? `which was taken back. Revert or correct that change in the folder`
+    ? `which was reverted. Revert or correct that change in the folder`
     : "but the sites do not. Change the folder";
   if (publishedVersion(release, present.version) !== undefined)
     notice(

@@ -179,8 +179,8 @@ export function noRollbackText(
 
 export function wayBackAdvice(file: string, wayBack: NoRollback["wayBack"]): string[] {
   if (wayBack === undefined) return [];
-  const also = wayBack.alsoUndoes === undefined ? "" : `, which also takes back ${wayBack.alsoUndoes}`;
-  return [`To go back at once, write \`version: ${wayBack.version}\` into ${file} in a pull request of its own${also}`];
+  const also = wayBack.alsoUndoes === undefined ? "" : `, which also reverts ${wayBack.alsoUndoes}`;
+  return [`To revert at once, write \`version: ${wayBack.version}\` into ${file} in a pull request of its own${also}`];
 }
 
 /** Returns what a person must know before they merge a revert that rolls back to `version`. */

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
+import { APPLY_TRAILER } from "../../shared/source/cause-trailer.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
@@ -11,6 +12,7 @@ import { rolloutRule } from "../checkout/half-signed.ts";
 import { missingSigners } from "../checkout/own-keys.ts";
 import { namedVersions, rolloutsOf } from "../checkout/rollout-files.ts";
 import { allVersions, type BundleHistory, readHistory, readNewestManifests } from "../git/bundle-history.ts";
+import { gitText } from "../git/run-git.ts";
 import { weighted } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { describeVersion, stopSentence } from "../release/describe-version.ts";
@@ -81,7 +83,7 @@ async function revertHotfix(
   const target =
     tracked && returnableVersions(tracked).find(({ published }) => published?.manifest.source.path !== path);
   const keeps = `the sites of ${file} keep ${spec.version} from the deleted folder ${path}`;
-  if (tracked?.change !== "reverted" || target === undefined) {
+  if (tracked?.change !== "reverted" || target === undefined || (await precedesUpgrade(folder, path))) {
     // The merge of a revert may have lost its mark.
     const hadFile = (await sourceAt({ folder, path, treeish: tracked?.present.commit ?? "HEAD" }))?.rollouts?.includes(
       name,
@@ -118,6 +120,15 @@ async function revertHotfix(
     },
   });
   return true;
+}
+
+/**
+ * Before 0.10.0, `apply` ignored the revert of a hotfix. The sites may have run that hotfix for
+ * months since, so an upgrade of the pipeline must not roll them back.
+ */
+async function precedesUpgrade(folder: string, deleted: string): Promise<boolean> {
+  const revert = await gitText(folder, ["rev-list", "-1", "--first-parent", "HEAD", "--", deleted]);
+  return (await gitText(folder, ["rev-list", "-1", `--grep=^${APPLY_TRAILER}$`, revert])) === "";
 }
 
 async function compareRollout(
@@ -194,7 +205,7 @@ async function warnOfTakenBack(
       wentBack ||
       hub?.rollouts.some((each) => each.name === other.name && each.version === version && each.isStopped)
     )
-      notice("warning", [file], `${file} names ${version}, which was taken back in the rollout ${other.name}`);
+      notice("warning", [file], `${file} names ${version}, which was reverted in the rollout ${other.name}`);
   }
 }
 

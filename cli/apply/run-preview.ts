@@ -14,6 +14,7 @@ import { createPlan } from "../../shared/waves/create-plan.ts";
 import { checkHubValues } from "../../shared/waves/hub-values.ts";
 import type { Plan, Target } from "../../shared/waves/plan.ts";
 import { planForecast, plannedTarget } from "../../shared/waves/plan-forecast.ts";
+import { spreadWarnings } from "../../shared/waves/stratify.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
 import { explainError } from "../error-details.ts";
 import { type PublishedVersion, versionOrder } from "../git/bundle-history.ts";
@@ -77,7 +78,7 @@ export class RunPreview {
   async #plan(
     { file, text, spec: written }: OpenRollout,
     { manifest, digest }: PreviewedVersion,
-  ): Promise<{ plan: Plan; target: Target }> {
+  ): Promise<{ plan: Plan; target: Target; warnings: string[] }> {
     const fleet = await this.fleet(manifest.name);
     const { name: bundle, version, floor, scope, createdAt, variables = {} } = manifest;
     const spec = {
@@ -94,7 +95,8 @@ export class RunPreview {
       join(this.#comparison.signing.checkout.repository.folder, file),
       spec,
     );
-    return { target, plan: createPlan(spec, target, members, sha256Hex(withVersion(text, version))) };
+    const plan = createPlan(spec, target, members, sha256Hex(withVersion(text, version)));
+    return { target, plan, warnings: spreadWarnings(spec, plan, members) };
   }
 
   /** Returns the sites that would refuse the version until their merged values are published. */
@@ -143,12 +145,16 @@ export class RunPreview {
     this.starting.add(name);
     if ((await this.fleet(version.manifest.name)).sites.length === 0) return `${name}: the fleet has no site yet`;
     try {
-      const { plan, target } = await this.#plan(rollout, version);
+      const { plan, target, warnings } = await this.#plan(rollout, version);
+      for (const text of isRollback ? [] : warnings)
+        this.#comparison.notice("warning", [file, ...paths], `${file}: ${text}`);
       const count = formatCount(plan.waves.flatMap(({ sites }) => sites).length, "site");
       const left = [...Map.groupBy(plan.left, ({ why }) => why)].map(
         ([why, same]) => `; leaves out ${someOf(same.map(({ site }) => site))} (${why})`,
       );
-      const when = isRollback ? `, back to ${target.version} at once` : await this.#schedule(rollout, target, plan);
+      const when = isRollback
+        ? `, rolling back to ${target.version} at once`
+        : await this.#schedule(rollout, target, plan);
       return `${name}: ${count}${when}${left.join("")}`;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

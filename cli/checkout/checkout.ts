@@ -176,7 +176,7 @@ export class Checkout {
         const isRefused = error instanceof AppError && (error.code === "busy" || error.code === "config");
         if (isRefused && unpushed > 0) {
           await runGit(folder, ["reset", "--quiet", "--soft", `HEAD~${unpushed}`]);
-          this.#context.print("took the commits back; their changes stay in this checkout");
+          this.#context.print("removed the commits; their changes stay in this checkout");
         }
         throw error;
       });

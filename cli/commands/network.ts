@@ -35,7 +35,7 @@ interface StatusOptions extends HubOptions, OutputOption {
 export function networkCommand(context: CliContext): Command {
   const command = new Command("network");
   const set = withSelection(command.command("set")).description(
-    "change how sites reach the hub; a site returns to its old settings if the hub does not answer",
+    "change how sites reach the hub; a site rolls back to its old settings if the hub does not answer",
   );
   withCommitOptions(withNetworkOptions(set)).action(async (sites: string[], options: ChangeOptions) => {
     requireOneSelection(sites, options);
@@ -46,7 +46,7 @@ export function networkCommand(context: CliContext): Command {
     await signSettings(context, settings, sites, options);
   });
   const reset = withSelection(command.command("reset")).description(
-    "let sites return to the network settings that they were installed with",
+    "restore the network settings that sites were installed with",
   );
   withCommitOptions(reset).action(async (sites: string[], options: ChangeOptions) => {
     requireOneSelection(sites, options);

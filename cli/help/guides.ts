@@ -3,7 +3,7 @@
 const EXAMPLE = `Example:
   skerry fleet status                        Are all sites healthy?
   skerry release pos --watch                 Roll out what you have changed.
-  skerry rollout revert pos --reason TEXT    Take a bad version back.
+  skerry rollout revert pos --reason TEXT    Revert a bad version.
   skerry site show s-0017                    What is wrong at this site?`;
 
 /** The manual has the same table, and a test keeps the two equal. */

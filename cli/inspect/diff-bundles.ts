@@ -19,7 +19,7 @@ export const DELETES =
   "the sites delete the objects of the bundle; volumes and namespaces stay unless `prune.allow` names them";
 
 const AGENTS_STAY =
-  "the agents stay as they are, because an agent never deletes its own Deployment; to go back, run `skerry agent bundle` with the older version, and release that";
+  "the agents stay as they are, because an agent never deletes its own Deployment; to revert, run `skerry agent bundle` with the older version, and release that";
 
 const AGENT_DEPLOYMENT = `${formatRef(agentDeploymentRef(FIRST_DEPLOYMENT))}-`;
 

@@ -110,7 +110,7 @@ async function endedVersions(folder: string, current: TrustedRoot, next: Trusted
   }
   if (ended.size === 0) return [];
   return [
-    `root ${next.document.number} ends the deployed versions ${[...ended].join(", ")}: sites keep them, but no site can get them or return to them`,
+    `root ${next.document.number} ends the deployed versions ${[...ended].join(", ")}: sites keep them, but no site can get them or roll back to them`,
     "publish the root, then run `skerry release --all` before any other release: it signs the same content again",
   ];
 }

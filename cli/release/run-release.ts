@@ -168,7 +168,7 @@ async function noteUntouchedFiles(
   toSign: readonly RolloutOfBundle[],
 ): Promise<void> {
   for (const { file, deployed } of wentBack) {
-    const went = isHigherVersion(deployed ?? "", version) ? "moved on" : "went back";
+    const went = isHigherVersion(deployed ?? "", version) ? "moved on" : "was reverted";
     context.print(`${file} ${went} from ${version} to ${deployed}; add --version ${version} to roll it out again`);
   }
   const paths = rollouts.filter((rollout) => !toSign.includes(rollout)).map(({ file }) => file);

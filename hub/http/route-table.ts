@@ -255,7 +255,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
     name: "revertSite",
     method: "post",
     path: "/api/v1/sites/{id}/revert",
-    summary: "Send one site back to its previous version of a bundle",
+    summary: "Revert one site to its previous version of a bundle",
     body: siteRevertRequest,
     answer: siteVerbAnswer,
     verbs: ["revert"],

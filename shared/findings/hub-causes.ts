@@ -65,7 +65,7 @@ export const HUB_CAUSES = {
     text: ({ part = "", facts: { lacks } }) => ({
       title: "The fleet repository has lost history",
       because: `because ${lostHistoryText({ branch: part, lacks })}`,
-      lines: part === "main" ? ["The hub follows the rollout files as they are now, so sites may go back."] : [],
+      lines: part === "main" ? ["The hub follows the rollout files as they are now, so sites may roll back."] : [],
       next: "Find out who force-pushed or restored the repository, and push what is missing from a clone that has it.",
     }),
   }),

@@ -82,8 +82,7 @@ function keepingText(run: RunView): Partial<FleetText> {
   return {
     title: `${subjectOf(run)} was reverted, but still runs at ${names}`,
     lines: [],
-    next:
-      steps.length === 0 ? undefined : `To take it back there too, run ${command(`rollout revert ${run.rollout}`)}.`,
+    next: steps.length === 0 ? undefined : `To revert it there too, run ${command(`rollout revert ${run.rollout}`)}.`,
     steps,
   };
 }

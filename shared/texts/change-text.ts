@@ -7,7 +7,7 @@ const ORIGINS: Readonly<Record<OriginKind, string>> = {
   release: "released",
   start: "started",
   revert: "reverted",
-  "step-back": "taken back in Git",
+  "step-back": "reverted in Git",
   failures: "reverted automatically",
   retry: "retried",
   redeploy: "redeployed",

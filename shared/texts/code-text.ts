@@ -16,7 +16,7 @@ export const CODE_TEXT: Readonly<Record<ErrorCode, string>> = {
   scope: "the version is not meant for this site",
   rushed: "the site may start the version only later",
   rollback: "it is older than what is already accepted",
-  floor: "the site may not go back to this version",
+  floor: "the site may not roll back to this version",
   equivocation: "two different contents have the same number",
   claimed: "one of its objects belongs to another bundle",
   requires: "a version that it requires is not installed",

@@ -86,13 +86,13 @@ export const REASON_IN_RUN: Readonly<Record<SiteOutcome, (facts: RunFacts) => st
 };
 
 export function describePin(version: string, { id }: SiteView): string {
-  return `was sent back from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
+  return `was reverted from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
 }
 
 /** `rollout` is given if a revert of that rollout would take the version back at this site. */
 export function staysOnReverted(version: string, run: string, rollout: string | undefined): string {
   const fix =
-    rollout === undefined ? "release a fix" : `\`skerry rollout revert ${rollout} --reason TEXT\` takes it back here`;
+    rollout === undefined ? "release a fix" : `\`skerry rollout revert ${rollout} --reason TEXT\` reverts it here`;
   return `stays on ${version}, which was reverted in run ${run}; ${fix}`;
 }
 
@@ -106,7 +106,7 @@ export function reasonDuringRollback(
   site: SiteView,
 ): string | null {
   if (outcome === "held") return isHeld({ version, site, bundle });
-  return outcome === "pending" ? `waits for its turn to go back to ${version}` : null;
+  return outcome === "pending" ? `waits for its turn to roll back to ${version}` : null;
 }
 
 /** Explains how the running version differs from the assignment, without looking at any run. */

@@ -134,7 +134,7 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "retry":
       return `${formatCount(countOf(FAILED_OUTCOMES), "failed site")} will get this version again. Sites that were not ready repeat the dry run.`;
     case "revert":
-      return `The sites of this run go back to the ${run.recordsOnly ? "site record" : "version"} that they had before.`;
+      return `The sites of this run roll back to the ${run.recordsOnly ? "site record" : "version"} that they had before.`;
     case "abort":
       if (!isVerbAllowed(verb, run.phase))
         return "The rollout has no file, and ends. Its sites keep what they run, and new sites get nothing from it.";

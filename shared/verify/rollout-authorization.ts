@@ -64,7 +64,7 @@ export function refuseOlderAuthorization(
     const message = `authorization ${authorization.number} is older than the accepted ${accepted.number}`;
     throw new AppError("rollback", message, {
       where,
-      fix: `to go back, sign the old content again: \`skerry rollout sign ${rollout} --key FILE\``,
+      fix: `to revert, sign the old content again: \`skerry rollout sign ${rollout} --key FILE\``,
     });
   }
   if (authorization.sha256 === accepted.sha256) return;

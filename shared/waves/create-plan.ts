@@ -107,7 +107,7 @@ function checkWavesCanTest({ waves }: Rollout, target: Target, selected: readonl
     if (reason?.code !== "floor") continue;
     throw new AppError(
       "floor",
-      `no site of wave ${name} can go back to ${target.version}; ${first.id}: ${reason.why}`,
+      `no site of wave ${name} can roll back to ${target.version}; ${first.id}: ${reason.why}`,
       {
         where,
         fix: "publish the old content as a new version, or remove the wave",
@@ -245,7 +245,7 @@ function noEligibleSite(left: readonly ExcludedSite[], { bundle, version }: Targ
       fix: "list the bundle in the site records and sign them; if they are signed, run `skerry publish`",
     });
   }
-  return new AppError("floor", `no selected site can go back to ${version}; ${tooOld.site}: ${tooOld.why}`, {
+  return new AppError("floor", `no selected site can roll back to ${version}; ${tooOld.site}: ${tooOld.why}`, {
     where: "/version",
     fix: "publish the old content as a new version",
   });

@@ -71,7 +71,7 @@ test("one site goes back, and stays there through an edit, until a retry", async
   expect(await onSite("revert", "s-3", "pos")).toEqual({ code: 0, out, err: [] });
   await lab.pass(5);
   expect(versions()).toEqual(["1.1.0", "1.0.0"]);
-  expect(await row("s-3")).toContain("was sent back from 1.1.0 by a person");
+  expect(await row("s-3")).toContain("was reverted from 1.1.0 by a person");
   expect((await onSite("revert", "s-3", "pos")).out.join()).toContain("this revert was done before");
   expect(await lab.store.audit({ limit: 1 })).toMatchObject([{ action: "revert", target: "site s-3" }]);
   deploy(lab, "1.1.0", "3a9b1c2", "  - { name: all, success: 50% }");

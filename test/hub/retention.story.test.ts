@@ -131,7 +131,7 @@ test("a reverted version stays stopped after the retention", async () => {
   expect(runs()).toEqual([2, ...range(6, 14)]);
   lab.name(2);
   await lab.play(2);
-  expect(lab.hub.read().rollouts[0]?.refused).toContain("a file that goes back to it starts no run");
+  expect(lab.hub.read().rollouts[0]?.refused).toContain("a file that names it again starts no run");
 });
 
 test("runs that repeat one version do not pile up", async () => {

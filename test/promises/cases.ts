@@ -47,7 +47,7 @@ export const CASES: readonly Case[] = [
     name: "a site that was sent back stays there, and the others get the version",
     sequence: "half way, pause: revert canary, restart canary",
     ends: { canary: "v3 > v2", others: "v3" },
-    shows: /was sent back from v3 by a person/,
+    shows: /was reverted from v3 by a person/,
   },
   {
     name: "a site may return to a reverted version that a person has started again",
@@ -187,7 +187,7 @@ export const CASES: readonly Case[] = [
     name: "a file that the floor of the canary forbids is refused for that reason",
     sequence: "completed, pause: sites return, release with floor, git revert",
     ends: { canary: "v4", others: "v3" },
-    shows: /no site of wave first can go back to v3; canary: v3 is older than the oldest version/,
+    shows: /no site of wave first can roll back to v3; canary: v3 is older than the oldest version/,
   },
   {
     name: "production does not get what staging has reverted",

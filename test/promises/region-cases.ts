@@ -325,7 +325,7 @@ export const REGION_CASES: readonly Case[] = [
       "regions, pause: north releases, wait, n3 is slow, north releases bad for shop 3, wait, n3 leaves, wait, " +
       "n3 is sent back",
     ends: { n1: "v1.3.0", n2: "v1.3.0", n3: "v1.2.0 > v1.3.0 (crashed) > v1.2.0", others: "v1.1.0" },
-    shows: /was sent back from v1.3.0 by a person/,
+    shows: /was reverted from v1.3.0 by a person/,
   },
   {
     name: "new records end no pin",

@@ -95,7 +95,7 @@ export function runDetails(
     ...summaryLines(run, now),
     "",
     ...(rollout === undefined ? [] : standingLines(rollout)),
-    `started ${atTime(startedAt, now)}, ${run.phase} since ${formatTime(since, now)}${run.back ? ", a return" : ""}`,
+    `started ${atTime(startedAt, now)}, ${run.phase} since ${formatTime(since, now)}${run.back ? ", a rollback run" : ""}`,
     ...(hubValues.length === 0 ? [] : [`values ${hubValues.join(" ")}`]),
     ...formatTable([["WAVE", "STATE", "SITES", "OUTCOMES", "GATE"], ...rows]),
     ...(run.suspended ?? []).map(({ site, ...each }) => `${site}: ${withLocalTimes(describeSuspension(each), now)}`),

@@ -27,7 +27,7 @@ const DESCRIPTIONS: Readonly<Record<Verb, string>> = {
   promote: "open the next wave now, without waiting for the gate",
   skip: "take one site out of the run",
   retry: "assign the version again to failed sites, and repeat the dry run where a site was not ready",
-  revert: "roll back all sites of the run to their previous version",
+  revert: "revert the run, so that its sites roll back to their previous version",
   abort: "end the run; sites keep the version that they have",
   start: "start a new run of the file's version, which lifts a stop, or a run of new site records only",
 };

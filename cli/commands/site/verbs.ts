@@ -32,7 +32,7 @@ export function siteVerbCommands(context: CliContext): Command {
   }
   const revert = command
     .command("revert <id> <bundle>")
-    .description("send one site back to its previous version; it stays there until a newer version or `retry`");
+    .description("revert one site to its previous version; it stays there until a newer version or `retry`");
   withVerbOptions(revert).action((site: string, bundle: string, options: VerbOptions) =>
     act(site, "revert", options, { bundle }),
   );

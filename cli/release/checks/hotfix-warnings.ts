@@ -21,7 +21,9 @@ export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Pro
     return [];
   const higher = rollouts.filter(({ deployed }) => isHigherVersion(deployed ?? "", version));
   const back = higher.filter(({ file }) => outdated.some((each) => each.file === file));
-  const warnings = back.map(({ file, deployed }) => `${file} steps back to ${version}, which reverts ${deployed}`);
+  const warnings = back.map(
+    ({ file, deployed }) => `${file} now names the lower version ${version}, which reverts ${deployed}`,
+  );
   for (const from of new Set(back.map(({ deployed }) => deployed ?? "")))
     warnings.push(...stepBackWarnings((await readHistory(repository, name)).versions, from, version));
   warnings.push(...skippedVersions(plan, rollouts));
@@ -48,6 +50,6 @@ function skippedVersions({ version, outdated }: ReleasePlan, rollouts: readonly 
       ({ deployed }) => isHigherVersion(deployed ?? "", before ?? "") && isHigherVersion(version, deployed ?? ""),
     );
     if (skipped === undefined) return [];
-    return `${file} skips ${skipped.deployed} of ${skipped.file}. If it names that version later, it steps back and reverts ${version}, so release that content under a higher number instead`;
+    return `${file} skips ${skipped.deployed} of ${skipped.file}. If it names that version later, that reverts ${version}, so release that content under a higher number instead`;
   });
 }

@@ -33,7 +33,7 @@ export async function takenBackWarnings({ context, checkout }: SigningContext, p
     const same = takenBack
       .flatMap((each) => manifests.get(each) ?? [])
       .find((each) => hasSameContent(built.manifest, each));
-    if (same !== undefined) warnings.add(`${name} ${version} has the content of ${same.version}, which was taken back`);
+    if (same !== undefined) warnings.add(`${name} ${version} has the content of ${same.version}, which was reverted`);
     // Only the next version after a rollback is compared field by field.
     const [last] = takenBack;
     if (same !== undefined || (last !== present && last !== previous)) continue;
@@ -58,7 +58,7 @@ function keptChanges(
   const kept = [...changedFields(good, bad)].flatMap(([field, value]) => (present.get(field) === value ? field : []));
   if (kept.length === 0) return [];
   return [
-    `${name} ${version} still has a change of ${bad.manifest.version}, which was taken back: ${listFirst(kept, 3)}. Unless this version has the fix, revert that change in ${draft.path} first`,
+    `${name} ${version} still has a change of ${bad.manifest.version}, which was reverted: ${listFirst(kept, 3)}. Unless this version has the fix, revert that change in ${draft.path} first`,
   ];
 }
 

@@ -175,7 +175,7 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
   };
   const finished = phase.kind === "reverting" ? {} : { finishedAt: common.at };
   if (next?.target.bundle === target.bundle && compareVersionOrder(next.target.pair, target.pair) < 0) {
-    const because = { kind: "file", words: `the file went back to ${next.target.version}` } as const;
+    const because = { kind: "file", words: `the file was reverted to ${next.target.version}` } as const;
     return { because, covers: "rollout", jobs: [], ...common, ...finished };
   }
   // If a newer run superseded a return, its rollback was for the version of the run before the

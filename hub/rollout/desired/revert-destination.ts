@@ -261,7 +261,7 @@ function rollbackToCommit(
   const contents = commits.slice(index + 1).map(({ digest }) => contentOf(digest, facts.hub));
   const migration = contents.find((each) => each?.noReturn === true && shortenDigest(each.digest) !== commit.digest);
   if (migration !== undefined && !isByPerson(from)) {
-    const why = `${migration.version} has completed an irreversible phase there; only a person's revert takes it back`;
+    const why = `${migration.version} has completed an irreversible phase there; the site rolls back only if a person reverts`;
     return { kind: "stays", code: "floor", why };
   }
   // A site keeps the records of its last two commits.

@@ -192,7 +192,7 @@ function precedingRollouts(waiting: Run, { history, now }: BlockerFacts): Blocke
         run.rollout === rollout && digest === target.digest && values !== target.values,
     );
     if (stop === undefined) return [];
-    return [{ kind: "staging", id: `staging ${stop.id}`, rollout, message: `it has taken ${target.version} back` }];
+    return [{ kind: "staging", id: `staging ${stop.id}`, rollout, message: `it has reverted ${target.version}` }];
   });
 }
 

@@ -80,7 +80,7 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
     case "revert":
       if (isUnrevertedReturn(run)) {
         const purpose = withConfirmation(run.purpose, facts.hub.term);
-        return { run: { ...run, purpose }, news: `${id}: the return continued` };
+        return { run: { ...run, purpose }, news: `${id}: the rollback continued` };
       }
       return {
         run: withRevert(

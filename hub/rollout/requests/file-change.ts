@@ -72,7 +72,7 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
   const isReverted = revert?.covers === "rollout" && !isAutomatic(revert) && revert.isAborted !== true;
   const isCurrent = isReverted && (revert.term === facts.hub.term || revert.because.kind === "file");
   if (isCurrent && isLocal === (revert.isLocal === true)) return last;
-  const message = `the file went back to ${isSameContent ? "earlier values" : target.version}`;
+  const message = `the file was reverted to ${isSameContent ? "earlier values" : target.version}`;
   const because = { kind: "file", words: message } as const;
   return withRevert(last, { because, covers: "rollout", ...(isLocal && { isLocal }) }, facts, fleet);
 }
@@ -125,5 +125,5 @@ export function whyNoRun(last: Run, target: Target, history: History): string | 
   // Everybody who may see this rollout reads the reason, and the other one may be another team's.
   const how = stop.run.revert ? "reverted" : "aborted";
   const elsewhere = `${target.bundle} ${target.version} was ${how} in another rollout`;
-  return `${stop.rollouts.includes(rollout) ? describeStop({ ...stop.run, target }) : elsewhere}; a file that goes back to it starts no run; ${fix}`;
+  return `${stop.rollouts.includes(rollout) ? describeStop({ ...stop.run, target }) : elsewhere}; a file that names it again starts no run; ${fix}`;
 }

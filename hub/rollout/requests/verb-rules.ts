@@ -158,7 +158,7 @@ function whyNoRevert(run: Run): string | null {
 }
 
 export function hasSteppedBackText({ target }: Run): string {
-  return `the file has already stepped back to ${target.version}, which reverted the later versions; to go back further, name a lower version in the file`;
+  return `the file already names ${target.version}, which reverted the later versions; to revert further, name a lower version in the file`;
 }
 
 function hasSiteToRetry({ sites }: Run): boolean {

@@ -92,19 +92,19 @@ const NO_WAY_BACK: Readonly<Record<string, string>> = {
 /** `runs` are the last runs of the rollouts whose files name the version. */
 function adviceForVersion({ rollouts, passedFrom }: CrashEntry, wayBack: WayBack, runs: readonly Run[]): string {
   if (wayBack.kind === "none")
-    return `Release a fix. Sites cannot roll back, because ${NO_WAY_BACK[wayBack.code] ?? "they have no earlier version to return to"}`;
+    return `Release a fix. Sites cannot roll back, because ${NO_WAY_BACK[wayBack.code] ?? "they have no earlier version"}`;
   if (passedFrom?.versions.includes(wayBack.version) === true)
     return `Release another fix. A revert would lead to ${wayBack.name}, which crashed too`;
   const toRevert = runs.filter((run) => run.revert?.covers !== "rollout" && !isReturn(run));
   if (toRevert.length > 0)
-    return `To go back to ${wayBack.name}, run ${commands(
+    return `To revert to ${wayBack.name}, run ${commands(
       "revert",
       toRevert.map(({ rollout }) => rollout),
     )}`;
   if (runs.some(({ revert }) => revert !== undefined))
-    return `The version is reverted, and its sites go back to ${wayBack.name} as soon as they can`;
+    return `The version is reverted, and its sites roll back to ${wayBack.name} as soon as they can`;
   const files = rollouts.map((rollout) => `rollouts/${rollout}.yaml`).join(" and ") || "a rollout file";
-  return `Replace it with a fix, or go back by setting the version ${wayBack.name} in ${files}`;
+  return `Replace it with a fix, or revert it by setting the version ${wayBack.name} in ${files}`;
 }
 
 function adviceWithoutBlame({ state, isCleared }: CrashEntry): string {

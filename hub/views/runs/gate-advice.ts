@@ -64,7 +64,7 @@ export function brokenLater(status: RunStatus, { sites, target }: Run): Sentence
 /** Says what happens if the broken sites of an earlier wave stay unhealthy. */
 export function stepForBrokenWave({ rollout, spec }: Run): string {
   const stop = spec.failure.then === "pause" ? "pauses" : "pauses, or its failure rule reverts it";
-  return `If these sites stay unhealthy for ${spec.site.deadline}, the run ${stop}. To take the version back now, run \`skerry rollout revert ${rollout} --reason TEXT\``;
+  return `If these sites stay unhealthy for ${spec.site.deadline}, the run ${stop}. To revert the version now, run \`skerry rollout revert ${rollout} --reason TEXT\``;
 }
 
 export function stepForHarm({ rollout, spec }: Run): string {

@@ -101,7 +101,7 @@ function stoppedStable(standing: Standing, { runs }: Snapshot): Warning {
   const lift = candidate === null ? `, or lift the stop with ${command(`rollout start ${rollout}`)}` : "";
   const isKept = candidate === null && runs.some(({ run, status }) => run.id === stable.run && "keeping" in status);
   const advice = isKept
-    ? `To take it back here too, run ${command(`rollout revert ${rollout}`)}.`
+    ? `To revert it here too, run ${command(`rollout revert ${rollout}`)}.`
     : `Release a fix${lift}.`;
   return {
     code: "stable-stopped",

@@ -139,7 +139,7 @@ function fleetEntries(cards: readonly Card[], all: readonly StatusSite[], contex
         ...(elsewhere === 0 ? [] : [`It also runs at ${formatCount(elsewhere, "site")} of other rollouts.`]),
       ],
       explains: group.flatMap((each) => each.warning.explains),
-      next: `To take it back there too, run ${command(`rollout revert ${run.rollout}${group.length > 1 ? " --all-rollouts" : ""}`)}.`,
+      next: `To revert it there too, run ${command(`rollout revert ${run.rollout}${group.length > 1 ? " --all-rollouts" : ""}`)}.`,
       steps: [...group.flatMap((each) => each.notice.steps), ...warning.steps],
     };
     return entryOf(card, context);

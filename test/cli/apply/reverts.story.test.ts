@@ -1,7 +1,19 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { Clone } from "../../lab/git/pull-requests.ts";
 import { startFakeRegistry } from "../build/fake-registry.ts";
-import { addHotfix, greeting, replicas, SOURCE, SOURCE_YAML, splitRollout, TILL, team } from "./team.ts";
+import { ADA, addSites, releaseFleet } from "../release/release-fleet.ts";
+import {
+  addHotfix,
+  greeting,
+  replicas,
+  rolloutYaml,
+  SOURCE,
+  SOURCE_YAML,
+  splitRollout,
+  TILL,
+  team,
+  teamOf,
+} from "./team.ts";
 
 const digest = (pair: string): string => `sha256:${pair.repeat(32)}`;
 
@@ -30,7 +42,7 @@ test("a revert rolls back although the tag has moved, and the revert of that goe
   expect([versionIn(), fleet.newest().version]).toEqual(["1.4.3", "1.4.4"]);
   expect(fleet.pushed("main", "bundles/pos/lock.yaml")).toContain(digest("a1"));
   expect(await apply()).toContain("nothing to apply");
-  expect((await ship(host.revert(commit))).text).toContain("the content of 1.4.4, which was taken back");
+  expect((await ship(host.revert(commit))).text).toContain("the content of 1.4.4, which was reverted");
   expect(versionIn()).toBe("1.4.5");
 });
 
@@ -158,7 +170,7 @@ test("content that was taken back stays back, and a version that still has its c
   expect((await laptop.skerry("release", "pos", "--version", "1.5.0", "--dry-run")).text).toContain(
     "the content of 1.4.3",
   );
-  const warning = "pos 1.4.4 still has a change of 1.4.3, which was taken back: v1 ConfigMap shop/till /data/greeting";
+  const warning = "pos 1.4.4 still has a change of 1.4.3, which was reverted: v1 ConfigMap shop/till /data/greeting";
   replicas(3)(laptop);
   expect((await laptop.skerry("release", "pos", "--dry-run")).text).toContain(warning);
   expect((await ship(replicas(3))).text).toContain(warning);
@@ -197,4 +209,22 @@ test("the plan of a revert or a step back warns that old agents cannot undo `rec
   const stepBack = host.open((clone) => clone.edit("rollouts/pos.yaml", "1.4.3", "1.4.2"));
   for (const branch of [host.revert(bad.commit), stepBack])
     expect((await host.check(branch)).text).toContain("the rollback fails at the sites with an old agent");
+});
+
+test("a hotfix that was reverted before the upgrade stays until a person names a version", async () => {
+  const fleet = await releaseFleet();
+  await fleet.write(SOURCE, SOURCE_YAML);
+  await fleet.write("rollouts/pos.yaml", rolloutYaml("pos"));
+  await addSites(fleet, { "s-1": "env: staging", "s-2": "env: prod" });
+  // Like the `apply` of 0.9.0, `release` writes no trailer that names it.
+  await fleet.ok("release", "pos", ...ADA);
+  const { host, key, apply, ship, versionIn } = teamOf(fleet);
+  host.merge(host.open((clone) => splitRollout(clone, "staging")));
+  const hotfix = host.merge(host.open(addHotfix));
+  expect(await host.job().skerry("release", "pos-hotfix", ...key("ada"))).toMatchObject({ code: 0 });
+  host.merge(host.revert(hotfix));
+  await ship(greeting("later"));
+  expect([await apply(), versionIn()]).toEqual([expect.stringMatching(/waiting: .* deleted folder/), "1.4.3-hotfix.1"]);
+  await ship((clone) => clone.edit("rollouts/pos.yaml", "1.4.3-hotfix.1", "1.4.2"));
+  expect([await apply(), versionIn()]).toEqual([expect.not.stringContaining("deleted folder"), "1.4.2"]);
 });

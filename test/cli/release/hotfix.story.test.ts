@@ -39,7 +39,7 @@ spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, ima
   expect(await release("staging", "1.2.2")).toEqual([]);
   expect(fleet.newest().version).toBe("1.3.1");
   expect(await release("staging", "1.2.3")).toEqual([
-    "warning: rollouts/staging.yaml steps back to 1.2.3, which reverts 1.3.1",
+    "warning: rollouts/staging.yaml now names the lower version 1.2.3, which reverts 1.3.1",
   ]);
   expect(await release("production", "1.3.2")).toEqual([
     expect.stringContaining("rollouts/production.yaml skips 1.2.3 of rollouts/staging.yaml"),

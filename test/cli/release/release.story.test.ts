@@ -49,7 +49,7 @@ test("a release raises the version, shows what it signs, and does nothing the se
   fleet.git("revert", "--no-edit", "HEAD");
   fleet.git("push", "--quiet");
   expect(await fleet.ok("release", "pos", ...ADA)).toEqual([
-    "rollouts/pos.yaml went back from 1.4.3 to 1.4.2; add --version 1.4.3 to roll it out again",
+    "rollouts/pos.yaml was reverted from 1.4.3 to 1.4.2; add --version 1.4.3 to roll it out again",
     "pos@1.4.3: nothing is new",
   ]);
   await fleet.ok("release", "pos", "--version", "1.4.3", ...ADA);

@@ -149,10 +149,10 @@
       expect: { a is assigned: v2 back }
     - rule: The stop names the version to which the file went back
       when: north names v1, c opens in the south, south names v2
-      expect: { south says: /went back to 1.1.0/ }
+      expect: { south says: /was reverted to 1.1.0/ }
     - rule: The stop says so if the file only went back to earlier values
       when: c opens in the south, south completes v2, south completes v2+5, north names v2+5 after-south, south names v2
-      expect: { north says: /went back to earlier values/ }
+      expect: { north says: /was reverted to earlier values/ }
     - rule: A step back takes a site with migrated data back that revertAll has left
       when: v3 has noReturn, north names v3 revertAll, a commits, b fails, the fleet is paused, north names v2
       expect: { a gets: v2 }

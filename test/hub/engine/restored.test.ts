@@ -197,7 +197,7 @@ test("the revert of an earlier run does not continue a return to the version of 
   for (const site of lab.sites.values()) site.dark = false;
   await lab.pass(6);
   const revert = { verb: "revert", who: "kim", reason: "wrong prices" } as const;
-  await expect(lab.hub.act({ ...revert, run: "pos-1" })).rejects.toThrow("the file has already stepped back to 1.0.0");
+  await expect(lab.hub.act({ ...revert, run: "pos-1" })).rejects.toThrow("the file already names 1.0.0");
   await lab.pass(10);
   expect(versions()).toEqual(["1.2.0", "1.2.0"]);
   await lab.hub.act({ ...revert, run: "pos-4" });

@@ -167,7 +167,7 @@ test("a file that goes back to a stopped version does not name the other rollout
   await deploy("1.1.0");
   await lab.hub.act({ run: "south-1", verb: "abort", who: "kim", reason: "tills fail" });
   await deploy("1.0.0");
-  expect(refused()).toMatch(/^pos 1.0.0 was aborted in another rollout; a file that goes back to it starts no run/);
+  expect(refused()).toMatch(/^pos 1.0.0 was aborted in another rollout; a file that names it again starts no run/);
   expect(refused()).not.toMatch(/south|kim|tills/);
 });
 

@@ -270,7 +270,7 @@ test("a site that stays on a version that another rollout has reverted is told t
   };
   expect(await reasonsAfterRevert("lab-2")).toEqual([
     null,
-    "stays on 1.1.0, which was reverted in run lab-2; `skerry rollout revert shop --reason TEXT` takes it back here",
+    "stays on 1.1.0, which was reverted in run lab-2; `skerry rollout revert shop --reason TEXT` reverts it here",
   ]);
   expect(await reasonsAfterRevert("shop-2")).toEqual([null, null]);
 });

@@ -25,7 +25,7 @@ function withFullDisk({ report }: Site): Partial<Site> {
 test("a `git revert` does not call the file unusable", async () => {
   const lab = await ShopLab.running();
   for (const version of ["1.1.0", "1.0.0"]) await lab.release(version);
-  expect(lab.view("pos-2")?.words).toBe("Reverted because the file went back to 1.0.0. Superseded by pos-3.");
+  expect(lab.view("pos-2")?.words).toBe("Reverted because the file was reverted to 1.0.0. Superseded by pos-3.");
   expect((await lab.notices()).join()).not.toContain("cannot be used");
   expect(resultOf(lab.run("pos-2").run)).toEqual({ result: "reverted" });
 });
@@ -46,7 +46,7 @@ test("a rollback that does not end on the file's version says where it ends", as
   await lab.release("1.1.0");
   await lab.ask("revert", "pos-2");
   for (const version of ["1.2.0", "1.1.0"]) await lab.release(version);
-  expect(lab.view("pos-3")?.words).toContain("the file went back to 1.1.0. 4 of 4 sites have rolled back to 1.0.0.");
+  expect(lab.view("pos-3")?.words).toContain("the file was reverted to 1.1.0. 4 of 4 sites have rolled back to 1.0.0.");
 });
 
 test("a run that waits for its window says that the file's step back has already moved sites", async () => {
@@ -54,7 +54,9 @@ test("a run that waits for its window says that the file's step back has already
   await lab.release("1.2.0");
   await lab.release("1.1.0", { windows: [{ cron: "0 3 1 1 *", zone: "UTC", for: "1h" }] });
   expect(lab.site("s-1").version("pos")).toBe("1.0.0");
-  expect(lab.view("pos-3")?.words).toMatch(/s-1, s-2.* have rolled back to 1.0.0, because the file went back to 1.1.0/);
+  expect(lab.view("pos-3")?.words).toMatch(
+    /s-1, s-2.* have rolled back to 1.0.0, because the file was reverted to 1.1.0/,
+  );
 });
 
 test("a site that keeps a version which another file has passed names that version", async () => {

@@ -47,7 +47,7 @@ function guideFor({ hub, sites }: Stage, { cuts, canCrash }: { cuts: string; can
   return `
 Try this, and watch the page at ${hub.url}/
 
- 1. Release a change, and see it move through the waves. Then take it back.
+ 1. Release a change, and see it move through the waves. Then revert it.
       sed -i 's/hello/nice to see you/' bundles/pos/manifests/till.yaml
       skerry release pos --watch
       skerry rollout revert pos --reason "only a test"
