@@ -252,6 +252,7 @@ api:
   - bundle.ts
   - change-origin.ts
   - change.ts
+  - commits.ts
   - crashes.ts
   - dependencies.ts
   - drives.ts
@@ -262,6 +263,7 @@ api:
   - forecast.ts
   - images.ts
   - joins.ts
+  - known.ts
   - login.ts
   - logs.ts
   - network.ts
@@ -269,9 +271,11 @@ api:
   - repair.ts
   - rollout.ts
   - run-status.ts
+  - site-past.ts
   - site.ts
   - standing.ts
   - status.ts
+  - timeline.ts
   - verb.ts
 
 texts:
@@ -280,6 +284,7 @@ texts:
   - behind-reasons.ts
   - change-text.ts
   - code-text.ts
+  - commit-text.ts
   - crash-text.ts
   - dependency-text.ts
   - facts-text.ts
@@ -290,10 +295,12 @@ texts:
   - labels.ts
   - lost-history-text.ts
   - network-text.ts
+  - past-text.ts
   - run-headline.ts
   - site-health.ts
   - site-reason.ts
   - time-text.ts
+  - timeline-text.ts
   - upgrade-text.ts
   - verb-effect.ts
   - verdict.ts
@@ -304,6 +311,7 @@ findings:
   - cards.ts
   - cause.ts
   - causes.ts
+  - compare-sites.ts
   - fleet-findings.ts
   - late-reason.ts
   - remark-causes.ts

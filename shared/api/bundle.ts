@@ -11,6 +11,7 @@ import {
 } from "../documents/schema-types.ts";
 import { ERROR_CODES } from "../errors.ts";
 import { RUN_PHASES } from "../run-verbs.ts";
+import { authoredCommit } from "./commits.ts";
 import { crashRate } from "./crashes.ts";
 import { runResult } from "./run-status.ts";
 
@@ -57,6 +58,8 @@ const bundleVersion = z.object({
        * the commit is not on `main` of the fleet repository. Hubs before 0.9.0 send no `subject`.
        */
       commit: z.nullable(z.object({ id: z.string(), author: person, subject: z.optional(z.string()) })),
+      /** This is the newest commit with which a person has changed the bundle, if it is known. */
+      change: z.optional(authoredCommit),
     }),
   ),
   /** Says why the hub refuses the version, or is null if the hub accepts it. */

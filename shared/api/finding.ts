@@ -17,6 +17,9 @@ export const SITE_STATES = [
   "empty",
 ] as const;
 
+/** Says who has marked some trouble as known, why, and until when. */
+export const knownView = z.object({ who: z.string(), reason: z.string(), at: timestamp, until: timestamp });
+
 /**
  * A finding is one thing that the hub has noticed about a site, a run, a version or itself. It is
  * plain data, and the table in `shared/findings` has the texts for each cause.
@@ -39,6 +42,7 @@ export const findingView = z.object({
   facts: z.optional(z.record(z.string(), z.unknown())),
   /** This is the key of the group that explains this finding, such as `run-failed pos-2`. */
   explainedBy: z.optional(z.string()),
+  known: z.optional(knownView),
 });
 
 export type SiteState = (typeof SITE_STATES)[number];

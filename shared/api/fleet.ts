@@ -568,6 +568,20 @@ export const fleetView = z.object({
    * waits. `GET /api/v1/joins` lists the requests.
    */
   joining: z.optional(z.nullable(z.object({ waiting: positiveInteger, newest: timestamp }))),
+  /** Lists the open incidents, if any. `sites` still have the trouble that began at `total` sites. */
+  incidents: z.optional(
+    z.array(
+      z.object({
+        cause: z.string(),
+        bundle: z.optional(dnsLabel),
+        since: timestamp,
+        total: count,
+        sites: z.array(siteId),
+      }),
+    ),
+  ),
+  /** Is set while the hub has just started, and some of its sites have yet to connect again. */
+  justStartedAt: z.optional(timestamp),
 });
 
 /** The hub answers `GET /api/v1/rollouts` with this list. It has all runs, oldest first. */

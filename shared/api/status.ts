@@ -4,6 +4,7 @@
  */
 import * as z from "zod/mini";
 import { count, dnsLabel, siteId, timestamp } from "../documents/schema-types.ts";
+import { knownView } from "./finding.ts";
 import { fleetView, type SiteView } from "./fleet.ts";
 
 /** Says when the trouble began at the first and at the last of some sites. */
@@ -44,6 +45,10 @@ const statusEntry = z.extend(statement, {
       notBy: z.optional(z.string()),
     }),
   ),
+  /** Is set if the trouble is marked as known, which makes it a `notice`. This mark ends first. */
+  known: z.optional(knownView),
+  /** Is set if the trouble began at `total` sites within minutes. */
+  incident: z.optional(z.object({ since: timestamp, total: count })),
 });
 
 /** Newer hubs may add states, so the schema accepts any string. */
@@ -86,6 +91,7 @@ export const statusView = z.object({
     freezes: true,
     joining: true,
     findings: true,
+    justStartedAt: true,
   }).shape,
   /** Counts the sites by their state, with the most sites first. */
   states: z.array(z.object({ state: z.string(), count })),

@@ -23,7 +23,7 @@ export function eventOriginText(origin: ChangeOrigin): string {
 }
 
 /** For example: `reverted by ada: "memory leak" (run pos-4)`. */
-function originText({ kind, run, who, reason, commit }: ChangeOrigin): string {
+export function originText({ kind, run, who, reason, commit }: ChangeOrigin): string {
   const why = reason === undefined ? "" : who === undefined ? ` ${reason}` : `: "${reason}"`;
   return [
     ORIGINS[kind as OriginKind] ?? kind,

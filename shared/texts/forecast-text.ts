@@ -26,10 +26,14 @@ export function forecastSentence(
   return sentences.length === 0 ? null : sentences.join(" ");
 }
 
+export function waitText(waitsFor: Forecast["waitsFor"]): string {
+  return WAITS[waitsFor?.kind as ForecastWait]?.(waitsFor?.wave) ?? "has to wait";
+}
+
 function describeForecast({ nextWave, end, waitsFor }: Forecast, now: number): string[] {
   const opens = nextWave && isAhead(nextWave.at, now) && `Wave "${nextWave.name}" opens ${earliest(nextWave.at, now)}`;
   if (end === null) {
-    const wait = WAITS[waitsFor?.kind as ForecastWait]?.(waitsFor?.wave) ?? "has to wait";
+    const wait = waitText(waitsFor);
     return [...(opens ? [`${opens}.`] : []), `The run ${wait}, so the time of its end is not known.`];
   }
   if (!isAhead(end, now)) return [];

@@ -1,0 +1,42 @@
+/** These schemas say how far a commit of the fleet repository has come. */
+import * as z from "zod/mini";
+import { count, dnsLabel, timestamp, version } from "../documents/schema-types.ts";
+import { forecast } from "./forecast.ts";
+
+/** Git does not verify the author. For a merge, `subject` is the title of its pull request. */
+export const authoredCommit = z.object({ id: z.string(), subject: z.string(), author: z.string() });
+
+/** Newer hubs may add states, so the schema accepts any string. */
+export type CommitState =
+  | "done" // a run with the commit has completed; sites that have missed it catch up
+  | "rolling" // a run with the commit is under way, waits or is paused
+  | "stopped" // the run was reverted or aborted, or the rollout has left the commit again
+  | "absent"; // no run of the rollout has had the commit
+
+const commitStage = z.object({
+  bundle: dnsLabel,
+  rollout: dnsLabel,
+  state: z.string(),
+  /** These name the run that brings the commit. They are left out if there is none. */
+  run: z.optional(dnsLabel),
+  version: z.optional(version),
+  /** `sites` of the rollout's `of` sites run a version with the commit. */
+  sites: count,
+  of: count,
+  /** Says when the run has completed, or can complete at the earliest. It is null if unknown. */
+  end: z.nullable(timestamp),
+  waitsFor: forecast.shape.waitsFor,
+});
+
+const commitView = z.extend(authoredCommit, {
+  /** This list is empty if the hub knows no version and no run that the commit has led to. */
+  stages: z.array(commitStage),
+});
+
+/** The hub answers `GET /api/v1/commits` with the ten newest commits that match. */
+export const commitList = z.object({ now: timestamp, commits: z.array(commitView) });
+
+export type AuthoredCommit = z.infer<typeof authoredCommit>;
+export type CommitStage = z.infer<typeof commitStage>;
+export type CommitView = z.infer<typeof commitView>;
+export type CommitList = z.infer<typeof commitList>;

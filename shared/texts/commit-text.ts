@@ -1,0 +1,46 @@
+import type { CommitStage, CommitView } from "../api/commits.ts";
+import { waitText } from "./forecast-text.ts";
+import { formatCount } from "./labels.ts";
+import { atTime } from "./time-text.ts";
+
+/** Says in one or two sentences where a commit is, and when it can be everywhere. */
+export function commitSentence({ stages }: CommitView, now: number): string {
+  if (stages.length === 0) return "The hub knows no version and no run that this commit has led to.";
+  const bundles = [...Map.groupBy(stages, ({ bundle }) => bundle)].map(([bundle, own]) => {
+    const sum = (key: "sites" | "of"): number => own.reduce((total, stage) => total + stage[key], 0);
+    return { bundle, sites: sum("sites"), of: sum("of") };
+  });
+  const open = stages.filter(({ state }) => state !== "done");
+  if (open.length === 0 && bundles.every(({ sites, of }) => sites === of)) return "It runs at all its sites.";
+  const counts = bundles.map((each) => `${countText(each)}${bundles.length > 1 ? ` of ${each.bundle}` : ""}`);
+  return `It runs at ${counts.join(", ")}. ${outlook(open, now)}`;
+}
+
+function outlook(open: readonly CommitStage[], now: number): string {
+  if (open.length === 0) return "Its rollouts have completed, and the other sites are behind.";
+  const unknown = open.filter(({ end }) => end === null);
+  const first = unknown.find(({ waitsFor }) => waitsFor?.kind !== "rollout") ?? unknown[0];
+  if (first !== undefined)
+    return `When it is everywhere is not known, because ${first.rollout} ${stateText(first, now)}.`;
+  const end = open.reduce((latest, stage) => ((stage.end ?? "") > latest ? (stage.end ?? "") : latest), "");
+  return Date.parse(end) > now
+    ? `It is everywhere ${atTime(end, now)} at the earliest.`
+    : "Its rollouts wait only for their sites.";
+}
+
+/** For example: `1.4.0 at 20 of 149 sites, ends tomorrow at 04:00 at the earliest`. */
+export function commitStageText(stage: CommitStage, now: number): string {
+  return `${stage.version === undefined ? "" : `${stage.version} at ${countText(stage)}, `}${stateText(stage, now)}`;
+}
+
+function countText({ sites, of }: Pick<CommitStage, "sites" | "of">): string {
+  return `${sites.toLocaleString("en")} of ${formatCount(of, "site")}`;
+}
+
+function stateText({ state, end, waitsFor }: CommitStage, now: number): string {
+  if (state === "absent") return "has no run with the commit";
+  if (state === "stopped") return "was reverted or aborted";
+  if (end === null) return waitsFor === undefined ? "is under way" : waitText(waitsFor);
+  if (state === "done") return `completed ${atTime(end, now)}`;
+  return Date.parse(end) > now ? `ends ${atTime(end, now)} at the earliest` : "waits only for its sites";
+}
