@@ -3,6 +3,7 @@ import { formatRef, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { withDetails } from "../../error-details.ts";
 import { combineErrors } from "../error-list.ts";
 import { formatYamlWarning, type ObjectFile, readManifests } from "./manifests.ts";
+import { withoutQuotedValues } from "./quoted-values.ts";
 
 /** Holds the output of kustomize or Helm. */
 export interface ToolOutput {
@@ -43,14 +44,14 @@ function withoutLine(location: string): string {
 export function stderrLines(text: string, content: string, path: string): string[] {
   return withRepositoryPaths(text, content, path)
     .split("\n")
-    .flatMap((line) => (line.trim() === "" ? [] : [line.trim()]));
+    .flatMap((line) => (line.trim() === "" ? [] : [withoutQuotedValues(line.trim())]));
 }
 
 /** Returns a tool's error with the paths in the repository instead of the temporary paths. */
 export function toolError(error: unknown, content: string, path: string, where: string): unknown {
   const message = withRepositoryPaths(error instanceof Error ? error.message : "", content, path);
   const fix = "correct the error; a build can only use files of the fleet repository";
-  return withDetails(error, { message, where, fix });
+  return withDetails(error, { message: withoutQuotedValues(message), where, fix });
 }
 
 function withRepositoryPaths(text: string, content: string, path: string): string {

@@ -4,20 +4,21 @@ import type { GateVerdict } from "./wave-gate.ts";
 
 /**
  * A version without Pods is always healthy, so a person must say that the application may stop.
- * The run pauses once, as soon as its first wave has the version. With `after`, another rollout was
- * that first wave, so the run pauses before it begins.
+ * The run pauses once, as soon as its first wave has the version.
  */
 export function pausedWithoutPods(run: Run, verdict: GateVerdict | null): Run {
-  if (!run.stopsPods || hasPause(run, "gate")) return run;
-  const { waves } = run.plan;
+  const [first, second] = run.plan.waves;
   const isUpdated = verdict?.kind === "pass" || verdict?.because.kind === "soaking";
-  const isPlanned = run.stage.kind === "planned";
-  if (!(isPlanned ? precedingOf(run).length > 0 : isUpdated && openWave(run) === 0 && waves.length > 1)) return run;
-  const because = {
-    kind: "nobody",
-    wave: isPlanned ? null : (waves[0]?.name ?? null),
-    sites: 0,
-    stopsPods: true,
-  } as const;
-  return withPause({ ...run, stopsPods: undefined }, { kind: "gate", verdict: because });
+  return first && second && isUpdated && openWave(run) === 0 ? (pauseAt(run, first.name) ?? run) : run;
+}
+
+/** With `after`, another rollout was the first wave. Returns null if the run may begin. */
+export function pausedBeforeFirstWave(run: Run): Run | null {
+  return precedingOf(run).length > 0 ? pauseAt(run, null) : null;
+}
+
+function pauseAt(run: Run, wave: string | null): Run | null {
+  if (!run.stopsPods || hasPause(run, "gate")) return null;
+  const verdict = { kind: "nobody", wave, sites: 0, stopsPods: true } as const;
+  return withPause({ ...run, stopsPods: undefined }, { kind: "gate", verdict });
 }

@@ -18,7 +18,7 @@ import { withRevert } from "../requests/record-revert.ts";
 import { countByDrive, driveGate } from "./drive-gate.ts";
 import { afterHarm, findHarm, statusOfHarm } from "./harm-gate.ts";
 import { pausedForLostClaims } from "./lost-claims.ts";
-import { pausedWithoutPods } from "./no-pods.ts";
+import { pausedBeforeFirstWave, pausedWithoutPods } from "./no-pods.ts";
 import { passedGate } from "./passed-gate.ts";
 import { readyGate } from "./ready-gate.ts";
 import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
@@ -46,8 +46,8 @@ export interface GateContext {
 export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
   const mayBegin = run.stage.kind === "planned" && blockers.length === 0;
   if (!mayBegin || reconnecting !== null || missingApproval(run, 0) !== null) return null;
-  const paused = pausedWithoutPods(run, null);
-  if (paused !== run) return paused;
+  const paused = pausedBeforeFirstWave(run);
+  if (paused !== null) return paused;
   const { now } = facts;
   return preparesFirst(run) ? { ...run, begunAt: now, stage: { kind: "preparing" } } : enterWave(run, 0, now);
 }

@@ -90,6 +90,12 @@ test.each<[string, number, string, (clone: Clone) => unknown]>([
     "warning: pos runs at s-2, but `bundles` no longer",
     (clone) => clone.edit("sites/s-2.yaml", "[pos]", "[menu]"),
   ],
+  [
+    "a canary that is too small for its `spread`",
+    0,
+    "warning: rollouts/pos.yaml: no wave before the last one has a site with env=",
+    (clone) => clone.edit("rollouts/pos.yaml", "name: all", "name: canary, take: 1, spread: [env]"),
+  ],
   ["a new namespace", 0, "skerry release pos --delegate", (clone) => clone.write(TILL, SIGNAGE_YAML)],
 ])("the check of %s exits with %i", async (_name, code, words, change) => {
   const { host } = await team();
