@@ -192,6 +192,10 @@ views:
   - fleet/fleet-view.ts
   - fleet/status-view.ts
   - limited/limited-hub.ts
+  - pages/fleet-moment.ts
+  - pages/page-view.ts
+  - pages/run-page.ts
+  - pages/site-table.ts
   - runs/other-rollouts.ts
   - runs/rollout-details.ts
   - runs/run-changes.ts

@@ -267,7 +267,10 @@ api:
   - login.ts
   - logs.ts
   - network.ts
+  - page-patch.ts
+  - pages.ts
   - people.ts
+  - position.ts
   - repair.ts
   - rollout.ts
   - run-status.ts

@@ -3,6 +3,7 @@ import type { StatusWithMap } from "../../shared/api/status.ts";
 import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import { covers, type Grant, isLimited } from "../../shared/grants/grant.ts";
 import { limitedHub, limitedJoins } from "../views/limited/limited-hub.ts";
+import type { FleetMoment } from "../views/pages/fleet-moment.ts";
 import type { ApiOptions } from "./options.ts";
 import type { FleetStream } from "./stream/fleet-stream.ts";
 
@@ -21,7 +22,7 @@ export interface SeenFleet extends Pick<ApiOptions, "hub" | "joins" | "connectio
   mirrorFor(bundle: string): string | null;
 }
 
-type Streams = { fleet: FleetStream<FleetView>; status: FleetStream<StatusWithMap> };
+type Streams = { fleet: FleetStream<FleetView>; status: FleetStream<StatusWithMap>; pages: FleetStream<FleetMoment> };
 type Whole = Pick<ApiOptions, "hub" | "joins" | "connections" | "mirror">;
 
 /** Unused views are dropped once more than this many limited views are cached. */
@@ -50,7 +51,7 @@ export class FleetAccess {
     this.limited.set(key, seen);
     for (const [old, { streams }] of this.limited) {
       if (this.limited.size <= MAX_VIEWS) break;
-      if (streams.fleet.size + streams.status.size > 0 || old === key) continue;
+      if (Object.values(streams).some(({ size }) => size > 0) || old === key) continue;
       for (const stream of Object.values(streams)) stream.stop();
       this.limited.delete(old);
     }

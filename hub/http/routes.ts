@@ -8,6 +8,7 @@ import { jobsOfReturn } from "../rollout/model/purpose.ts";
 import { exportFleet, exportUpgrades } from "../views/fleet/fleet-export.ts";
 import { currentFleet } from "../views/fleet/fleet-view.ts";
 import { currentStatus } from "../views/fleet/status-view.ts";
+import { pageEvents } from "../views/pages/page-view.ts";
 import { otherRunsOfVersion } from "../views/runs/other-rollouts.ts";
 import { listAgents } from "../views/sites/agent-list.ts";
 import { json, largeJson } from "./api-route.ts";
@@ -15,7 +16,7 @@ import { meView, seenBy, signedInCaller } from "./auth/auth.ts";
 import { addBrokerAuthRoutes } from "./auth/broker-auth-routes.ts";
 import { GIT_HOOK_PATH, identify } from "./auth/identify.ts";
 import { addSignInRoutes } from "./auth/sign-in-routes.ts";
-import type { FleetAccess } from "./fleet-access.ts";
+import type { FleetAccess, SeenFleet } from "./fleet-access.ts";
 import { openApiDocument } from "./openapi.ts";
 import type { ApiOptions } from "./options.ts";
 import { callerAddress } from "./origin.ts";
@@ -33,6 +34,7 @@ import { addImageRoutes } from "./routes/image-routes.ts";
 import { addJoinRoutes } from "./routes/join-routes.ts";
 import { addMetricsWithoutDatabase, addOpenMetrics, addProtectedMetrics } from "./routes/metrics-route.ts";
 import { MIRROR_PATH, mirrorFile } from "./routes/mirror-files.ts";
+import { addPageRoutes } from "./routes/page-routes.ts";
 import { addPeopleRoutes } from "./routes/people-routes.ts";
 import { addRolloutRoutes, findRun } from "./routes/rollout-routes.ts";
 import { handleRunVerb } from "./routes/run-verb.ts";
@@ -42,7 +44,7 @@ import { addSiteRoutes } from "./routes/site-routes.ts";
 import { handleSiteVerb } from "./routes/site-verb.ts";
 import type { StaticFile } from "./static-files.ts";
 import { compressEvents } from "./stream/compressed-events.ts";
-import type { StreamFormat } from "./stream/fleet-stream.ts";
+import type { StreamListener } from "./stream/stream-listener.ts";
 
 const VERB_MAX_BYTES = 16 * 1024;
 /** Each stream needs a socket and a copy of the view. */
@@ -87,6 +89,8 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
 
   // Only the API is compressed, because the mirror's files already are.
   app.use("/api/*", compress());
+  // An open page repeats these requests, and gets no body while the answer stays the same.
+  for (const path of ["events", "audit", "timeline", "bundles/:name"]) app.use(`/api/v1/${path}`, etag());
   for (const { path, type, body } of pages) {
     app.get(
       path,
@@ -153,12 +157,17 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   addBundleRoutes(app, hub);
   addEventRoutes(app);
   addDocumentRoute(app);
-  app.get("/api/v1/stream", (context) => streamFleet(context, access, "fleet", "views"));
-  app.get("/api/v1/changes", (context) => streamFleet(context, access, "fleet", "changes"));
+  app.get("/api/v1/stream", (context) => streamFleet(context, access, ({ fleet }) => fleet.listen("views")));
+  app.get("/api/v1/changes", (context) => streamFleet(context, access, ({ fleet }) => fleet.listen("changes")));
   app.get("/api/v1/status/changes", async (context) => {
     await options.refresh?.();
-    return streamFleet(context, access, "status", "changes");
+    return streamFleet(context, access, ({ status }) => status.listen("changes"));
   });
+  app.get("/api/ui/changes", async (context) => {
+    await options.refresh?.();
+    return streamFleet(context, access, ({ pages }) => pages.listen(pageEvents(context.req.query())));
+  });
+  addPageRoutes(app);
   const hook = new GitHook({ secret: options.hookSecret, now: options.clock.now, onPush: () => hub.pollRepository() });
   app.post(GIT_HOOK_PATH, limitBody(HOOK_MAX_BYTES), (context) => hook.handle(context));
   app.get("/api/v1/me", (context) => {
@@ -196,7 +205,11 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   return app;
 }
 
-function streamFleet(context: Context, access: FleetAccess, of: "fleet" | "status", format: StreamFormat): Response {
+function streamFleet<View>(
+  context: Context,
+  access: FleetAccess,
+  listen: (streams: SeenFleet["streams"]) => StreamListener<View>,
+): Response {
   const slot = { sender: senderOf(context) };
   const fix = "close pages that are not in use";
   if ([...access.streams].filter(({ sender }) => sender === slot.sender).length >= MAX_STREAMS_PER_SENDER) {
@@ -207,7 +220,7 @@ function streamFleet(context: Context, access: FleetAccess, of: "fleet" | "statu
   context.header("cache-control", "no-store");
   // A HEAD response has no body, so nothing would ever end the stream.
   if (context.req.method === "HEAD") return context.body(null);
-  const listener = seenBy(context).streams[of].listen(format);
+  const listener = listen(seenBy(context).streams);
   access.streams.add(slot);
   const close = () => {
     if (access.streams.delete(slot)) listener.close();
@@ -215,9 +228,13 @@ function streamFleet(context: Context, access: FleetAccess, of: "fleet" | "statu
   const events = stream(context, async (writer) => {
     writer.onAbort(close);
     await writer.write("retry: 1000\n");
-    for (let event = await listener.next(); event !== null; event = await listener.next()) {
-      if (!(await context.get("maySeeStill")())) return close();
-      for (const piece of event) await writer.write(piece);
+    try {
+      for (let event = await listener.next(); event !== null; event = await listener.next()) {
+        if (!(await context.get("maySeeStill")())) return;
+        for (const piece of event) await writer.write(piece);
+      }
+    } finally {
+      close();
     }
   });
   return compressEvents(context, events);

@@ -6,6 +6,7 @@ import { type ListenAddress, listen } from "../tls/listen.ts";
 import { fleetChange } from "../views/fleet/fleet-change.ts";
 import { currentFleet } from "../views/fleet/fleet-view.ts";
 import { currentStatus, statusChange } from "../views/fleet/status-view.ts";
+import { FleetMoment } from "../views/pages/fleet-moment.ts";
 import { SiteViews } from "../views/sites/site-views.ts";
 import { FleetAccess } from "./fleet-access.ts";
 import { keepProxyConnections } from "./keep-alive.ts";
@@ -40,6 +41,8 @@ export async function apiServer(options: ApiOptions): Promise<Api> {
         changeOf: fleetChange,
       }),
       status: new FleetStream({ ...shared, openView: () => () => currentStatus(seen), changeOf: statusChange }),
+      // Each page finds out for itself whether a new moment changes what it shows.
+      pages: new FleetStream({ ...shared, openView: () => () => new FleetMoment(seen), changeOf: () => ({}) }),
     };
   });
   const plain = createServer({ requireHostHeader: false }, listenerOf(apiRoutes(options, pages, access)));

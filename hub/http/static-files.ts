@@ -7,14 +7,14 @@ export interface StaticFile {
   /** A trailing `*` matches all paths below. */
   path: string;
   type: string;
-  body: string;
+  body: string | Uint8Array<ArrayBuffer>;
 }
 
 /** All these paths get the same HTML, and the code in `hub/ui/` shows the page for the address. */
-const PAGES = ["/", "/rollouts/*", "/sites/*", "/bundles/*", "/events", "/audit"];
+const PAGES = ["/", "/applications", "/rollouts/*", "/sites/*", "/bundles/*", "/events", "/audit"];
 
 /**
- * `folder` contains the built `app.js` and `app.css`, and the scripts that `app.js` loads. Throws
+ * `folder` contains the built `app.js` and `app.css`, and the scripts and fonts they load. Throws
  * `config` if they are missing.
  */
 export function staticFiles(folder: string): StaticFile[] {
@@ -29,6 +29,9 @@ export function staticFiles(folder: string): StaticFile[] {
     ...readdirSync(folder)
       .filter((name) => name.endsWith(".js") && name !== "app.js")
       .map(script),
+    ...readdirSync(folder)
+      .filter((name) => name.endsWith(".woff2"))
+      .map((name) => ({ path: `/${name}`, type: "font/woff2", body: readFileSync(join(folder, name)) })),
   ];
 }
 

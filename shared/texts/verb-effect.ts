@@ -1,4 +1,4 @@
-import type { FleetView, RevertView, RunView } from "../api/fleet.ts";
+import type { FleetView, RevertView, RunView, WaveView } from "../api/fleet.ts";
 import type { SiteOutcome } from "../documents/rollout.ts";
 import { listFirst } from "../list-first.ts";
 import { type FleetVerb, isVerbAllowed, type Verb } from "../run-verbs.ts";
@@ -97,6 +97,11 @@ export function resumesLateSites(run: RunView): boolean {
   return run.phase !== "paused" || blockersOf(run).every(({ kind }) => kind === "stopped" || kind === "mirror");
 }
 
+/** The view of a wave does not always list its sites, but it always counts them. */
+export function waveSize({ counts }: Pick<WaveView, "counts">): number {
+  return Object.values(counts).reduce((sum, count) => sum + count, 0);
+}
+
 /** Says what a verb will do, and to how many sites. For `revert`, only the hub has the numbers. */
 export function verbEffect(run: RunView, verb: Verb): string {
   const countOf = (outcomes: readonly SiteOutcome[], waves = run.waves) =>
@@ -104,10 +109,10 @@ export function verbEffect(run: RunView, verb: Verb): string {
       (sum, { counts }) => sum + outcomes.reduce((inWave, outcome) => inWave + (counts[outcome] ?? 0), 0),
       0,
     );
-  const all = run.waves.reduce((sum, { sites }) => sum + sites.length, 0);
+  const all = run.waves.reduce((sum, wave) => sum + waveSize(wave), 0);
   const without = formatCount(countOf(WITHOUT), "site");
   const next = run.waves.find(({ name }) => name === nextWave(run, run.wave));
-  const nextSites = next === undefined ? "" : ` with ${formatCount(next.sites.length, "site")}`;
+  const nextSites = next === undefined ? "" : ` with ${formatCount(waveSize(next), "site")}`;
   switch (verb) {
     case "pause":
       return `${without} without this version will not get it until a person resumes the run.`;

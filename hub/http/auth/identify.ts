@@ -12,7 +12,7 @@ export const GIT_HOOK_PATH = "/hooks/git";
 /** Requests to these paths carry their own proofs. */
 const PROVEN_OTHERWISE: ReadonlySet<string> = new Set([GIT_HOOK_PATH, ...JOIN_PATHS]);
 /** A browser needs these paths to sign in. */
-const SIGN_IN = /^\/(?:login(?:\/.*)?|logout|app\.css|icon\.svg)$/;
+const SIGN_IN = /^\/(?:login(?:\/.*)?|logout|app\.css|icon\.svg|[\w-]+\.woff2)$/;
 /**
  * Before it sends an event, a stream checks whether the person may still see it, but at most this
  * often.

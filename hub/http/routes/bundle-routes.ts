@@ -5,7 +5,7 @@ import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { bundleDetails, bundleList } from "../../views/bundles/bundle-details.ts";
 import { VersionLog } from "../../views/bundles/bundle-history.ts";
 import type { HubPort } from "../../views/snapshot.ts";
-import { addReadRoute, type ReadRoute } from "../api-route.ts";
+import { addReadRoute, positiveNumber, type ReadRoute } from "../api-route.ts";
 import { problemResponse } from "../problem-response.ts";
 
 const LIST = {
@@ -20,7 +20,10 @@ const DETAILS = {
   name: "getBundle",
   path: "/api/v1/bundles/{name}",
   summary: "The versions of a bundle: who published and signed them, and where they run",
-  query: z.strictObject({}),
+  query: z.strictObject({
+    /** Selects only this many of the newest versions, and the older ones that sites still run. */
+    last: z.optional(positiveNumber(1000)),
+  }),
   answer: detailsSchema,
 } satisfies ReadRoute;
 
@@ -30,13 +33,21 @@ export function addBundleRoutes(app: Hono, hub: HubPort): void {
   // All callers share the log, but the history counts only the sites that the caller may see.
   const log = new VersionLog(hub);
   addReadRoute(app, LIST, ({ seen }) => bundleList(seen.hub.read()));
-  addReadRoute(app, DETAILS, async ({ seen, parameters: { name = "" } }) => {
-    const changes = await log.changesOf(name);
-    const details = bundleDetails(name, seen.hub.read(), changes);
-    if (details === null) return problemResponse("not-found", `there is no bundle ${name}`);
-    const complete = await seen.hub.eventsCompleteSince();
-    return complete === null
-      ? details
-      : { ...details, history: { ...details.history, completeSince: formatTimestamp(complete) } };
-  });
+  addReadRoute(
+    app,
+    DETAILS,
+    async ({ seen, parameters: { name = "" }, query: { last = Number.POSITIVE_INFINITY } }) => {
+      const changes = await log.changesOf(name);
+      const details = bundleDetails(name, seen.hub.read(), changes);
+      if (details === null) return problemResponse("not-found", `there is no bundle ${name}`);
+      const complete = await seen.hub.eventsCompleteSince();
+      const versions = details.versions.filter(({ sites }, index) => index < last || sites.count > 0);
+      const history = {
+        ...details.history,
+        versions: details.history.versions.slice(-last),
+        ...(complete !== null && { completeSince: formatTimestamp(complete) }),
+      };
+      return { ...details, versions, history };
+    },
+  );
 }

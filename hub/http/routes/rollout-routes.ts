@@ -37,7 +37,10 @@ const DETAILS = {
   name: "getRollout",
   path: "/api/v1/rollouts/{name}",
   summary: "One rollout with all its runs: what they brought, who started and approved them",
-  query: z.strictObject({}),
+  query: z.strictObject({
+    /** Selects only this many of the newest runs. */
+    last: z.optional(positiveNumber(1000)),
+  }),
   answer: detailsSchema,
 } satisfies ReadRoute;
 
@@ -66,20 +69,26 @@ export function addRolloutRoutes(app: Hono, whole: HubPort): void {
     const snapshot = last === undefined ? await hub.readWithArchived(isWanted) : hub.read();
     return rolloutList(snapshot, { commit, isWanted, last });
   });
-  addReadRoute(app, DETAILS, async ({ seen, parameters: { name = "" } }) => {
-    const isWanted = (run: AnyRun) => run.rollout === name;
-    // Archived runs are read in full, because people who see only some sites get no summaries.
-    const snapshot = await seen.hub.readWithArchived(isWanted);
-    const rollout = rolloutViews(snapshot).find((view) => view.name === name);
-    if (rollout === undefined) return problemResponse("not-found", `there is no rollout ${name}`);
-    const runs = allRuns(snapshot).filter(isWanted);
-    const views = runViews(runs, snapshot);
-    const details = rolloutDetails(
-      rollout,
-      runs.flatMap((run, index) => (views[index] === undefined ? [] : [[run, views[index]]])),
-    );
-    return { ...details, completeSince: runsCompleteSince(allRuns(whole.read()).filter(isWanted)) };
-  });
+  addReadRoute(
+    app,
+    DETAILS,
+    async ({ seen, parameters: { name = "" }, query: { last = Number.POSITIVE_INFINITY } }) => {
+      const all = allRuns(whole.read()).filter(({ rollout }) => rollout === name);
+      const older = new Set(all.slice(0, -last).map(({ id }) => id));
+      const isWanted = (run: AnyRun) => run.rollout === name && !older.has(run.id);
+      // Archived runs are read in full, because people who see only some sites get no summaries.
+      const snapshot = await seen.hub.readWithArchived(isWanted);
+      const rollout = rolloutViews(snapshot).find((view) => view.name === name);
+      if (rollout === undefined) return problemResponse("not-found", `there is no rollout ${name}`);
+      const runs = allRuns(snapshot).filter(isWanted);
+      const views = runViews(runs, snapshot);
+      const details = rolloutDetails(
+        rollout,
+        runs.flatMap((run, index) => (views[index] === undefined ? [] : [[run, views[index]]])),
+      );
+      return { ...details, completeSince: runsCompleteSince(all) };
+    },
+  );
   addReadRoute(app, RUN, async ({ seen, parameters: { name = "", id = "" } }) => {
     const found = await findRun(seen.hub, name, id);
     const [view] = found === undefined ? [] : runViews([found.run], found.snapshot);

@@ -30,9 +30,9 @@ export interface FleetStreamOptions<View> {
 
 /**
  * `views` sends the whole view after each change. `changes` sends the whole view once, and then
- * only what changed.
+ * only what changed. A function makes the events of one listener, and returns null to send none.
  */
-export type StreamFormat = "views" | "changes";
+export type StreamFormat<View> = "views" | "changes" | ((view: View) => { event: string; data: object } | null);
 
 /**
  * Sends the fleet as server-sent events: `fleet` or `change` after a change, and `beat` with the
@@ -64,7 +64,7 @@ export class FleetStream<View extends { now: string }> {
   }
 
   /** The first event is the whole view. */
-  listen(format: StreamFormat): StreamListener<View> {
+  listen(format: StreamFormat<View>): StreamListener<View> {
     if (this.makeView === null) {
       const makeView = this.options.openView();
       this.setLatest(makeView());
@@ -137,11 +137,16 @@ export class FleetStream<View extends { now: string }> {
   }
 
   /** Returns null if the listener already has the latest view and heartbeat. */
-  private eventAfter({ view, beat }: Received<View>, format: StreamFormat): StreamEvent<View> | null {
+  private eventAfter({ view, beat }: Received<View>, format: StreamFormat<View>): StreamEvent<View> | null {
     if (this.latest === null) return null;
     const next = { view: this.latest, beat: this.beat };
     if (view !== next.view) {
-      return { ...next, pieces: this.measured(() => this.viewEvent(format === "views" ? null : view)) };
+      const pieces = this.measured(() => {
+        if (typeof format === "string") return this.viewEvent(format === "views" ? null : view);
+        const own = format(next.view);
+        return own && this.event(own.event, own.data);
+      });
+      return pieces === null ? { view: next.view, beat, pieces: [] } : { ...next, pieces };
     }
     return beat === next.beat ? null : { ...next, pieces: this.event("beat", next.beat) };
   }
@@ -159,7 +164,7 @@ export class FleetStream<View extends { now: string }> {
     return event;
   }
 
-  private event(event: "fleet" | "change" | "beat", data: object): Uint8Array[] {
+  private event(event: string, data: object): Uint8Array[] {
     return [...jsonPieces(data, `id: ${this.id}\nevent: ${event}\ndata: `, "\n\n")];
   }
 

@@ -104,7 +104,7 @@ function keyOf(name: string, version: BundleVersion): string {
   return version.kind === "accepted" ? shortenDigest(version.digest) : `refused ${name}`;
 }
 
-function publicationOf(
+export function publicationOf(
   version: BundleVersion | undefined,
   mainCommits: Snapshot["mainCommits"],
 ): Pick<BundleVersionView, "published" | "refused"> {

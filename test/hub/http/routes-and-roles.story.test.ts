@@ -10,6 +10,7 @@ import { apiServer } from "../../../hub/http/server.ts";
 import { staticFiles } from "../../../hub/http/static-files.ts";
 import { FleetStream } from "../../../hub/http/stream/fleet-stream.ts";
 import type { Person } from "../../../hub/store/store.ts";
+import type { FleetMoment } from "../../../hub/views/pages/fleet-moment.ts";
 import type { FleetView } from "../../../shared/api/fleet.ts";
 import type { StatusWithMap } from "../../../shared/api/status.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
@@ -52,6 +53,7 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /rollouts/*": { path: "/rollouts/pos", answers: 200 },
   "GET /sites/*": { path: "/sites/s-2", answers: 200 },
   "GET /bundles/*": { path: "/bundles/pos", answers: 200 },
+  "GET /applications": { answers: 200 },
   "GET /events": { answers: 200 },
   "GET /audit": { answers: 200 },
   "GET /icon.svg": { answers: 200 },
@@ -90,6 +92,15 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /api/v1/changes": { answers: 200 },
   "GET /api/v1/status": { answers: 200 },
   "GET /api/v1/status/changes": { answers: 200 },
+  "GET /api/ui/changes": { answers: 200 },
+  "GET /api/ui/names": { answers: 200 },
+  "GET /api/ui/fleet-verbs": { answers: 200 },
+  "GET /api/ui/sites": { answers: 200 },
+  "GET /api/ui/sites.csv": { answers: 200 },
+  "GET /api/ui/rollouts/:name/runs/:run": {
+    path: "/api/ui/rollouts/pos/runs/pos-2",
+    answers: [200, 200, 200, 200, 200, 200, 404],
+  },
   "GET /api/v1/me": { answers: [401, 200, 200, 200, 200, 200, 200] },
   "GET /api/v1/joins": { answers: 200 },
   "POST /api/v1/joins": {
@@ -212,6 +223,7 @@ it("the table has every route of the hub, and no other", () => {
   const access = new FleetAccess(options, () => ({
     fleet: new FleetStream<FleetView>(unused),
     status: new FleetStream<StatusWithMap>(unused),
+    pages: new FleetStream<FleetMoment>(unused),
   }));
   const routes = apiRoutes(options, staticFiles(assets), access).routes.filter(({ method }) => method !== "ALL");
   access.stop();
@@ -221,7 +233,7 @@ it("the table has every route of the hub, and no other", () => {
 });
 
 it("the API document has every route of the API", () => {
-  const routes = Object.keys(ROUTES).filter((route) => route.includes(" /api/") && !route.includes("openapi"));
+  const routes = Object.keys(ROUTES).filter((route) => route.includes(" /api/v1/") && !route.includes("openapi"));
   // The route for the verbs of a site serves it, but it has another body.
   const revert = "POST /api/v1/sites/{id}/revert";
   expect(DESCRIBED_ROUTES.toSorted()).toEqual([...routes.map(described), revert].toSorted());

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { crashingSites, waveParts } from "../../../hub/ui/parts/wave-parts.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { crashingSites, waveParts } from "../../../hub/views/pages/wave-parts.ts";
 import type { RunView, SiteView, WaveView } from "../../../shared/api/fleet.ts";
 import { digestOf } from "../rollout/samples.ts";
-import { runOf, seen, siteOf, snapshotOf } from "../views/sample.ts";
+import { runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 test("a site that crashes with the version of the run is not green in its wave", () => {
   const crashesIn: Record<string, string> = { "s-1": "pos", "s-2": "menu", "s-3": "pos" };

@@ -1,0 +1,28 @@
+import type { Application } from "../../../shared/api/pages.ts";
+import { countStates, stateOf } from "../../../shared/findings/site-state.ts";
+import { leadingStage } from "../../../shared/findings/status/stage-text.ts";
+import { bundleList, publicationOf } from "../bundles/bundle-details.ts";
+import type { FleetMoment } from "./fleet-moment.ts";
+
+export function applications({ snapshot, sites, overview }: FleetMoment): Application[] {
+  const { bundles } = bundleList(snapshot);
+  // A rollout file can name a bundle that nobody has published.
+  const unpublished = overview.status.bundles
+    .filter(({ bundle }) => !bundles.some((each) => each.bundle === bundle))
+    .map(({ bundle }) => ({ bundle, newest: null, versions: 0, running: [] }));
+  return [...bundles, ...unpublished].map((entry) => {
+    const isOwn = ({ bundle = entry.bundle }: { bundle?: string | undefined }): boolean => bundle === entry.bundle;
+    const states = sites
+      .filter(({ state, bundles: running }) => state !== "retired" && running.some(isOwn))
+      .map(({ findings }) => ({ state: stateOf(findings.filter(isOwn), true) }));
+    const stages = overview.status.bundles.find(isOwn);
+    const version = snapshot.bundles
+      .get(entry.bundle)
+      ?.get(stages ? leadingStage(stages).version : (entry.newest ?? ""));
+    return {
+      ...entry,
+      states: countStates(states).map(([state, count]) => ({ state, count })),
+      subject: publicationOf(version, snapshot.mainCommits).published?.commit?.subject,
+    };
+  });
+}

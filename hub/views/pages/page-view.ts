@@ -1,0 +1,64 @@
+import { patchBetween } from "../../../shared/api/page-patch.ts";
+import type { PageView } from "../../../shared/api/pages.ts";
+import { failuresOfBrokenSite } from "../../../shared/findings/status/entries.ts";
+import { crashViews } from "../failures/crash-views.ts";
+import { siteView } from "../sites/site-view.ts";
+import { applications } from "./applications.ts";
+import type { FleetMoment } from "./fleet-moment.ts";
+import { rolloutPage } from "./run-page.ts";
+import type { SiteSelection } from "./select-sites.ts";
+import { selectSites } from "./select-sites.ts";
+import { siteTable } from "./site-table.ts";
+
+/** `part` says what the page needs besides the status, and `name` says of what. */
+export type PageQuery = SiteSelection & Partial<Record<"part" | "name" | "run", string>>;
+
+export function pageView(moment: FleetMoment, query: PageQuery): PageView {
+  const view = { now: moment.now, status: moment.overview.status, ...partOf(moment, query) };
+  return { ...view, names: moment.namesIn(JSON.stringify(view)), ...mapOf(moment, query) };
+}
+
+/** Returns a function that gives the next event of one page, or null if only the time has changed. */
+export function pageEvents(query: PageQuery): (moment: FleetMoment) => { event: string; data: object } | null {
+  let sent: PageView | undefined;
+  return (moment) => {
+    const [before, view] = [sent, pageView(moment, query)];
+    const { now } = view;
+    sent = view;
+    if (before === undefined) return { event: "page", data: view };
+    const patch = patchBetween({ ...before, now, status: { ...before.status, now } }, view);
+    return patch === undefined ? null : { event: "change", data: { now, patch } };
+  };
+}
+
+function partOf(moment: FleetMoment, query: PageQuery): Partial<PageView> {
+  const { part, name = "" } = query;
+  switch (part) {
+    case "sites":
+      return { sites: siteTable(moment, query) };
+    case "applications":
+      return { applications: applications(moment) };
+    case "rollout":
+      return { rollout: rolloutPage(moment, query) };
+    case "bundle": {
+      const crashes = crashViews(moment.snapshot).filter(({ bundle }) => bundle === name);
+      const isAtBrokenSite = moment.sites.flatMap(failuresOfBrokenSite).some(({ bundle }) => bundle === name);
+      return { bundle: { crashes, isAtBrokenSite } };
+    }
+    case "site": {
+      const member = moment.members.get(name);
+      // The age of the report would make a change of every second.
+      return { site: member === undefined ? null : { ...siteView(member, moment.context), reportAgeSeconds: null } };
+    }
+    default:
+      return {};
+  }
+}
+
+function mapOf(moment: FleetMoment, query: PageQuery): Pick<PageView, "map"> {
+  if (query.part !== "map" && query.area === undefined) return {};
+  const { sites } = query.part === "map" ? moment.overview : selectSites(moment, query);
+  return {
+    map: Object.fromEntries(sites.map(({ id, labels, state }) => [id, { id, name: moment.nameOf(id), labels, state }])),
+  };
+}

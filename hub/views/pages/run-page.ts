@@ -1,0 +1,124 @@
+import type { RunView } from "../../../shared/api/fleet.ts";
+import type { FleetVerbPreview, PageView, RunPage, SitesBehind } from "../../../shared/api/pages.ts";
+import { NOT_DONE_PER_PAGE } from "../../../shared/api/pages.ts";
+import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
+import { awaitsApproval } from "../../../shared/documents/rollout.ts";
+import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
+import { worstFirst } from "../../../shared/findings/site-state.ts";
+import { isVerbAllowed } from "../../../shared/run-verbs.ts";
+import type { BehindGroup } from "../../../shared/texts/behind-groups.ts";
+import { behindGroups } from "../../../shared/texts/behind-groups.ts";
+import { resultText, UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
+import { runHeadline } from "../../../shared/texts/run-headline.ts";
+import { fleetVerbEffect, resumesLateSites } from "../../../shared/texts/verb-effect.ts";
+import { siteFindings } from "../findings/site-findings.ts";
+import { rolloutViews, runViews } from "../fleet/fleet-view.ts";
+import { runDetails } from "../runs/rollout-details.ts";
+import { behindViews } from "../sites/behind.ts";
+import type { FleetMoment } from "./fleet-moment.ts";
+import { pageOf } from "./select-sites.ts";
+import { crashingSites, waveParts } from "./wave-parts.ts";
+
+/** The page lists the sites with these outcomes, in this order of urgency. */
+const NOT_DONE: readonly SiteOutcome[] = [
+  "failed",
+  "reverted",
+  "timedOut",
+  "verifying",
+  "applying",
+  "notified",
+  "held",
+  "deferred",
+  "offline",
+  "ahead",
+  "skipped",
+];
+const MAX_LEFT_OUT = 100;
+const MAX_GROUPS = 10;
+const MAX_NAMES = 4;
+
+/** Describes the run with this `id`, or else the rollout's last run. */
+export function rolloutPage(
+  moment: FleetMoment,
+  { name, run: id, from }: Partial<Record<"name" | "run" | "from", string>>,
+): NonNullable<PageView["rollout"]> {
+  const { snapshot } = moment;
+  const file = rolloutViews(snapshot).find((each) => each.name === name);
+  const runs = snapshot.runs.map(({ run }) => run).filter(({ rollout }) => rollout === name);
+  const run = runs.findLast((each) => (id ?? each.id) === each.id);
+  const [view] = run === undefined ? [] : runViews([run], snapshot);
+  if (run === undefined || view === undefined) return { file, run: null };
+  const crashing = crashingSites(view, moment.sites);
+  const behind = groupsBehind(moment, name);
+  const resumed = resumesLateSites(view) ? ["failures", "upgrade"] : ["restore"];
+  return {
+    file,
+    run: {
+      run: runDetails(run, withoutSites(view)),
+      file,
+      isNewest: run === runs.at(-1),
+      headline: runHeadline(view),
+      parts: view.waves.map((wave) => waveParts(wave, crashing)),
+      notDone: notDone(view, from, moment),
+      leftOut: view.left.length,
+      behind: sampleOf(behind),
+      resumed: sampleOf(behind.filter(({ reason }) => resumed.includes(reason))),
+    },
+  };
+}
+
+export function fleetVerbPreview(moment: FleetMoment): FleetVerbPreview {
+  const open = moment.snapshot.runs.map(({ run }) => run).filter(({ phase }) => isVerbAllowed("pause", phase.kind));
+  return {
+    pause: fleetVerbEffect({ runs: runViews(open, moment.snapshot) }, "pause"),
+    resumed: sampleOf(groupsBehind(moment).filter(({ reason }) => reason === "restore")),
+  };
+}
+
+function withoutSites({ suspended: _, ...view }: RunView): RunView {
+  return {
+    ...view,
+    waves: view.waves.map((wave) => ({ ...wave, sites: [] })),
+    left: view.left.slice(0, MAX_LEFT_OUT),
+    ...(view.olderValues && { olderValues: view.olderValues.slice(0, MAX_NAMES) }),
+  };
+}
+
+function groupsBehind({ snapshot, context }: FleetMoment, rollout?: string): BehindGroup[] {
+  const lagging = context.lagging.filter((each) => (rollout ?? each.rollout) === each.rollout);
+  const sites = snapshot.members.map((member) => ({ id: member.id, behind: behindViews(member, lagging) }));
+  return behindGroups(sites.filter(({ behind }) => behind.length > 0).toSorted((a, b) => (a.id < b.id ? -1 : 1)));
+}
+
+function sampleOf(groups: readonly BehindGroup[]): SitesBehind {
+  return {
+    count: new Set(groups.flatMap(({ sites }) => sites)).size,
+    groups: groups
+      .slice(0, MAX_GROUPS)
+      .map((group) => ({ ...group, count: group.sites.length, sites: group.sites.slice(0, MAX_NAMES) })),
+  };
+}
+
+function notDone(run: RunView, from: string | undefined, { members, context }: FleetMoment): RunPage["notDone"] {
+  // In a rollback, a site that is back on its previous version is done.
+  const isRollback = run.phase === "reverting" || run.phase === "reverted";
+  const all = run.waves
+    .flatMap(({ name, sites }) =>
+      sites.filter(({ outcome }) => NOT_DONE.includes(outcome)).map((site) => ({ ...site, wave: name })),
+    )
+    .filter(({ outcome }) => !(isRollback && outcome === "reverted"))
+    .toSorted((a, b) => NOT_DONE.indexOf(a.outcome) - NOT_DONE.indexOf(b.outcome) || (a.site < b.site ? -1 : 1));
+  const page = pageOf(all, from, NOT_DONE_PER_PAGE);
+  const rows = page.rows.map((row) => {
+    // A missing approval comes first, so that an unrelated warning of the site cannot hide it.
+    if (awaitsApproval(row)) return { ...row, why: UNAPPROVED_TEXT };
+    const member = members.get(row.site);
+    const findings = worstFirst(member && siteFindings(member, context).findings);
+    // Trouble with another bundle is left out, because it does not keep the site from this run.
+    const finding =
+      findings.find(({ bundle }) => bundle === run.bundle) ??
+      findings.find((each) => each.bundle === undefined && (siteRowOf(each).state ?? siteRowOf(each).delaysBundles));
+    return { ...row, why: finding === undefined ? (resultText(row) ?? "") : detailOf(finding, null) };
+  });
+  return { ...page, rows };
+}
