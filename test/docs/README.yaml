@@ -1,42 +1,6 @@
 title: Reference
 intro: |
   Every key of every file that you write, every command, every error code, and every exit code.
-pages:
-  root: The fleet's keys, roles and delegations.
-  site: Who a site is, and what it may run.
-  bundle: What a version of a bundle consists of.
-  build-rules: What a build reads, checks and refuses.
-  chart-rules: How a build renders a chart, and where it differs from Helm.
-  health-rules: When an object is healthy, and what counts as a crash.
-  update-rules: How a site applies a version, runs Jobs, deletes objects and rolls back.
-  secret-rules: Which sites get a secret, and how it is protected.
-  policy-rules: How `skerry` runs Kyverno, conftest and cosign.
-  mirror-rules: How versions and images are stored, and how sites download them.
-  import-rules: What becomes of the settings of Flux, Argo CD and Rancher Fleet.
-  rollout: Which sites get a version, and in which order.
-  rollout-rules: What the hub gives each site, and what it guarantees.
-  crash-rules: When the hub lists a version that crashes, and when it blames it.
-  agent-rules: How an agent is installed and upgraded, what it does without a network, and its limits.
-  site-rules: How a site joins, is held, survives the loss of a node, and keeps its images.
-  drift-rules: Which changes in a cluster the agent corrects, keeps and reports.
-  network-rules: How the agent uses proxies, and adapts to its network.
-  trust-rules: What is signed, and what commands and sites verify.
-  remote-sites: What is on a USB drive, and what the owner of a site decides.
-  hub-rules: How a hub behaves, what it keeps, and its limits.
-  login-rules: Identity providers, sessions, limited roles, approvals and the audit log.
-  brokers: The configuration of RabbitMQ, EMQX and other brokers, and what happens when one fails.
-  scale: What a hub needs for tens of thousands of sites.
-  release-rules: What `skerry release` signs, writes and refuses.
-  plan-rules: What `skerry apply` signs after a merge, and when it rolls back.
-  operation-rules: The rules and limits of lists, logs, repairs, actions and the web UI.
-  monitoring-rules: Every metric and alert, the health of the hub, and the facts of machines.
-  site-messages: What the remarks and events of a site mean.
-  findings: The states of a site, everything that the hub can notice, and the alerts for it.
-  agent: The configuration of an agent.
-  hub: The configuration of a hub.
-  commands: Every command of `skerry`, with examples.
-  errors: Every error code with its causes and cures, and the exit codes.
-  api: Every route of the hub, and what it answers.
 rules: |
   All files are YAML with one document. An unknown key is an error: it is refused with its file and
   line, so that no setting is ignored because of a typing mistake. It stops only the commands that

@@ -11,7 +11,6 @@ import { code, markdown, pageOf, readTexts, table, textsOf } from "./reference.t
 const indexTexts = z.strictObject({
   title: z.string(),
   intro: z.string(),
-  pages: z.record(z.string(), z.string()),
   rules: z.string(),
   /** By name of a type in `pages.ts`. */
   types: z.record(z.string(), z.strictObject({ meaning: z.string(), examples: z.array(z.unknown()) })),
@@ -46,9 +45,9 @@ function compactJson(value: unknown, indent = ""): string {
 }
 
 function indexPage(): string {
-  const { title, intro, pages, rules, types } = indexTextsOf();
+  const { title, intro, rules, types } = indexTextsOf();
   const titles = PAGES.map((page) => ({ name: page.name, of: textsOf(page).title }));
-  const pageRows = [
+  const links = [
     ...titles,
     { name: "build-rules", of: "Rules for builds" },
     { name: "chart-rules", of: "Rules for Helm charts" },
@@ -79,7 +78,7 @@ function indexPage(): string {
     { name: "errors", of: errorTextsOf().title },
     { name: "commands", of: COMMANDS_TITLE },
     { name: "api", of: apiTextsOf().title },
-  ].map(({ name, of }) => [`[${of}](${name}.md)`, pages[name] ?? ""]);
+  ].map(({ name, of }) => `- [${of}](${name}.md)`);
   const typeRows = TYPES.map(({ name }) => {
     const { meaning = "", examples = [] } = types[name] ?? {};
     return [name, meaning, examples.map(code).join(", ")];
@@ -87,7 +86,7 @@ function indexPage(): string {
   return markdown([
     `# ${title}`,
     intro,
-    table(["Page", "Content"], pageRows),
+    links.join("\n"),
     "## All files",
     rules,
     "## Types",

@@ -187,7 +187,7 @@ keys:
   prune.share: The largest share of the bundle's objects that one version may delete.
   prune.allow: Namespaces, volumes, volume claims and CRDs that may be deleted. All others of these kinds stay.
   hold.atMost: How long the people at a site may postpone this version. `"0"` forbids that.
-  floor: "The lowest version that a site may return to: `previous`, `this`, or a published version."
+  floor: "The lowest version that a site may roll back to: `previous`, `this`, or a published version."
   from: The lowest version that a site may upgrade from. A site with a lower version gets there in steps.
   epoch: The epoch of the delegation in the root.
   remove: If `true`, sites delete the bundle. Such a version has no `content`.
@@ -227,7 +227,7 @@ keys:
   variables.NAME.settable: >-
     `hub`: rollouts may set the value. A text then needs `enum` or `pattern`.
   health.holdFor: How long all objects must stay healthy before the site commits to the version.
-  health.deadline: A site that is not healthy after this time returns to its previous version.
+  health.deadline: A site that is not healthy after this time rolls back.
   health.rules[].apiVersion: The API version of the kind that the rule is for.
   health.rules[].kind: The kind. At most one rule for a kind, and 64 rules.
   health.rules[].cel: A CEL expression on the live object (`object`). The object is healthy if it is true.
@@ -317,7 +317,7 @@ sections:
 signed:
   fleet: The fleet that the bundle was built for.
   seq: The number of the version in its epoch. Versions are ordered by epoch, then by this number.
-  floor: The lowest version that a site may return to, as epoch and sequence number.
+  floor: The lowest version that a site may roll back to, as epoch and sequence number.
   from: The lowest version that a site may upgrade from, as epoch and sequence number.
   prev: The digest of the `bundle.json` of the version before; `null` for the first version.
   createdAt: The date of the Git commit that the version was built from. `scope[].after` counts from here.

@@ -64,7 +64,7 @@ function commandParts(path: string, command: Command): string[] {
     ...(words.length === 0 ? [] : [`\`${usage}\``]),
     wrapped(escaped(`${description.slice(0, 1).toUpperCase()}${description.slice(1)}.`)),
     `\`\`\`sh\n${(EXAMPLES[path] ?? []).join("\n")}\n\`\`\``,
-    ...(options.length === 0 ? [] : [table(["Option", "Meaning"], options)]),
+    options.map(([flags, meaning]) => `- ${flags}: ${meaning}`).join("\n"),
     ...(common.length === 0 ? [] : [wrapped(`[Common options](#common-options): ${common.join(", ")}.`)]),
   ];
 }

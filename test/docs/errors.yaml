@@ -73,13 +73,13 @@ codes:
       cure: Wait. The site starts automatically at the time in the message.
   rollback:
     - cause: The version is lower than the one that the site has committed, and the assignment does not allow a rollback.
-      cure: To go back, commit the lower `version` in the rollout file, or run `skerry rollout revert`.
+      cure: To revert, commit the lower `version` in the rollout file, or run `skerry rollout revert`.
     - cause: A `head.json` or an order is older than the last one that was accepted.
       cure: Sign a new one.
     - cause: The history of Git has a newer root or `sealed/values.json` than your checkout.
       cure: Run `git pull`. If somebody has reverted or deleted the file, restore it with the line in the message.
   floor:
-    - cause: The version is below the lowest one that the site may return to (`floor`).
+    - cause: The version is below the lowest one that the site may roll back to (`floor`).
       cure: Publish the old content as a new version.
     - cause: The epoch of the version is below that of its delegation.
       cure: Build, sign and publish the content as a new version.
@@ -164,7 +164,7 @@ codes:
     - cause: The Kubernetes API server refused a request, or did not answer.
       cure: Read its answer in the message. If rights are missing, run `skerry-agent rbac` again.
   unhealthy:
-    - cause: Objects failed, or were not healthy before `health.deadline`. The site returns to its previous version.
+    - cause: Objects failed, or were not healthy before `health.deadline`. The site rolls back.
       cure: Look at the object in the message. Publish a corrected version, or run `skerry site retry`.
   storage:
     - cause: The disk is full or cannot be written, or the database is damaged.
@@ -230,12 +230,12 @@ exits: |
 exitCodes:
   "`skerry rollout status`, `skerry rollout watch`":
     "0": The run is completed.
-    "1": The run is paused, was stopped, or went back.
+    "1": The run is paused, aborted or reverted.
     "3": The run goes on, or has not started.
   "`skerry plan`, `skerry apply`":
     "0": There is no error. A step may wait for a person.
     "1": A file has an error, or a step has failed.
-    "3": With `--exit-code` or `--watch`, a part of `main` has not reached the sites yet.
+    "3": With `--exit-code`, `--catch-up` or `--watch`, a part of `main` has not reached the sites yet.
   "`skerry-agent status`":
     "0": An agent runs here.
     "3": No agent runs here. The output comes from its database.

@@ -40,7 +40,7 @@ intro: |
   | `offline` | It has no connection, so nothing proves how it is now. After the hub starts, every site is offline until it reconnects |
   | `unknown` | It has never connected, has not reported since its agent started, or its report is too old |
   | `unhealthy` | Its objects or a node are unhealthy, it lacks a bundle that the fleet has, a rollback is under way or stuck, or its agent cannot work |
-  | `cannot-roll-back` | It has a reverted version, and [may not go back](rollout-rules.md#sites-that-may-not-go-back) |
+  | `cannot-roll-back` | It has a reverted version, and [may not roll back](rollout-rules.md#sites-that-may-not-roll-back) |
   | `crashing` | It has crashed in the last day with a version whose [crashes have risen](../operate/crashes.md) |
   | `rolled-back` | An update has failed, and the previous version works again |
   | `refused` | It refuses a version that it should run or prepare |

@@ -11,7 +11,7 @@ const texts = z.record(z.string(), z.string());
 const pageTexts = z.strictObject({
   title: z.string(),
   intro: z.string(),
-  /** Whole files. The example of a key comes from the first of them that has it. */
+  /** Whole files. Together, they must show each key. */
   examples: z.array(z.strictObject({ title: z.string(), text: z.string() })),
   /** By key. */
   keys: texts,
@@ -60,7 +60,13 @@ export function tablesOf(page: Page): Table[] {
   const rowOf = (key: Key, label: string, from: readonly unknown[]): Row => {
     const preset = key.default ?? valuesAt(page.defaults, key.path)[0];
     const defaultText = preset === undefined ? defaults[key.path] : code(preset);
-    return { ...key, label, text: keys[key.path], defaultText, example: exampleIn(from, label) };
+    return {
+      ...key,
+      label,
+      text: keys[key.path],
+      defaultText,
+      example: from.flatMap((file) => valuesAt(file, label))[0],
+    };
   };
   const rows = keysOf(page.schema, typesOf(page), "", "").map((key) => rowOf(key, key.path, files));
   const groups = [...Map.groupBy(rows, ({ path }) => path.split(/[.[]/)[0] ?? path)];
@@ -81,15 +87,6 @@ export function tablesOf(page: Page): Table[] {
 
 function typesOf({ shared = [] }: Page): NamedType[] {
   return [...shared.map(({ name, schema }) => ({ name, schema, link: `#${name.replaceAll(" ", "-")}` })), ...TYPES];
-}
-
-/**
- * Of a key that is a text or an object, the text: the keys of the object have examples of their
- * own.
- */
-function exampleIn(files: readonly unknown[], path: string): unknown {
-  const found = files.flatMap((file) => valuesAt(file, path));
-  return found.find((value) => typeof value !== "object") ?? found[0];
 }
 
 /** Keys of the signed form that people do not write, or write in another form. */
@@ -137,11 +134,8 @@ function defaultCell({ requiredIn, defaultText }: Row): string {
   return defaultText ?? (requiredIn === undefined ? "optional" : `required with \`${requiredIn}\``);
 }
 
-/** With an example, unless the type, the default or a rule shows one. */
-function meaningCell({ type, rules, text = "", defaultText = "", example }: Row): string {
-  const shown = code(example);
-  const isShown = `${type} ${defaultText}`.includes(shown) || / as in | such as /.test(rules.join());
-  return [text, ...rules.map(sentence), ...(isShown ? [] : [`Example: ${shown}`])].join(" ");
+function meaningCell({ rules, text = "" }: Row): string {
+  return [text, ...rules.map(sentence)].join(" ");
 }
 
 export function markdown(parts: readonly string[]): string {

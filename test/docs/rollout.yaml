@@ -44,7 +44,7 @@ examples:
 keys:
   kind: The format of the file.
   bundle: The bundle that is rolled out.
-  version: A published version of the bundle. A lower one than before is a rollback.
+  version: A published version of the bundle. A lower one than before is a revert.
   sites: The sites of the rollout. Only sites that have the bundle in their record take part.
   values: >-
     Values for variables that the bundle declares with `settable: hub`.
@@ -62,8 +62,7 @@ keys:
   failure.over: The share of a wave's finished sites that may fail. If more fail, `failure.then` applies.
   failure.minSample: How many sites of a wave must have finished before `failure.over` counts.
   failure.then: >-
-    After too many failures, `pause` stops the run, `revertWave` also returns the sites of the failed wave to
-    their previous version, and `revertAll` returns all sites.
+    After too many failures, `pause` stops the run, `revertWave` also reverts the failed wave, and `revertAll` reverts all waves.
   crashes: >-
     With `pause`, the run pauses if the hub [blames its version for crashes](../operate/crashes.md). With `warn`,
     which is the default, the hub only lists them and sends an alert. Needs a hub of 0.7.0.
@@ -79,7 +78,7 @@ keys:
   windows[].cron: When a maintenance window opens, as in crontab(5). Sites start the version only in a window.
   windows[].for: >-
     How long the window stays open. Sites that have started may finish later. This is elapsed time, so a window
-    from 22:00 for `8h` ends at 07:00 when the clocks go forward that night, and at 05:00 when they go back.
+    from 22:00 for `8h` ends at 07:00 when the clocks go forward that night, and at 05:00 when the clock goes back.
   windows[].zone: "The time zone of `cron`. `site`: the label `zone` of each site, as in `Europe.Berlin`."
   after[].rollout: The first wave starts only after this other rollout has completed with the same version.
   after[].soak: How long ago the other rollout must have completed.
