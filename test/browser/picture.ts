@@ -11,7 +11,7 @@ const README_PICTURE = join(import.meta.dirname, "../../docs/fleet.png");
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 const undo = new Undo();
 try {
-  const fleet = await retailer({ sites: 100, rounds: 3, say }, undo);
+  const fleet = await retailer({ sites: 100, isBrief: true, say }, undo);
   await badVersion.play(fleet, say);
   const browser = await startChromium();
   undo.add(() => browser.close());

@@ -15,9 +15,10 @@ import { startControls } from "./controls.ts";
 import { leak } from "./leak.ts";
 import { retailer } from "./retailer.ts";
 import { shopAt } from "./shops.ts";
+import type { SimulatedFleet } from "./simulated-fleet.ts";
 import { setStage, until } from "./stage.ts";
 import { PATIENCE_MS, type Part, ROLLOUT, STORY } from "./story.ts";
-import { badVersion, TROUBLE_GUIDE } from "./trouble.ts";
+import { badVersion, followGuide, TROUBLE_GUIDE } from "./trouble.ts";
 import { Undo } from "./undo.ts";
 import { admitVisitor, backUp, type Visitor } from "./visitor.ts";
 
@@ -75,7 +76,7 @@ async function showRealAgents(): Promise<void> {
   });
   cpSync(stage.fleet.keys, join(stage.dir, "config/skerry/fleets/demo/keys"), { recursive: true });
   backUp(stage.dir, stage.hub);
-  const visitor = admitVisitor(stage.dir, stage.hub);
+  const visitor = invite(stage.dir, stage.hub);
   await play(values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2), stage, visitor);
   const controls = await startControls(stage, { canCrash: !real });
   undo.add(controls.stop);
@@ -84,11 +85,18 @@ async function showRealAgents(): Promise<void> {
 
 async function showSimulatedSites(): Promise<void> {
   write(`Skerry demo: a real hub and ${siteCount} simulated sites, all on 127.0.0.1\n\n`);
-  // A visitor should not have to wait for all 300 past releases.
-  const fleet = await retailer({ sites: siteCount, rounds: 3, say }, undo);
-  const visitor = admitVisitor(fleet.dir, fleet.hub);
-  await play([badVersion], fleet, visitor);
-  handOver(TROUBLE_GUIDE, visitor.shellLine);
+  const admitted = Promise.withResolvers<Visitor>();
+  const onToday = ({ dir, hub }: SimulatedFleet): void => admitted.resolve(invite(dir, hub));
+  const fleet = await retailer({ sites: siteCount, isBrief: true, say, onToday }, undo);
+  const visitor = await admitted.promise;
+  await play(values.exit ? [badVersion, followGuide(visitor)] : [badVersion], fleet, visitor);
+  handOver(TROUBLE_GUIDE, `${visitor.shellLine}; cd ${await fleet.clone()}`);
+}
+
+function invite(...place: Parameters<typeof admitVisitor>): Visitor {
+  const visitor = admitVisitor(...place);
+  write(visitor.invitation);
+  return visitor;
 }
 
 /** Ends the program after a failure, and with `--exit`. */
@@ -97,13 +105,12 @@ async function play<On extends { dir: string }>(
   stage: On,
   visitor: Visitor,
 ): Promise<void> {
-  write(visitor.invitation);
   let passed = 0;
   for (const [index, part] of parts.entries()) {
     if (!(await playOne(index + 1, part, stage))) break;
     passed += 1;
   }
-  if (passed === parts.length) write(await visitor.show("fleet", "status"));
+  if (passed === parts.length) write(await visitor.show(["fleet", "status"]));
   if (passed === parts.length && !values.exit) return;
   closeWith({ passed, failed: passed < parts.length ? 1 : 0, skipped: Math.max(0, parts.length - passed - 1) });
   if (passed < parts.length) say(`the logs are in ${stage.dir} until this program ends`);

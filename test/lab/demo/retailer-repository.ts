@@ -43,6 +43,7 @@ import {
 } from "../../support/fleet.ts";
 import { commitFiles, type Files } from "../git/repository.ts";
 import { storeAt } from "./shops.ts";
+import { WITH_LOGS } from "./simulated-logs.ts";
 
 /** Each site has four values and two secret values for this bundle. */
 const WITH_VALUES = "point-of-sale";
@@ -186,6 +187,7 @@ function sourcesOf({ bundle: name, version, rollouts }: Release): Files {
       restartOnChange: true,
       variables,
       ...(hasValues && { secretVariables: SECRETS }),
+      ...(name === WITH_LOGS && { logs: { sites: {} } }),
     }),
     [`bundles/${name}/manifests/app.yaml`]: workloadOf(name, version, settings),
     [`bundles/${name}/manifests/api.yaml`]: workloadOf(`${name}-api`, version, settings),

@@ -34,10 +34,11 @@ export const BUNDLES = [
   "store-database-server",
   "staff-time-recording",
 ];
+const UPDATED_IN_BRIEF = ["warehouse-inventory-sync", "security-camera-recorder"];
 /** The first releases reach only the first stores, so that a long history takes little time. */
 const PILOT_STORES = 4;
 /** For the same reason, the stores after these join on the last day, unless they have trouble. */
-const OLD_STORES = 100;
+const OLD_STORES = { full: 100, brief: 12 };
 /** Each kind of trouble hits one store in so many, from this index on. */
 const TROUBLE = {
   goneFirst: [100, 21],
@@ -54,19 +55,25 @@ const ONE_WAVE = {
   failure: { over: "20%", minSample: 10 },
   site: { deadline: "30m", offlineAfter: "5s", reportEvery: "10m" },
 };
+const TWO_DAYS_AGO = 2 * DAY_MS + HOUR_MS;
 const SLOWLY = { everyMs: 1_000, withinMs: 1_800_000 };
 
 interface RetailerOptions {
   /** With at least 30 sites, the fleet has each kind of trouble. */
   sites: number;
-  /** Each round is a release of all 15 bundles. There must be at least three. */
-  rounds?: number;
+  /**
+   * Leaves out most past releases, and plays the past on fewer days. The versions that run today and
+   * the kinds of trouble are the same.
+   */
+  isBrief?: boolean;
   say?(text: string): void;
+  /** Is called when the hub has started for the last time, before the youngest stores join. */
+  onToday?(fleet: SimulatedFleet): void;
 }
 
 /** Plays the past with clocks that are set back, and returns the fleet on a quiet day. */
 export async function retailer(
-  { sites: count, rounds = 20, say = () => {} }: RetailerOptions,
+  { sites: count, isBrief = false, say = () => {}, onToday }: RetailerOptions,
   undo: Undo,
 ): Promise<SimulatedFleet> {
   const fleet = await simulatedFleet(count, undo);
@@ -75,7 +82,9 @@ export async function retailer(
   const having = (trouble: keyof typeof TROUBLE): SimulatedSite[] =>
     fleet.sites.filter((site, index) => hits(index, TROUBLE[trouble]) && online.has(site));
   const { old = [], young = [] } = Object.groupBy(fleet.sites, (_, index) =>
-    index < OLD_STORES || Object.values(TROUBLE).some((trouble) => hits(index, trouble)) ? "old" : "young",
+    index < OLD_STORES[isBrief ? "brief" : "full"] || Object.values(TROUBLE).some((trouble) => hits(index, trouble))
+      ? "old"
+      : "young",
   );
   const open = async (sites: readonly SimulatedSite[]): Promise<void> => {
     for (const site of sites) online.add(site);
@@ -103,39 +112,47 @@ export async function retailer(
   };
 
   await fleet.restart(295 * DAY_MS, []);
-  await open(old.slice(0, PILOT_STORES));
-  for (let round = 21 - rounds; round <= 18; round += 1) await releaseAll(fleet, round);
-  await setUp(old.slice(PILOT_STORES));
+  if (isBrief) {
+    await open(old);
+    await update(fleet, BUNDLES, (bundle) => (UPDATED_IN_BRIEF.includes(bundle) ? 19 : 20));
+  } else {
+    await open(old.slice(0, PILOT_STORES));
+    for (let round = 1; round <= 18; round += 1) await update(fleet, BUNDLES, () => round);
+    await setUp(old.slice(PILOT_STORES));
+  }
   await lose(having("goneFirst"));
   say(`ten months ago, ${old.length} stores got ${BUNDLES.length} applications`);
 
-  await goTo(90 * DAY_MS);
-  await releaseAll(fleet, 19);
+  if (!isBrief) {
+    await goTo(90 * DAY_MS);
+    await update(fleet, BUNDLES, () => 19);
+  }
   await breakAt(having("fridge"), "fridge-temperature-monitor", "exited with code 2");
   await lose(having("goneLater"));
-  say("three months ago, all were updated, and some fridge monitors broke");
 
-  await goTo(40 * DAY_MS);
+  // Each day of the past costs a start of the hub.
+  await goTo(isBrief ? TWO_DAYS_AGO : 40 * DAY_MS);
   for (const site of having("rollback")) site.sick.add(versionOf("warehouse-inventory-sync", 20));
   for (const site of having("disk")) site.diskFree = 5;
-  await releaseAll(fleet, 20);
+  await update(fleet, isBrief ? UPDATED_IN_BRIEF : BUNDLES, () => 20);
   await breakAt(having("camera"), "security-camera-recorder", "was OOMKilled");
   for (const bundle of BUNDLES) await breakAt(having("everything"), bundle, "exited with code 1");
   await settle();
-  say("40 days ago, all were updated again, and some cameras and a whole store broke");
+  say("later, there were updates, and some fridge monitors, cameras and a whole store broke");
 
-  await goTo(2 * DAY_MS + HOUR_MS);
+  if (!isBrief) await goTo(TWO_DAYS_AGO);
   await lose(having("goneLast"));
-  await goTo(3 * HOUR_MS);
+  if (!isBrief) await goTo(3 * HOUR_MS);
   await startUpdates(fleet);
-  say("two days ago, more stores went offline, and three hours ago, two updates began");
+  say("two days ago, more stores went offline, and then two updates began");
   await goTo(0);
+  backUp(fleet.dir, fleet.hub);
+  onToday?.(fleet);
   if (young.length > 0) {
+    say(`today, ${young.length} more stores join`);
     await setUp(young);
     for (const site of young) site.isInstant = false;
-    say(`today, ${young.length} more stores joined`);
   }
-  backUp(fleet.dir, fleet.hub);
   return fleet;
 }
 
@@ -193,17 +210,21 @@ export async function rollOut(
   return await waitUntil(look, () => `the runs go on (${late?.id}: ${late?.words})`, SLOWLY);
 }
 
-async function releaseAll(fleet: SimulatedFleet, round: number): Promise<void> {
+async function update(
+  fleet: SimulatedFleet,
+  bundles: readonly string[],
+  roundOf: (bundle: string) => number,
+): Promise<void> {
   await rollOut(
     fleet,
     "Update the base images",
-    BUNDLES.map((bundle) => releaseOf(bundle, round)),
+    bundles.map((bundle) => releaseOf(bundle, roundOf(bundle))),
   );
 }
 
 async function startUpdates(fleet: SimulatedFleet): Promise<void> {
   const canary = { name: "canary", sites: { ring: "canary" }, success: "80%" };
-  const soaking = [{ ...canary, soak: "1d" }, { name: "early", upTo: "50%", soak: "1d" }, { name: "rest" }];
+  const soaking = [{ ...canary, soak: "3d" }, { name: "early", upTo: "50%", soak: "1d" }, { name: "rest" }];
   const releases = [
     releaseOf("self-checkout-kiosk", 21, { waves: soaking }),
     releaseOf("loyalty-card-service", 21, { waves: [{ ...canary, approve: 1 }, { name: "rest" }] }),

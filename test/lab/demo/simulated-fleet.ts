@@ -1,6 +1,8 @@
+import { execFile } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import Sqlite from "better-sqlite3";
 import { formatEd25519 } from "../../../shared/crypto/ssh-private-key.ts";
 import type { Clock } from "../../../shared/ports.ts";
@@ -11,14 +13,14 @@ import { DAY_MS } from "../../hub/crashes/crash-diary.ts";
 import { FLEET } from "../../hub/engine/fake-site.ts";
 import { keys } from "../../support/fleet.ts";
 import { freePort } from "../../support/free-port.ts";
+import { PATIENCE_MS } from "../../support/wait.ts";
 import { createRepository } from "../git/repository.ts";
 import { startGitServer } from "../git/server.ts";
 import { type Program, startProgram } from "./program.ts";
-import { type Release, RetailerRepository, retailerRoot } from "./retailer-repository.ts";
+import { type Release, RetailerRepository, retailerRoot, writeOperatorKeys } from "./retailer-repository.ts";
 import { storeAt } from "./shops.ts";
 import { type SavedSite, SimulatedSite } from "./simulated-site.ts";
 import type { Hub } from "./stage.ts";
-import { PATIENCE_MS } from "./story.ts";
 import type { Undo } from "./undo.ts";
 
 const DIST = join(import.meta.dirname, "../../../dist");
@@ -38,6 +40,8 @@ export interface RunningFleet {
   /** Starts the hub again with a clock that is this far in the past, and connects these sites. */
   restart(agoMs: number, online: readonly SimulatedSite[]): Promise<void>;
   connect(sites: readonly SimulatedSite[]): Promise<void>;
+  /** Clones the fleet repository, and puts an operator's keys into `config`. Returns the clone. */
+  clone(): Promise<string>;
   /** Stops the fleet, and copies it into a folder for `savedFleet`. */
   save(folder: string): Promise<void>;
 }
@@ -138,6 +142,12 @@ async function fleetIn(dir: string, count: number, programs: string, undo: Undo)
       await program.line(({ msg }) => msg === "ready", PATIENCE_MS);
       for (const site of sites) site.isInstant = ms > 0;
       await connect(online);
+    },
+    clone: async () => {
+      const clone = join(dir, "clone");
+      await promisify(execFile)("git", ["clone", "--config", "gc.auto=0", gitUrl, clone]);
+      writeOperatorKeys(join(dir, "config"));
+      return clone;
     },
     save: async (folder) => {
       const online = new Set(sites.filter((site) => site.isOnline));

@@ -11,7 +11,8 @@ import type { Clock } from "../../../shared/ports.ts";
 import type { TrustedRoot } from "../../../shared/verify/root.ts";
 import { VERSION } from "../../../shared/version.ts";
 import { keyOf } from "../../faults/hub-site.ts";
-import { FakeSite, FLEET } from "../../hub/engine/fake-site.ts";
+import { FakeSite, FLEET, type SiteOptions } from "../../hub/engine/fake-site.ts";
+import { simulatedLogs } from "./simulated-logs.ts";
 
 const VERIFY_MS = 3_000;
 const FAILURE = "CrashLoopBackOff: container app exited with code 3";
@@ -45,7 +46,7 @@ export class SimulatedSite extends FakeSite {
   diskFree = 50;
   /** An update takes no time, so that months can be played in seconds. */
   isInstant = false;
-  readonly #options: Options;
+  readonly #options: Options & Pick<SiteOptions, "key">;
   readonly #connection: { link: Link | null };
   #timer: NodeJS.Timeout | undefined;
   #reported: readonly ReportItem[] = [];
@@ -55,18 +56,20 @@ export class SimulatedSite extends FakeSite {
 
   constructor(options: Options) {
     const connection: { link: Link | null } = { link: null };
+    const key = keyOf(options.id);
     super({
       ...options,
-      key: keyOf(options.id),
+      key,
       // The next connection begins with a full report, so a lost message does no harm.
       send: async ({ topic, frame }) => connection.link?.publish(parseTopic(topic).kind, frame).catch(() => {}),
     });
-    this.#options = options;
+    this.#options = { ...options, key };
     this.#connection = connection;
-    this.answerTo = ({ id, what }) => ({
-      id,
+    this.answerTo = (ask) => ({
+      id: ask.id,
       boot: this.boot,
-      ...(what === "objects" && { objects: this.#objects() }),
+      ...(ask.what === "objects" && { objects: this.#objects() }),
+      ...(ask.what === "logs" && { logs: simulatedLogs(this, this.#reported, ask.query) }),
     });
   }
 
@@ -107,7 +110,7 @@ export class SimulatedSite extends FakeSite {
         clock: this.#options.clock,
         random: Math.random,
         will: this.frame("presence", { online: false, boot }),
-        password: (number) => connectPassword({ fleet: FLEET, site: id, hub, boot, number }, keyOf(id)),
+        password: (number) => connectPassword({ fleet: FLEET, site: id, hub, boot, number }, this.#options.key),
         keepaliveSeconds: 60,
         backoff: { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 },
       },

@@ -1,8 +1,12 @@
 /** In this story, the retailer releases a bad version. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { RunView } from "../../../shared/api/fleet.ts";
 import { releaseOf, rollOut } from "./retailer.ts";
+import { storeAt } from "./shops.ts";
 import type { SimulatedFleet } from "./simulated-fleet.ts";
 import { check, type Part } from "./story.ts";
+import type { Visitor } from "./visitor.ts";
 
 const BUNDLE = "point-of-sale";
 const RELEASE = releaseOf(BUNDLE, 21, {
@@ -10,12 +14,23 @@ const RELEASE = releaseOf(BUNDLE, 21, {
   failure: { over: "2%", minSample: 5 },
 });
 
+const QUIET = "digital-signage-player";
+const MANIFEST = `bundles/${QUIET}/manifests/app.yaml`;
+const FAILED_LOG = ["site", "logs", storeAt(3).id, "--failed"];
+
 export const TROUBLE_GUIDE = `
 Try this, and watch the page:
   skerry rollout status ${BUNDLE}-south
   skerry rollout revert ${BUNDLE}-south --all-rollouts --reason "the till fails"
   skerry site ls --state offline
   skerry site show "Essen 1"
+  skerry ${FAILED_LOG.join(" ")}
+
+You are in a clone of the fleet repository, with the keys of an operator. Change LOG_LEVEL in
+${MANIFEST}, and then try:
+  skerry plan
+  skerry rollout plan ${QUIET}-production
+  skerry release ${QUIET}
 `;
 
 export const badVersion: Part<SimulatedFleet> = {
@@ -33,3 +48,23 @@ export const badVersion: Part<SimulatedFleet> = {
     check(rest.size > 0 && isSpared, `no site of the last waves has got ${RELEASE.version}`);
   },
 };
+
+/** Follows the guide as a visitor would, as far as that changes nothing in the fleet. */
+export function followGuide(visitor: Visitor): Part<SimulatedFleet> {
+  return {
+    title: "a visitor reads the log of the failure, and plans a change in a clone",
+    play: async (fleet) => {
+      const clone = await fleet.clone();
+      const file = join(clone, MANIFEST);
+      writeFileSync(file, readFileSync(file, "utf8").replace("LOG_LEVEL: info", "LOG_LEVEL: debug"));
+      for (const [args, expected] of [
+        [FAILED_LOG, "unknown VAT rate"],
+        [["plan"], "Plan: 1 change."],
+        [["rollout", "plan", `${QUIET}-production`], `sites: ${fleet.sites.length - 1},`],
+      ] as const) {
+        const output = await visitor.show(args, clone);
+        check(output.includes(expected), `"${expected}" in${output}`);
+      }
+    },
+  };
+}

@@ -12,7 +12,7 @@ export interface Visitor {
   /** A shell command that puts a `skerry` for this fleet on the path. */
   shellLine: string;
   /** Runs that `skerry`, and returns the command with its output. */
-  show(...args: string[]): Promise<string>;
+  show(args: readonly string[], cwd?: string): Promise<string>;
 }
 
 /** The visitor's `skerry` is a script, so that it changes no setting of their own fleets. */
@@ -33,8 +33,8 @@ exec '${process.execPath}' '${join(hub.programs, "skerry.js")}' "$@"
   return {
     invitation: `\nOpen the page now, and watch the waves move: ${hub.url}/\nTo use its buttons, sign in with this token: ${token}\n`,
     shellLine: `export PATH="${bin}:$PATH"`,
-    show: async (...args) => {
-      const { stdout } = await promisify(execFile)(join(bin, "skerry"), args, { cwd: dir });
+    show: async (args, cwd = dir) => {
+      const { stdout } = await promisify(execFile)(join(bin, "skerry"), args, { cwd });
       return `\n$ skerry ${args.join(" ")}\n${stdout}`;
     },
   };
