@@ -178,12 +178,17 @@ assignments:
 views:
   - bundles/bundle-details.ts
   - bundles/bundle-history.ts
+  - bundles/find-commits.ts
   - bundles/known-versions.ts
   - dependencies/dependency-states.ts
   - dependencies/trust-states.ts
   - failures/crash-views.ts
   - findings/detector.ts
+  - findings/faults.ts
   - findings/hub-findings.ts
+  - findings/incidents.ts
+  - findings/known-trouble.ts
+  - findings/select-marks.ts
   - findings/site-findings.ts
   - findings/trouble-ages.ts
   - fleet/fleet-change.ts
@@ -191,6 +196,7 @@ views:
   - fleet/fleet-pause.ts
   - fleet/fleet-view.ts
   - fleet/status-view.ts
+  - fleet/timeline.ts
   - limited/limited-hub.ts
   - pages/fleet-moment.ts
   - pages/page-view.ts
@@ -205,6 +211,7 @@ views:
   - sites/site-details.ts
   - sites/site-list.ts
   - sites/site-objects.ts
+  - sites/site-past.ts
   - sites/site-views.ts
   - snapshot.ts
 

@@ -15,7 +15,17 @@ export type UserRole = (typeof USER_ROLES)[number];
  * `run` is running the actions of a bundle, and reading their output. `drive` is writing USB
  * drives for sites, and importing the reports on them.
  */
-export type Permission = Verb | SiteVerb | "join" | "logs" | "restart" | "run" | "suspend" | "images" | "drive";
+export type Permission =
+  | Verb
+  | SiteVerb
+  | "join"
+  | "logs"
+  | "restart"
+  | "run"
+  | "suspend"
+  | "images"
+  | "drive"
+  | "mark-known";
 
 export function isPermitted(roles: readonly UserRole[], verb: Permission): boolean {
   if (roles.includes("admin")) return true;

@@ -8,6 +8,7 @@ import {
   type AlertState,
   type SharedKind,
 } from "../store/alert-state.ts";
+import { RECOVERY_MS } from "../views/findings/trouble-ages.ts";
 
 export interface Problem {
   /** Says when the problem began. If it is null, the time counts from when the hub first saw it. */
@@ -15,6 +16,15 @@ export interface Problem {
   /** An alert is sent once the problem has lasted this long. */
   afterMs: number;
   words: string;
+  /** This is the stored start of the problem's oldest cause, which may be before `since`. */
+  causeSince?: number | undefined;
+  /**
+   * Such a problem keeps its alert open, but opens none. A `hidden` one does not show at the
+   * moment, and has not ended either.
+   */
+  quiet?: "known" | "hidden" | undefined;
+  /** Says when a person last marked a cause of this kind at the site as known. */
+  markedAt?: number | undefined;
 }
 
 /** Holds all current problems, by kind and then by subject. */
@@ -59,17 +69,25 @@ export function nextAlerts(
   );
   const pending: Partial<Record<AlertKind, Record<string, number>>> = {};
   for (const kind of ALERT_KINDS) {
-    const told = new Set(alerts.flatMap((alert) => (isOpen(alert, kind) ? alert.subjects : [])));
-    const waiting = [...(problems[kind] ?? [])].flatMap(([subject, { since, afterMs, words }]) => {
-      if (told.has(subject)) return [];
-      const from = Math.min(since ?? ownValue(state.pending[kind], subject) ?? now, now);
-      return [{ subject, words, from, dueAt: from + afterMs, isTimed: since === null }];
+    const open = alerts.filter((alert) => isOpen(alert, kind)).toSorted((a, b) => openedAt(a) - openedAt(b));
+    const told = new Map(open.flatMap((alert) => alert.subjects.map((subject) => [subject, openedAt(alert)])));
+    const waiting = [...(problems[kind] ?? [])].flatMap(([subject, problem]) => {
+      const { since, causeSince = now, afterMs, words, quiet, markedAt = 0 } = problem;
+      const seenAt = Math.min(since ?? ownValue(state.pending[kind], subject) ?? now, now);
+      const [from, toldAt] = [Math.min(seenAt, causeSince), told.get(subject)];
+      // An alert that stays open for known trouble must not swallow the site's next trouble.
+      if (quiet !== undefined || (toldAt !== undefined && toldAt >= Math.min(markedAt, from))) return [];
+      return [{ subject, words, from, seenAt, dueAt: Math.max(from + afterMs, seenAt), isTimed: since === null }];
     });
     const group = dueGroup(waiting, GROUP_MS[kind] ?? (SITE_ROWS.has(kind) ? SITES_GROUP_MS : 0), now);
     if (group.length > 0) alerts.push(newAlert(kind, group, now));
     const grouped = new Set(group);
     const rest = waiting.filter((each) => each.isTimed && !grouped.has(each));
-    if (rest.length > 0) pending[kind] = Object.fromEntries(rest.map(({ subject, from }) => [subject, from]));
+    const hidden = Object.entries(state.pending[kind] ?? {}).filter(
+      ([site]) => kind === "stuck" && isHidden(site, problems, now),
+    );
+    const times = [...hidden, ...rest.map(({ subject, seenAt }) => [subject, seenAt] as const)];
+    if (times.length > 0) pending[kind] = Object.fromEntries(times);
   }
   const next = { alerts, pending };
   return JSON.stringify(next) === JSON.stringify(state) ? state : next;
@@ -108,11 +126,27 @@ function isOpen(alert: Alert, kind: AlertKind): boolean {
   return alert.kind === kind && alert.endedAt === null;
 }
 
+function openedAt(alert: Alert): number {
+  return alert.openedAt ?? alert.since;
+}
+
+/**
+ * A short drop of the link does not restart a wait. After a long one, the site gets a few minutes,
+ * because a shop that is switched off at night may be unhealthy while it stops and while it starts.
+ */
+function isHidden(site: string, { stuck, offline }: Problems, now: number): boolean {
+  const silence = offline.get(site);
+  return stuck.get(site)?.quiet === "hidden" || (silence !== undefined && now - (silence.since ?? now) < RECOVERY_MS);
+}
+
 function progressOf(alert: Alert, problems: Problems, now: number, undecided: readonly string[]): Alert[] {
   // A site that goes offline has not shown that it is no longer stuck.
   const isUnknown = (subject: string): boolean =>
     undecided.includes(subject) || (alert.kind === "stuck" && problems.offline.has(subject));
-  const subjects = alert.subjects.filter((subject) => problems[alert.kind]?.has(subject) || isUnknown(subject));
+  // An alert from after a mark was about other trouble, so the known trouble does not keep it open.
+  const lasts = (problem?: Problem): boolean =>
+    problem !== undefined && (problem.quiet !== "known" || openedAt(alert) <= (problem.markedAt ?? now));
+  const subjects = alert.subjects.filter((subject) => lasts(problems[alert.kind]?.get(subject)) || isUnknown(subject));
   if (subjects.length === 0) return [{ ...alert, subjects, changedAt: now, endedAt: now }];
   const changedAt = subjects.length === alert.subjects.length ? alert.changedAt : now;
   const left = { ...alert, subjects, changedAt };
@@ -153,6 +187,7 @@ function newAlert(kind: AlertKind, group: readonly Waiting[], now: number): Aler
     first: first?.subject ?? "",
     total: ordered.length,
     words: first?.words ?? "",
+    openedAt: now,
     changedAt: now,
     endedAt: null,
     sent: {},

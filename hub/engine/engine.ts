@@ -41,6 +41,7 @@ import type { EngineState } from "./engine-state.ts";
 import { ErrorLog } from "./error-log.ts";
 import { followFreezes, planFleetCommand, trustClockInput } from "./fleet-commands.ts";
 import { nextFreezeChange } from "./freezes.ts";
+import { planMarks } from "./mark-known.ts";
 import { type ProcessedMessages, processMessages } from "./process-messages.ts";
 import { Publisher } from "./publisher.ts";
 import { isRebuilt, REBUILT } from "./rebuilt-hub.ts";
@@ -60,6 +61,7 @@ const FOLLOW_UP_MS = 1_000;
 const COMMAND_WAIT_MS = 20_000;
 const SYNC_TIMEOUT_MS = 60_000;
 const MAX_CONNECTION_CHANGES = 1_000;
+const MAX_FAULTS = 50_000;
 
 /**
  * The engine is the hub's only writer. Messages, commands, changes of the fleet repository and
@@ -175,10 +177,19 @@ export class Engine implements HubPort, BusEvents {
   readonly objects: HubPort["objects"] = (site) => this.publisher.questions.objects(this.siteAsShown(site));
 
   async eventsCompleteSince(site?: string): Promise<number | null> {
-    const { store, clock, retentionMs = Number.POSITIVE_INFINITY } = this.options;
-    const cutAt = await store.eventsCutAt(site);
+    const cutAt = await this.options.store.eventsCutAt(site);
     // A site may have had no event for a long time before its oldest stored one.
-    return cutAt === null ? null : Math.min(cutAt, clock.now() - Math.min(retentionMs, EVENT_DAYS * 86_400_000));
+    return cutAt === null ? null : Math.min(cutAt, this.logsKeptSince());
+  }
+
+  readonly faults: HubPort["faults"] = async (query) => {
+    const faults = await this.options.store.faults({ ...query, limit: MAX_FAULTS });
+    return { faults, completeSince: faults[MAX_FAULTS - 1]?.until ?? this.logsKeptSince() };
+  };
+
+  private logsKeptSince(): number {
+    const { clock, retentionMs = Number.POSITIVE_INFINITY } = this.options;
+    return clock.now() - Math.min(retentionMs, EVENT_DAYS * 86_400_000);
   }
 
   readonly logs: HubPort["logs"] = async (command) => {
@@ -276,6 +287,13 @@ export class Engine implements HubPort, BusEvents {
       return message;
     });
   }
+
+  readonly markKnown: HubPort["markKnown"] = (command) =>
+    this.command(async () => {
+      const { batch, message } = planMarks(command, this.state, this.options.clock.now());
+      await this.commit("hold", batch);
+      return message;
+    });
 
   actOnFleet(command: FleetCommand): Promise<FleetCommandResult> {
     return this.command(async () => {

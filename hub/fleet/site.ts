@@ -66,6 +66,8 @@ export interface Site {
   cloned?: { since: number; connectedAt: number };
   /** Is set if people hold the site from the hub. It gets no new version until they release it. */
   hold?: { who: string; reason: string; at: number };
+  /** Lists the trouble that people have marked as known. No decision reads it. */
+  known?: readonly KnownMark[] | undefined;
   /** Holds, by bundle, what people have requested for this site alone. */
   asked?: Readonly<Record<string, Asked>>;
   /** Keeps, by bundle, who last asked for a change at this site alone. No decision reads it. */
@@ -77,6 +79,16 @@ export interface Site {
   sameLabels?: { from: number; to: number };
   /** Says for each bundle when the hub saw that change. Hubs before 0.6.0 did not keep the time. */
   valuesChangedAt?: Readonly<Record<string, number>>;
+}
+
+export interface KnownMark {
+  cause: string;
+  bundle?: string | undefined;
+  who: string;
+  reason: string;
+  /** A mark that is extended keeps the time at which it was first set. */
+  at: number;
+  until: number;
 }
 
 export interface Outage {

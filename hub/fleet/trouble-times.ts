@@ -11,6 +11,25 @@ export interface TroubleTimes {
    * connect, so a hub that starts moves these times forward.
    */
   silences: Readonly<Record<string, number>>;
+  /** Says for the same sites when they really fell silent. Hubs before 0.10.0 did not store it. */
+  absences?: Readonly<Record<string, Absence>>;
 }
 
-export type CauseTimes = readonly [since: number, endedAt?: number];
+/** `hasReturned` is set if the trouble comes and goes. */
+export type CauseTimes = readonly [since: number, endedAt?: number | null, hasReturned?: true];
+
+export type Absence = readonly [since: number, isUsual?: true];
+
+/** A fault is one cause at one site, from its start to its end. */
+export interface Fault {
+  site: string;
+  cause: string;
+  bundle?: string | undefined;
+  since: number;
+  /** This is null while the fault lasts. */
+  until: number | null;
+  /** Is set for the silence of a site that was also silent at this hour on the day before. */
+  isUsual?: true | undefined;
+}
+
+export type EndedFault = Fault & { until: number };

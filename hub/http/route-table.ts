@@ -6,6 +6,7 @@ import { fleetView, revertView } from "../../shared/api/fleet.ts";
 import { fleetExport } from "../../shared/api/fleet-export.ts";
 import { imageFileList, imageFileQuery, uploadAnswer, uploadQuery } from "../../shared/api/images.ts";
 import { joinBatchView, joinList, newJoinBatch } from "../../shared/api/joins.ts";
+import { knownAnswer, knownRequest } from "../../shared/api/known.ts";
 import { logList, logRequest } from "../../shared/api/logs.ts";
 import { auditList, peopleList } from "../../shared/api/people.ts";
 import { repairAnswer, restartRequest, resumeRequest, suspendRequest } from "../../shared/api/repair.ts";
@@ -27,6 +28,7 @@ import type { Permission } from "../../shared/user-roles.ts";
 import type { ReadRoute } from "./api-route.ts";
 import { BUNDLE_ROUTES } from "./routes/bundle-routes.ts";
 import { EVENT_ROUTES } from "./routes/event-routes.ts";
+import { HISTORY_ROUTES } from "./routes/history-routes.ts";
 import { ROLLOUT_ROUTES } from "./routes/rollout-routes.ts";
 import { SITE_ROUTES } from "./routes/site-routes.ts";
 
@@ -49,6 +51,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
   ...ROLLOUT_ROUTES,
   ...BUNDLE_ROUTES,
   ...EVENT_ROUTES,
+  ...HISTORY_ROUTES,
   {
     name: "getStatus",
     path: "/api/v1/status",
@@ -187,6 +190,15 @@ export const API_ROUTES: readonly ApiRoute[] = [
     body: fleetVerbRequest,
     answer: fleetVerbAnswer,
     verbs: FLEET_VERBS,
+  },
+  {
+    name: "markKnown",
+    method: "post",
+    path: "/api/v1/known",
+    summary: "Mark the trouble of sites as known until a time, or remove such marks",
+    body: knownRequest,
+    answer: knownAnswer,
+    verbs: ["mark-known"],
   },
   {
     name: "readSiteLogs",

@@ -30,8 +30,10 @@ import { addDriveRoutes } from "./routes/drive-routes.ts";
 import { addEventRoutes } from "./routes/event-routes.ts";
 import { handleFleetVerb } from "./routes/fleet-verb.ts";
 import { GitHook, HOOK_MAX_BYTES } from "./routes/git-hook.ts";
+import { addHistoryRoutes } from "./routes/history-routes.ts";
 import { addImageRoutes } from "./routes/image-routes.ts";
 import { addJoinRoutes } from "./routes/join-routes.ts";
+import { handleMarkKnown } from "./routes/mark-known.ts";
 import { addMetricsWithoutDatabase, addOpenMetrics, addProtectedMetrics } from "./routes/metrics-route.ts";
 import { MIRROR_PATH, mirrorFile } from "./routes/mirror-files.ts";
 import { addPageRoutes } from "./routes/page-routes.ts";
@@ -156,6 +158,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   addRolloutRoutes(app, hub);
   addBundleRoutes(app, hub);
   addEventRoutes(app);
+  addHistoryRoutes(app);
   addDocumentRoute(app);
   app.get("/api/v1/stream", (context) => streamFleet(context, access, ({ fleet }) => fleet.listen("views")));
   app.get("/api/v1/changes", (context) => streamFleet(context, access, ({ fleet }) => fleet.listen("changes")));
@@ -182,6 +185,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   const verbLimit = limitBody(VERB_MAX_BYTES);
   app.post("/api/v1/rollouts/:name/runs/:id/:verb", verbLimit, (context) => handleRunVerb(context, options));
   app.post("/api/v1/fleet/:verb", verbLimit, (context) => handleFleetVerb(context, options));
+  app.post("/api/v1/known", verbLimit, handleMarkKnown);
   app.post("/api/v1/sites/:id/logs", verbLimit, handleSiteLogs);
   app.post("/api/v1/sites/:id/restart", verbLimit, (context) => handleSiteOperation(context, "restart"));
   app.post("/api/v1/sites/:id/suspend", verbLimit, (context) => handleSiteOperation(context, "suspend"));

@@ -43,6 +43,15 @@ export interface SiteCommand {
   origin?: Origin;
 }
 
+/** Marks trouble as known until a time in ms. With null, it removes these marks. */
+export interface KnownCommand {
+  marks: readonly { site: string; cause: string; bundle?: string | undefined }[];
+  until: number | null;
+  who: string;
+  reason: string;
+  origin?: Origin;
+}
+
 export interface LogCommand {
   site: string;
   query: LogQuery;

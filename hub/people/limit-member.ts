@@ -14,7 +14,7 @@ export function limitMember(member: FleetMember, grants: readonly Grant[]): Flee
   const only = <T>(byBundle: Readonly<Record<string, T>>): Record<string, T> =>
     Object.fromEntries(Object.entries(byBundle).filter(([bundle]) => isVisible(bundle)));
   const { site, sets, prepares } = member;
-  const { report, refusals } = site;
+  const { report, refusals, known } = site;
   return {
     ...member,
     bundles: member.bundles.filter((allowed) => patterns.some((pattern) => haveCommonName(allowed, pattern))),
@@ -25,6 +25,7 @@ export function limitMember(member: FleetMember, grants: readonly Grant[]): Flee
     site: {
       ...site,
       report: report && { ...report, body: limitReport(report.body, isVisible) },
+      ...(known && { known: known.filter(({ bundle }) => bundle === undefined || isVisible(bundle)) }),
       ...(refusals && { refusals: refusals.filter(({ bundle }) => isVisible(bundle)) }),
     },
   };

@@ -162,6 +162,7 @@ export async function runHub(
       clock,
       log,
     });
+    await trouble.load(store);
     const engine: Engine = new Engine({
       fleet: config.fleet,
       store,

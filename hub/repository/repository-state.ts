@@ -61,7 +61,7 @@ export interface RepositoryState {
 }
 
 /** Git does not verify the author. On `main`, `version` is the first line of the message. */
-export type MainCommit = Pick<VersionRef, "id" | "author"> & Partial<Pick<VersionRef, "version">>;
+export type MainCommit = Pick<VersionRef, "id" | "author" | "links"> & Partial<Pick<VersionRef, "version">>;
 
 export interface AcceptedHead {
   head: VerifiedFleetHead;

@@ -35,6 +35,8 @@ export interface Alert {
   total: number;
   /** The explanation for the first subject. */
   words: string;
+  /** When the hub opened the alert. Hubs before 0.10.0 did not store this. */
+  openedAt?: number;
   /** When a subject last recovered. */
   changedAt: number;
   endedAt: number | null;

@@ -37,7 +37,7 @@ export type Query = <Row>(sql: string, ...values: Value[]) => Row[] | Promise<Ro
 
 type Reads = Pick<
   Store,
-  "load" | "run" | "findPerson" | "listPeople" | "audit" | "diff" | "events" | "eventsCutAt" | "connections"
+  "load" | "run" | "findPerson" | "listPeople" | "audit" | "diff" | "events" | "eventsCutAt" | "connections" | "faults"
 >;
 
 interface Body {
@@ -102,6 +102,26 @@ export function readsOver(all: Query): Reads {
         ...(site === undefined ? [] : [site]),
       );
       return row?.at ?? null;
+    },
+    faults: async ({ since, until, site, withUsual, limit }) => {
+      // The plus sign keeps the query for one site from using the index of all sites.
+      const where = `${site === undefined ? "" : "site = ? AND +"}usual IN (${withUsual ? "0, 1" : "0"})`;
+      const rows = await all<{ site: string; at: number; cause: string; bundle: string; since: number; usual: number }>(
+        `SELECT site, at, cause, bundle, since, usual FROM faults WHERE ${where} AND at >= ? AND since <= ?
+         ORDER BY at DESC, row DESC LIMIT ?`,
+        ...(site === undefined ? [] : [site]),
+        since,
+        until,
+        limit,
+      );
+      return rows.map((row) => ({
+        site: row.site,
+        cause: row.cause,
+        bundle: row.bundle || undefined,
+        since: row.since,
+        until: row.at,
+        isUsual: row.usual === 1 || undefined,
+      }));
     },
     connections: async ({ site, limit }) => {
       const rows = await all<{ at: number; online: number }>(

@@ -240,8 +240,23 @@ CREATE TABLE IF NOT EXISTS trouble (
 ) STRICT;
 `;
 
-/** No table changes in 0.10.0, but more sites catch up. See `hub/old-releases/upgrade-waits.ts`. */
+/** From 0.10.0 on, more sites catch up. See `hub/old-releases/upgrade-waits.ts`. */
 const VERSION_0_10 = "UPDATE meta SET unconverted = 3 WHERE unconverted = 0 AND EXISTS (SELECT 1 FROM runs);";
+
+/** The table holds the faults that have ended. `at` is the end, and `bundle` may be empty. */
+const FAULTS = `
+CREATE TABLE IF NOT EXISTS faults (
+  row INTEGER PRIMARY KEY,
+  site TEXT NOT NULL,
+  at INTEGER NOT NULL,
+  cause TEXT NOT NULL,
+  bundle TEXT NOT NULL,
+  since INTEGER NOT NULL,
+  usual INTEGER NOT NULL,
+  UNIQUE (site, at, cause, bundle)
+) STRICT;
+CREATE INDEX IF NOT EXISTS faults_by_end ON faults (usual, at);
+`;
 
 /** The index is the number in the column `unconverted`. */
 export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0", "0.10.0"] as const;
@@ -265,4 +280,5 @@ export const MIGRATIONS: readonly string[] = [
   DELETED_FILES,
   VERSION_0_9,
   VERSION_0_10,
+  FAULTS,
 ];

@@ -17,7 +17,7 @@ import { TABLES } from "./tables.ts";
  * These tables grow over the years, so they are not checked at each start. `skerry-hub doctor`
  * checks them.
  */
-const HISTORY = ["runs", "run_sites", "events", "connections", "audit"];
+const HISTORY = ["runs", "run_sites", "events", "connections", "faults", "audit"];
 
 /** Opens the store in a single SQLite file. A commit is named `store.<effect>` in the journal. */
 export function sqliteStore(options: { file: string; journal: Journal; machine?: ProcessIdentity }): Store {

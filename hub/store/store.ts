@@ -11,7 +11,7 @@ import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
 import type { Assigned, Site } from "../fleet/site.ts";
-import type { TroubleTimes } from "../fleet/trouble-times.ts";
+import type { EndedFault, TroubleTimes } from "../fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
@@ -64,6 +64,8 @@ export interface Store {
   eventsCutAt(site?: string): Promise<number | null>;
   /** Returns a site's most recent connects and disconnects, oldest first. */
   connections(query: { site: string; limit: number }): Promise<ConnectionChange[]>;
+  /** Returns the faults that have ended, with the latest end first. */
+  faults(query: FaultQuery): Promise<EndedFault[]>;
   /** Returns when `skerry-hub backup` last copied the store, in ms, or null if it never has. */
   newestBackupAt(): Promise<number | null>;
   close(): Promise<void>;
@@ -147,7 +149,7 @@ export interface StoredState {
 export interface ExpiredRows {
   /** The ids of archived runs that are deleted with their summaries and sites. */
   expiredRuns?: readonly string[];
-  /** These sites lose their events and connections before this time, except for the newest. */
+  /** These sites lose their older events, connections and faults, except for the newest. */
   expiredLogs?: { sites: readonly string[]; before: number };
 }
 
@@ -168,6 +170,7 @@ export interface Batch extends ExpiredRows {
   crashes?: readonly BundleCrashes[];
   alerts?: AlertState;
   trouble?: TroubleTimes | undefined;
+  faults?: readonly EndedFault[];
   root?: { number: number; document: SignedDocument };
   records?: readonly StoredRecord[];
   /** Events of the hub itself. */
@@ -185,6 +188,15 @@ export interface Batch extends ExpiredRows {
   /** These batches are deleted together with their requests. */
   obsoleteJoinBatches?: readonly string[];
   obsoleteJoinRequests?: readonly string[];
+}
+
+/** Selects the faults that overlap a period. Usual silences are left out, unless `withUsual`. */
+export interface FaultQuery {
+  since: number;
+  until: number;
+  site?: string;
+  withUsual?: boolean;
+  limit: number;
 }
 
 export interface ConnectionChange {

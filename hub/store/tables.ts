@@ -176,6 +176,22 @@ export const TABLES = {
       expired: expiredLogs,
     }),
   }),
+  faults: table({
+    columns: { site: "text", at: "integer", cause: "text", bundle: "text", since: "integer", usual: "integer" },
+    key: ["site", "at", "cause", "bundle"],
+    log: { days: EVENT_DAYS, newest: 5 },
+    changes: ({ faults, expiredLogs }) => ({
+      rows: faults?.map(({ site, until, cause, bundle = "", since, isUsual }) => ({
+        site,
+        at: until,
+        cause,
+        bundle,
+        since,
+        usual: isUsual ? 1 : 0,
+      })),
+      expired: expiredLogs,
+    }),
+  }),
   sessions: documents("id", ({ sessions, endedSessions }) => ({
     rows: sessions?.map((session) => ({ id: session.id, body: JSON.stringify(session) })),
     deleted: { id: endedSessions },

@@ -10,11 +10,12 @@ import type { SiteVerb } from "../../shared/run-verbs.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { TroubleTimes } from "../fleet/trouble-times.ts";
+import type { EndedFault, Fault, TroubleTimes } from "../fleet/trouble-times.ts";
 import type { WrongClock } from "../fleet/wrong-clock.ts";
 import type {
   FleetCommand,
   FleetCommandResult,
+  KnownCommand,
   LogCommand,
   OperationCommand,
   OperationOutcome,
@@ -32,7 +33,7 @@ import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
 import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
 import type { AvailableVerbs } from "../rollout/requests/verb-rules.ts";
 import type { Standing } from "../rollout/status/standing.ts";
-import type { ConnectionChange, Person, StoredEvent } from "../store/store.ts";
+import type { ConnectionChange, FaultQuery, Person, StoredEvent } from "../store/store.ts";
 import type { Dependency } from "./dependencies/dependency.ts";
 
 /**
@@ -78,8 +79,13 @@ export interface Snapshot {
   /** Holds the sites connected to this hub. If it is left out, their stored presence is used. */
   connected?: Pick<ReadonlySet<string>, "has">;
   dependencies?: readonly Dependency[];
-  /** `offlineMs` is the limit after which an offline site needs a person. */
-  trouble?: (TroubleTimes & { offlineMs: number }) | undefined;
+  /**
+   * `offlineMs` is the limit after which an offline site needs a person, and `startedAt` is the
+   * start of this hub. `faults` has those that are not stored yet, and those of open incidents.
+   */
+  trouble?:
+    | (TroubleTimes & { offlineMs: number; startedAt?: number; faults?: readonly Fault[] | undefined })
+    | undefined;
   upkeep?: Upkeep | undefined;
 }
 
@@ -143,6 +149,10 @@ export interface HubPort {
   findPerson(hash: string): Promise<Person | null>;
   /** Returns the most recent changes of a site's connection, oldest first. */
   connectionChanges(site: string): Promise<ConnectionChange[]>;
+  /** Returns ended faults. Those that ended before `completeSince` are deleted, or too many. */
+  faults(query: Omit<FaultQuery, "limit">): Promise<{ faults: EndedFault[]; completeSince: number }>;
+  /** Sets or removes marks of known trouble, and resolves with a message about that. */
+  markKnown(command: KnownCommand): Promise<string>;
   /** Asks the site for its objects. Concurrent callers share one request. */
   objects(site: string): Promise<ObjectsAnswer>;
   /** Stores the request in the audit log, and then asks the site. The answer is not stored. */

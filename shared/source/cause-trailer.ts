@@ -5,16 +5,23 @@
 
 /** Each of these commits costs the hub one request for every status. */
 const MAX_CAUSES = 5;
+/** People can look up where each of these commits is. */
+const MAX_TRAILERS = 20;
 
 /** `merges` are full commit ids, newest first. */
 export function causeTrailers(rollout: string, merges: readonly string[]): string[] {
-  return merges.slice(0, MAX_CAUSES).map((merge) => `Skerry-Cause: ${rollout} ${merge}`);
+  return merges.slice(0, MAX_TRAILERS).map((merge) => `Skerry-Cause: ${rollout} ${merge}`);
 }
 
 /** A squash merge may indent the message, or move it away from the end. */
+export function allCausesOf(message: string): [rollout: string, merge: string][] {
+  const trailers = message.matchAll(/^[ \t]*Skerry-Cause: (\S+) ([0-9a-f]{40,64})$/gm);
+  return Array.from(trailers, ([, rollout = "", merge = ""]) => [rollout, merge]);
+}
+
 export function causesOf(message: string, path: string): string[] {
-  return [...message.matchAll(/^[ \t]*Skerry-Cause: (\S+) ([0-9a-f]{40,64})$/gm)]
-    .flatMap(([, rollout, merge = ""]) => (path === `rollouts/${rollout}.yaml` ? merge : []))
+  return allCausesOf(message)
+    .flatMap(([rollout, merge]) => (path === `rollouts/${rollout}.yaml` ? merge : []))
     .slice(0, MAX_CAUSES);
 }
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { deflateSync } from "node:zlib";
 import * as git from "isomorphic-git";
 import { AppError, type ErrorCode } from "../errors.ts";
-import { causesOf, isOfApply } from "./cause-trailer.ts";
+import { allCausesOf, causesOf, isOfApply } from "./cause-trailer.ts";
 import type { Download, GitCommit } from "./git-calls.ts";
 import { damaged, type GitObject, wrapped } from "./git-object.ts";
 import type { PackLimits } from "./git-pack.ts";
@@ -16,7 +16,7 @@ import { PackFolder } from "./git-pack-folder.ts";
 import { indexPack } from "./git-pack-index.ts";
 import type { RecentObjects } from "./git-pack-reader.ts";
 import type { Wanted } from "./git-protocol.ts";
-import { MAIN_LIMITS } from "./source.ts";
+import { type CommitLinks, MAIN_LIMITS } from "./source.ts";
 
 /**
  * Each fetch adds a pack with an index, which costs memory. With this many packs, it is cheaper to
@@ -27,6 +27,7 @@ const MAX_COMMITS = 1_000;
 /** A commit that is not among this many of the nearest ancestors counts as lost. */
 const MAX_ANCESTORS = 5_000;
 const TEXT_MAX_CHARS = 200;
+const MAX_LINKS = 200;
 /** How many commits are searched for the last change of a file. */
 const MAX_HISTORY = 200;
 /** These depths are tried if `main` is too large, and the server allows no partial fetch. */
@@ -106,10 +107,25 @@ export class GitBranch {
     for (let id: string | undefined = commit; id !== undefined && commits.length < limit; ) {
       const { message, author, parent }: git.CommitObject = await this.#readCommit(id);
       const subject = (message.split("\n", 1)[0] ?? "").slice(0, TEXT_MAX_CHARS);
-      commits.push({ commit: id, subject, ...authorOf(author) });
+      const links = this.#options.branch === "main" ? await this.#linksOf(message, parent[1]) : null;
+      commits.push({ commit: id, subject, ...authorOf(author), ...(links && { links }) });
       id = parent[0] !== undefined && this.#objects.has(parent[0]) ? parent[0] : undefined;
     }
     return commits;
+  }
+
+  /** Git servers put the title of a pull request below a subject that only names its branch. */
+  async #linksOf(message: string, merged: string | undefined): Promise<CommitLinks | null> {
+    const causes = allCausesOf(message).slice(0, MAX_LINKS);
+    if (merged === undefined) return causes.length === 0 ? null : { causes };
+    if (!/^(?:Merge pull request #|Merge (?:remote-tracking )?branch |Merged in )/.test(message))
+      return { merged, causes };
+    const body = message
+      .split("\n")
+      .slice(1)
+      .find((line) => /^[^\s#]/.test(line));
+    const text = body ?? (this.#objects.has(merged) ? (await this.#readCommit(merged)).message : undefined);
+    return { merged, causes, title: text?.split("\n", 1)[0]?.slice(0, TEXT_MAX_CHARS) };
   }
 
   /**

@@ -3,6 +3,7 @@ import { RetryAfter, requestedWaitMs } from "../http/retry-after.ts";
 import type { SignedDocument } from "../ports.ts";
 import { memoryExceeded } from "./git-pack.ts";
 import type { Wanted } from "./git-protocol.ts";
+import type { CommitLinks } from "./source.ts";
 
 /**
  * Defines the calls to the child process that reads Git packs. Here, heads and version ids are Git
@@ -38,6 +39,8 @@ export interface GitCommit {
   causes?: string[];
   /** Is set if the commit has the trailer of `skerry apply`. */
   isOfApply?: true;
+  /** Only `log` sets them. */
+  links?: CommitLinks;
 }
 
 export interface GitCalls {

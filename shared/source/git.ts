@@ -108,11 +108,12 @@ export function gitSource(options: GitSourceOptions): Source & FleetFiles {
     versions: async (head) => {
       const { branch, commit } = parseHead(head);
       const commits = await git.call("log", { branch, commit });
-      return commits.map(({ commit: id, subject, name, email }) => ({
+      return commits.map(({ commit: id, subject, name, email, links }) => ({
         branch,
         id,
         version: subject,
         author: { name, email },
+        ...(links && { links }),
       }));
     },
     manifest: async (ref) => {

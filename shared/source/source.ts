@@ -61,6 +61,17 @@ export interface VersionRef {
   version: string;
   /** The author that the Git commit names, which proves nothing. Other sources leave it out. */
   author?: { name: string; email: string };
+  /** Only commits of `main` have these. */
+  links?: CommitLinks;
+}
+
+export interface CommitLinks {
+  /** This is the last commit of the branch that the commit merges. */
+  merged?: string | undefined;
+  /** Says what a merge is about, if its subject only names a branch. */
+  title?: string | undefined;
+  /** Lists the commits that have caused this commit's changes of rollout files. */
+  causes: [rollout: string, commit: string][];
 }
 
 export interface BlobChunk {

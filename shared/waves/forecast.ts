@@ -40,7 +40,8 @@ export interface CourseSite {
 
 const MINUTE_MS = 60_000;
 
-export function forecastOf(course: Course): Forecast {
+/** `onWave` is told when the first site of a wave can start, for the waves whose time is known. */
+export function forecastOf(course: Course, onWave?: (wave: CourseWave, startsAt: number) => void): Forecast {
   const { from, waves, hasBegun, freezes } = course;
   const openings: number[] = [];
   const result = (end: number | null, kind?: ForecastWait, wave?: string): Forecast => {
@@ -58,6 +59,13 @@ export function forecastOf(course: Course): Forecast {
   const openingAt = openingsOf(course.lane === "emergency" ? [] : course.windows, freezes);
   for (const wave of waves) {
     openings.push(time);
+    onWave?.(
+      wave,
+      startsOf(wave, time, course, openingAt).reduce(
+        (first, start) => Math.min(first, start.from),
+        Number.POSITIVE_INFINITY,
+      ),
+    );
     time = passesAt(wave, time, course, openingAt);
     if (!Number.isFinite(time))
       return freezes.some(({ until }) => until === null) ? result(null, "person") : result(null, "window", wave.name);
@@ -68,15 +76,19 @@ export function forecastOf(course: Course): Forecast {
 
 type OpeningAt = ReturnType<typeof openingsOf>;
 
-/** Returns when the wave's gate can pass, or infinity if it never can. */
-function passesAt(wave: CourseWave, opensAt: number, course: Course, openingAt: OpeningAt): number {
-  const { sites, success, soakSeconds } = wave;
-  if (sites.length === 0) return opensAt;
-  const starts = sites.map((site) => {
+function startsOf({ sites }: CourseWave, opensAt: number, course: Course, openingAt: OpeningAt) {
+  return sites.map((site) => {
     if (site.mayStartAtOnce) return { site, from: opensAt, until: Number.POSITIVE_INFINITY };
     const delay = course.delays && earliestStart(course.delays, site, opensAt);
     return { site, ...openingAt(site.labels, delay ?? opensAt) };
   });
+}
+
+/** Returns when the wave's gate can pass, or infinity if it never can. */
+function passesAt(wave: CourseWave, opensAt: number, course: Course, openingAt: OpeningAt): number {
+  const { sites, success, soakSeconds } = wave;
+  if (sites.length === 0) return opensAt;
+  const starts = startsOf(wave, opensAt, course, openingAt);
   const waiting = starts.filter(({ site }) => !site.mayStartAtOnce);
   const started = starts.filter(({ site }) => site.mayStartAtOnce);
   const soaked = ascending([

@@ -22,7 +22,7 @@ export function statusData(fleet: FleetView): object {
   const { dependencies, crashes = [], now } = fleet;
   const findings = allFindings(fleet);
   // What ends soon has had a list of its own since before there were findings.
-  const others = findings.filter((finding) => endingOf(finding, now) === null);
+  const others = findings.filter((finding) => endingOf(finding, now) === null && !finding.known);
   const images = fleet.images && [...new Set(Object.values(fleet.images).flat())].toSorted();
   const status = statusOf(fleet);
   const entries = orderedEntries(status);

@@ -1,4 +1,5 @@
 import type { BundleDetails, BundleList, BundleVersionView } from "../../../shared/api/bundle.ts";
+import type { AuthoredCommit } from "../../../shared/api/commits.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { formatError } from "../../../shared/errors.ts";
 import { ownValue } from "../../../shared/own-value.ts";
@@ -10,6 +11,7 @@ import { DELIVERY_WINDOW_MS, deliveryOf } from "../../rollout/status/delivery.ts
 import { resultOf } from "../runs/rollout-details.ts";
 import { crashRates } from "../sites/site-crashes.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
+import { authoredCommitOf } from "./authored-commits.ts";
 import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
 import { knownVersions, versionOf, versionsAndRemovals } from "./known-versions.ts";
 import { removedBundles } from "./version-traits.ts";
@@ -70,7 +72,7 @@ export function bundleDetails(bundle: string, snapshot: Snapshot, changes: Versi
       version: found?.name ?? names.get(key) ?? null,
       digest: isRefused ? null : key,
       ...(found?.version.kind === "accepted" && found.version.removes && { removes: true }),
-      ...publicationOf(found?.version, snapshot.mainCommits),
+      ...publicationOf(found?.version, snapshot.mainCommits, found && authoredCommitOf(snapshot, bundle, found.name)),
       runs: (started.get(key) ?? []).map((run) => ({
         id: run.id,
         rollout: run.rollout,
@@ -104,9 +106,10 @@ function keyOf(name: string, version: BundleVersion): string {
   return version.kind === "accepted" ? shortenDigest(version.digest) : `refused ${name}`;
 }
 
-export function publicationOf(
+function publicationOf(
   version: BundleVersion | undefined,
   mainCommits: Snapshot["mainCommits"],
+  change: AuthoredCommit | undefined,
 ): Pick<BundleVersionView, "published" | "refused"> {
   if (version === undefined) return { published: null, refused: null };
   if (version.kind === "refused") {
@@ -118,7 +121,7 @@ export function publicationOf(
   // else.
   const built = mainCommits.find(({ id }) => id === publication.source.commit);
   const commit = built?.author === undefined ? null : { id: built.id, author: built.author, subject: built.version };
-  return { published: { digest, order: pair, ...rest, signedBy: [...signedBy], commit }, refused: null };
+  return { published: { digest, order: pair, ...rest, signedBy: [...signedBy], commit, change }, refused: null };
 }
 
 function sitesByDigest(

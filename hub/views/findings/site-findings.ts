@@ -10,6 +10,7 @@ import type { FleetMember } from "../../fleet/site.ts";
 import { FAILURES } from "../../rollout/model/site-progress.ts";
 import { connectionOf, reportValidMs } from "../../rollout/status/connection.ts";
 import type { FleetContext, SiteFacts } from "./detector.ts";
+import { activeMarks, withMark } from "./known-trouble.ts";
 import { REMARK_DETECTORS } from "./remark-detectors.ts";
 import { STATE_DETECTORS } from "./state-detectors.ts";
 import { withAge } from "./trouble-ages.ts";
@@ -43,6 +44,10 @@ export function siteFindings(member: FleetMember, context: FleetContext): SiteFi
         site: member.id,
         explainedBy: finding.explainedBy ?? stoppedRun(finding, site),
       });
+  }
+  if (member.site.known !== undefined) {
+    const marks = activeMarks(member.site, now);
+    for (const [index, finding] of findings.entries()) findings[index] = withMark(finding, marks);
   }
   const state = stateOf(findings, items.length > 0);
   return { findings, state, condition: conditionOf(findings, state), connection, isStale };

@@ -1,19 +1,21 @@
 /** This file notes when the hub first saw each cause at a site, and gives findings these times. */
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { needsPerson } from "../../../shared/findings/cause.ts";
 import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import type { Silence } from "../../../shared/findings/site-causes.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
 import { lastHeardAt } from "../../fleet/lost-decisions.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
-import type { CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
+import type { Absence, CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
 import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
 import { connectionOf } from "../../rollout/status/connection.ts";
 import type { SiteFacts } from "./detector.ts";
+import { activeMarks, markOf } from "./known-trouble.ts";
 import { isSilence, offlineSince } from "./state-detectors.ts";
 
 /** Trouble that returns within this time is the same trouble. */
-const RECOVERY_MS = 3_600_000;
+export const RECOVERY_MS = 3_600_000;
 
 /** Returns the finding with the times that the hub has noted for it. */
 export function withAge(finding: Finding, site: SiteFacts): Finding {
@@ -22,16 +24,25 @@ export function withAge(finding: Finding, site: SiteFacts): Finding {
   return since === undefined ? finding : { ...finding, since: formatTimestamp(since) };
 }
 
-/**
- * A report has its own time for `unhealthy`, but each update or short recovery resets that time.
- */
+/** A fault shows in a site's reports and needs a person. Being behind or held is no fault. */
+export function isFault({ cause }: { cause: string }): boolean {
+  const row = siteRowOf({ cause });
+  return needsPerson(row) && (row.alert ?? row.state) !== undefined && row.state !== "unknown";
+}
+
+/** A report has its own time for a fault, but each update or short recovery resets that time. */
 function isTimedByHub(finding: Finding): boolean {
-  return finding.cause === "unhealthy" || (finding.since === undefined && siteRowOf(finding).severity !== "normal");
+  return isFault(finding) || (finding.since === undefined && siteRowOf(finding).severity !== "normal");
 }
 
 /** The refusal of another version is new trouble, so the version is part of the key. */
 function keyOf({ cause, bundle = "", facts }: Finding): string {
   return `${cause} ${bundle}${facts && "version" in facts ? ` ${facts.version}` : ""}`;
+}
+
+export function causeOfKey(key: string): { cause: string; bundle: string | undefined } {
+  const [cause = "", bundle] = key.split(" ");
+  return { cause, bundle: bundle || undefined };
 }
 
 function firstSeen(finding: Finding, { member, context }: SiteFacts): number | undefined {
@@ -45,7 +56,11 @@ function silenceOf(facts: SiteFacts): Silence {
     items,
     context: { trouble, now },
   } = facts;
-  const unhealthy = items.filter(isUnhealthy).map(({ bundle }) => bundle);
+  // Known trouble must not become news each time that the site's link drops.
+  const unhealthy = items
+    .filter(isUnhealthy)
+    .map(({ bundle }) => bundle)
+    .filter((bundle) => markOf({ cause: "unhealthy", bundle }, activeMarks(site, now)) === undefined);
   const times = unhealthy.map(
     (bundle) =>
       firstSeen({ cause: "unhealthy", bundle }, facts) ?? ownValue(site.report?.unhealthySince, bundle) ?? site.heardAt,
@@ -69,13 +84,15 @@ export function timesAtStart(
   now: number,
 ): TroubleTimes {
   const stoppedAt = Math.min(now, Math.max(stored?.at ?? 0, lastHeardAt(members.map(({ site }) => site))));
+  const absences: Record<string, Absence> = {};
   const silences = members.flatMap((member) => {
     const { id, site } = member;
     const noted = ownValue(stored?.silences, id) ?? -1;
     if (noted < site.heardAt && connectionOf(member, { now: stoppedAt, runs: [] }) !== "offline") return [];
+    absences[id] = (noted >= site.heardAt && ownValue(stored?.absences, id)) || [offlineSince(site)];
     return [[id, (noted < site.heardAt ? offlineSince(site) : noted) + now - stoppedAt] as const];
   });
-  return { at: now, causes: stored?.causes ?? {}, silences: Object.fromEntries(silences) };
+  return { at: now, causes: stored?.causes ?? {}, silences: Object.fromEntries(silences), absences };
 }
 
 /** `findingsOf` must return the findings without the times of `last`. */
@@ -83,17 +100,24 @@ export function nextTimes(
   last: TroubleTimes,
   members: readonly FleetMember[],
   findingsOf: (member: FleetMember) => readonly Finding[],
+  isUsual: (site: string, since: number) => boolean,
   now: number,
 ): TroubleTimes {
+  const absences: Record<string, Absence> = {};
   const causes: Record<string, Record<string, CauseTimes>> = {};
   const silences: Record<string, number> = {};
   for (const member of members) {
     const [{ id, site }, findings] = [member, findingsOf(member)];
-    if (findings.some(({ cause }) => cause === "offline")) silences[id] = silentFrom(site, last, now);
+    if (findings.some(({ cause }) => cause === "offline")) {
+      const from = silentFrom(site, last, now);
+      const goesOn = (ownValue(last.silences, id) ?? -1) >= site.heardAt;
+      silences[id] = from;
+      absences[id] = (goesOn && ownValue(last.absences, id)) || (isUsual(id, from) ? [from, true] : [from]);
+    }
     const times = nextCauses(ownValue(last.causes, id) ?? {}, findings, site, now);
     if (Object.keys(times).length > 0) causes[id] = times;
   }
-  return { at: now, causes, silences };
+  return { at: now, causes, silences, absences };
 }
 
 function nextCauses(
@@ -104,18 +128,27 @@ function nextCauses(
 ): Record<string, CauseTimes> {
   const isSilent = findings.some(isSilence);
   const next: Record<string, CauseTimes> = {};
-  for (const [key, [since, endedAt]] of Object.entries(last)) {
+  for (const [key, times] of Object.entries(last)) {
+    const [since, endedAt, hasReturned] = times;
     // Neither silence nor an update proves that the trouble has ended.
     const isHidden = isSilent || report?.body.items.some((item) => item.bundle === key.split(" ")[1] && isMoving(item));
-    if (endedAt === undefined) next[key] = isHidden ? [since] : [since, now];
-    else if (Math.abs(now - endedAt) < RECOVERY_MS) next[key] = [since, endedAt];
+    if (endedAt == null) next[key] = isHidden ? times : hasReturned ? [since, now, true] : [since, now];
+    else if (Math.abs(now - endedAt) < RECOVERY_MS) next[key] = times;
   }
   for (const finding of findings.filter(isTimedByHub)) {
     // A site that is away for long falls behind in every bundle, and its silence has a time
     // already.
     if (finding.cause === "behind-offline") continue;
-    const [since] = next[keyOf(finding)] ?? [finding.since === undefined ? now : Date.parse(finding.since)];
-    next[keyOf(finding)] = [Math.min(since, now)];
+    const key = keyOf(finding);
+    const [since = startOf(finding, report, now), endedAt, hasReturned] = (next[key] && last[key]) ?? [];
+    next[key] = endedAt != null || hasReturned ? [Math.min(since, now), null, true] : [Math.min(since, now)];
   }
   return next;
+}
+
+/** The time of a failed update comes from the site's clock, which may be wrong. */
+function startOf({ cause, bundle, since }: Finding, report: Site["report"], now: number): number {
+  if (since === undefined) return now;
+  const isOfSite = report !== null && !report.imported && bundle !== undefined && cause !== "unhealthy";
+  return Date.parse(since) + (isOfSite ? report.at - Date.parse(report.body.at) : 0);
 }

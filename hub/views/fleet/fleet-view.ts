@@ -2,8 +2,11 @@ import type { DependencyName, DependencyView } from "../../../shared/api/depende
 import type { EventView, FleetView, RolloutList, RolloutView, RunView, SiteView } from "../../../shared/api/fleet.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { healthOfState, shownState } from "../../../shared/findings/site-state.ts";
+import { OUTAGE_AFTER_MS } from "../../../shared/findings/status/silence.ts";
+import { ownValue } from "../../../shared/own-value.ts";
 import { dependencyText } from "../../../shared/texts/dependency-text.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
+import type { FleetMember } from "../../fleet/site.ts";
 import type { JoinPort } from "../../joins/join-port.ts";
 import { precedingOf } from "../../rollout/facts/blockers.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
@@ -13,6 +16,7 @@ import type { KnownVersions } from "../bundles/known-versions.ts";
 import { removedBundles } from "../bundles/version-traits.ts";
 import { crashViews } from "../failures/crash-views.ts";
 import { hubFindings } from "../findings/hub-findings.ts";
+import { expectedSites, openIncidents } from "../findings/incidents.ts";
 import { fleetFacts } from "../runs/run-summary.ts";
 import { archivedRunView, runView } from "../runs/run-view.ts";
 import { endedStandingView, standingView, whyNoRunOfFile } from "../runs/standing-view.ts";
@@ -55,16 +59,15 @@ export function fleetView(
 /**
  * The status needs less of each site and run than the fleet's view, and shares the rest with it.
  */
-export function viewAround<Site extends Pick<SiteView, "id" | "state"> & { bundles: readonly { state: string }[] }>(
-  sites: readonly Site[],
-  snapshot: Snapshot,
-  viewOfRun: typeof runView,
-): Omit<FleetView, "sites"> & { sites: Site[] } {
+export function viewAround<
+  Site extends Pick<SiteView, "id" | "state" | "findings"> & { bundles: readonly { state: string }[] },
+>(sites: readonly Site[], snapshot: Snapshot, viewOfRun: typeof runView): Omit<FleetView, "sites"> & { sites: Site[] } {
   const { fleet, now, root, runs } = snapshot;
   const dependencies = dependencyViews(snapshot);
   const rollouts = rolloutViews(snapshot);
   const removed = new Set(rollouts.flatMap((rollout) => (rollout.removed ? rollout.name : [])));
   const crashes = crashViews(snapshot);
+  const incidents = openIncidents(snapshot, sites);
   const facts = fleetFacts(
     snapshot,
     new Map(sites.map((site) => [site.id, healthOfState(shownState(site), site.bundles)])),
@@ -82,7 +85,20 @@ export function viewAround<Site extends Pick<SiteView, "id" | "state"> & { bundl
     problems: dependencies.flatMap(({ name, state, message }) => (state === "failed" ? { code: name, message } : [])),
     ...fleetPauseView(snapshot),
     ...(snapshot.restored !== undefined && { restored: snapshot.restored }),
+    ...(incidents.length > 0 && { incidents }),
+    ...justStarted(snapshot),
   };
+}
+
+/** Sites that were offline before the start are not awaited. */
+function justStarted({ trouble, members, connected, now }: Snapshot): Pick<FleetView, "justStartedAt"> {
+  const startedAt = trouble?.startedAt;
+  if (startedAt === undefined || Math.abs(now - startedAt) >= OUTAGE_AFTER_MS) return {};
+  const isAwaited = ({ id, site }: FleetMember): boolean =>
+    site.heardAt < startedAt &&
+    connected?.has(id) === false &&
+    (ownValue(trouble?.absences, id)?.[0] ?? startedAt) >= startedAt;
+  return [...expectedSites(members).values()].some(isAwaited) ? { justStartedAt: formatTimestamp(startedAt) } : {};
 }
 
 export function dependencyViews({ dependencies = [] }: Snapshot): DependencyView[] {

@@ -1,6 +1,7 @@
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
-import { covers, coversBundle, type Grant } from "../../../shared/grants/grant.ts";
+import { covers, coversBundle, coversLabels, type Grant } from "../../../shared/grants/grant.ts";
 import type { FleetMember } from "../../fleet/site.ts";
+import type { Fault } from "../../fleet/trouble-times.ts";
 import { limitMember } from "../../people/limit-member.ts";
 import { isVisibleRun, limitRun, type RunLimits } from "../../people/limit-run.ts";
 import type { Standing } from "../../rollout/status/standing.ts";
@@ -36,6 +37,10 @@ export function limitSnapshot(
   return {
     ...snapshot,
     upkeep: undefined,
+    trouble: snapshot.trouble && {
+      ...snapshot.trouble,
+      faults: snapshot.trouble.faults?.filter(faultFilter(members, grants)),
+    },
     ...(snapshot.wrongClock && { wrongClock: { aheadMs: snapshot.wrongClock.aheadMs } }),
     dependencies: (snapshot.dependencies ?? []).map(limitDependency),
     lostHistory: (snapshot.lostHistory ?? []).filter(
@@ -60,6 +65,18 @@ export function limitSnapshot(
     rolloutFiles:
       snapshot.rolloutFiles && new Map([...snapshot.rolloutFiles].filter(([name]) => limits.isVisibleRollout(name))),
   };
+}
+
+/** Everybody who may see a site may see those of its faults that are about no bundle. */
+export function faultFilter(
+  members: ReadonlyMap<string, FleetMember>,
+  grants: readonly Grant[],
+): (fault: Fault) => boolean {
+  return ({ site, bundle }) =>
+    grants.some(
+      (grant) =>
+        coversLabels(grant, members.get(site)?.labels ?? null) && (bundle === undefined || coversBundle(grant, bundle)),
+    );
 }
 
 /** Messages about a mirror, and the answers of receivers, can name any bundle, image or site. */

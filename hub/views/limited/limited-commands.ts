@@ -4,6 +4,7 @@ import { covers, coversLabels, type Grant, grantsFor } from "../../../shared/gra
 import { isActionRequest } from "../../../shared/messages/site-operation.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import {
+  type KnownCommand,
   type LogCommand,
   type OperationCommand,
   type RunCommand,
@@ -74,6 +75,16 @@ export function limitSiteCommand(command: SiteCommand, snapshot: Snapshot, grant
   if (verb !== "revert") return { ...command, bundles };
   if (command.bundles?.every((bundle) => bundles.includes(bundle)) === true) return command;
   throw forbidden(`revert needs a role for this bundle at ${site}`);
+}
+
+/** Trouble without a bundle concerns the whole site, so it needs the role that may hold the site. */
+export function checkMarks({ marks }: KnownCommand, { members }: Snapshot, grants: readonly Grant[]): void {
+  const labels = new Map(members.map((member) => [member.id, member.labels]));
+  const allowing = grantsFor(grants, "mark-known");
+  for (const { site, cause, bundle = null } of marks) {
+    if (!allowing.some((grant) => covers(grant, { bundle, labels: labels.get(site) ?? null })))
+      throw forbidden(`a mark of the cause ${cause} needs a role for ${bundle ?? "all bundles"} at ${site}`);
+  }
 }
 
 /** Restricts the request to the bundles whose logs the person may read. */

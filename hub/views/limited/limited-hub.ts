@@ -7,8 +7,9 @@ import { limitMember } from "../../people/limit-member.ts";
 import { forbidden } from "../../people/limit-pause.ts";
 import type { StoredEvent } from "../../store/store.ts";
 import type { HubPort } from "../snapshot.ts";
-import { type LimitedMembers, limitSnapshot } from "./limit-snapshot.ts";
+import { faultFilter, type LimitedMembers, limitSnapshot } from "./limit-snapshot.ts";
 import {
+  checkMarks,
   checkRunCommand,
   coversAllSites,
   limitLogCommand,
@@ -64,6 +65,15 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     eventsCompleteSince: async (site) =>
       site !== undefined && findMember(site) === null ? null : hub.eventsCompleteSince(site),
     connectionChanges: async (site) => (findMember(site) === null ? [] : hub.connectionChanges(site)),
+    faults: async (query) => {
+      const { faults, completeSince } = await hub.faults(query);
+      const members = new Map(hub.read().members.map((member) => [member.id, member]));
+      return { faults: faults.filter(faultFilter(members, grants)), completeSince };
+    },
+    markKnown: async (command) => {
+      checkMarks(command, hub.read(), grants);
+      return hub.markKnown(command);
+    },
     objects: async (site) => {
       const visible = new Set(findMember(site)?.site.report?.body.items.map(({ bundle }) => bundle));
       const answer = await hub.objects(site);

@@ -1,7 +1,8 @@
 import type { Application } from "../../../shared/api/pages.ts";
 import { countStates, stateOf } from "../../../shared/findings/site-state.ts";
 import { leadingStage } from "../../../shared/findings/status/stage-text.ts";
-import { bundleList, publicationOf } from "../bundles/bundle-details.ts";
+import { authoredCommitOf } from "../bundles/authored-commits.ts";
+import { bundleList } from "../bundles/bundle-details.ts";
 import type { FleetMoment } from "./fleet-moment.ts";
 
 export function applications({ snapshot, sites, overview }: FleetMoment): Application[] {
@@ -16,13 +17,11 @@ export function applications({ snapshot, sites, overview }: FleetMoment): Applic
       .filter(({ state, bundles: running }) => state !== "retired" && running.some(isOwn))
       .map(({ findings }) => ({ state: stateOf(findings.filter(isOwn), true) }));
     const stages = overview.status.bundles.find(isOwn);
-    const version = snapshot.bundles
-      .get(entry.bundle)
-      ?.get(stages ? leadingStage(stages).version : (entry.newest ?? ""));
+    const version = stages ? leadingStage(stages).version : (entry.newest ?? "");
     return {
       ...entry,
       states: countStates(states).map(([state, count]) => ({ state, count })),
-      subject: publicationOf(version, snapshot.mainCommits).published?.commit?.subject,
+      subject: authoredCommitOf(snapshot, entry.bundle, version)?.subject,
     };
   });
 }

@@ -18,6 +18,18 @@ export interface ForecastFacts
   members: ReadonlyMap<string, FleetMember>;
 }
 
+interface Completion {
+  rollout: string;
+  at: number;
+  isExpected?: true;
+}
+
+interface Outlook {
+  /** Says when the rollouts in `after` can complete. Without that, a run that waits has no times. */
+  expected?: readonly Completion[];
+  onWave?: Parameters<typeof forecastOf>[1];
+}
+
 /** A later report may reach the hub this much faster than the last one did. */
 const REPORT_DELAY_MS = 5_000;
 
@@ -25,7 +37,11 @@ const REPORT_DELAY_MS = 5_000;
  * Returns null for a run that opens no further wave, and for a person who sees only some of its
  * sites, because the others decide too.
  */
-export function runForecast(seen: RunSnapshot, fleet: ForecastFacts): Forecast | null {
+export function runForecast(
+  seen: RunSnapshot,
+  fleet: ForecastFacts,
+  { expected = [], onWave }: Outlook = {},
+): Forecast | null {
   const { run } = seen;
   const { stage, spec, plan, target } = run;
   if (isFinal(run) || run.revert !== undefined || [stage.kind, run.phase.kind].includes("completed") || seen.isPartial)
@@ -33,7 +49,7 @@ export function runForecast(seen: RunSnapshot, fleet: ForecastFacts): Forecast |
   const open = stage.kind === "rolling" ? stage.wave : 0;
   const completed = completions(fleet).filter(({ digest }) => digest === target.digest);
   const needsClock = fleet.wrongClock !== undefined && spec.windows !== undefined && spec.lane !== "emergency";
-  const from = needsClock ? "person" : goesOnAt(seen, completed, fleet.now);
+  const from = needsClock ? "person" : goesOnAt(seen, [...completed, ...expected], fleet.now);
   const sites: CourseSite[][] = plan.waves.map(() => []);
   let lacksTakeover = false;
   for (const [id, progress] of typeof from === "number" ? run.sites : []) {
@@ -48,14 +64,17 @@ export function runForecast(seen: RunSnapshot, fleet: ForecastFacts): Forecast |
     sites: sites[index] ?? [],
     lacksApproval: missingApproval(run, index + 1) !== null,
   }));
-  const forecast = forecastOf({
-    ...spec,
-    ...(target.delays && { delays: target.delays }),
-    waves: waves.slice(open),
-    hasBegun: stage.kind === "rolling",
-    from,
-    freezes: freezesOf(seen, fleet),
-  });
+  const forecast = forecastOf(
+    {
+      ...spec,
+      ...(target.delays && { delays: target.delays }),
+      waves: waves.slice(open),
+      hasBegun: stage.kind === "rolling",
+      from,
+      freezes: freezesOf(seen, fleet),
+    },
+    onWave,
+  );
   // Waves pass without the sites whose takeover lacks an approval, but the run does not complete.
   return lacksTakeover ? { waitsFor: { kind: "approval" }, ...forecast, end: null } : forecast;
 }
@@ -67,7 +86,7 @@ export function completions(snapshot: Pick<Snapshot, "runs" | "archive">) {
   );
 }
 
-function goesOnAt(seen: RunSnapshot, completed: ReturnType<typeof completions>, now: number): Course["from"] {
+function goesOnAt(seen: RunSnapshot, completed: readonly Completion[], now: number): Course["from"] {
   const { run, status, blockers = [] } = seen;
   if (status.kind !== "approval" && judgeRun(seen).needsPerson) return "person";
   if (run.stage.kind === "planned" && missingApproval(run, 0) !== null) return "approval";
@@ -76,8 +95,13 @@ function goesOnAt(seen: RunSnapshot, completed: ReturnType<typeof completions>, 
     if (blocker.kind === "mirror") return "mirror";
     if (!("status" in blocker)) continue;
     const { status: wait } = blocker;
-    if (wait.kind === "queued" || wait.forSeconds === null) return "rollout";
-    const { at = 0 } = completed.find(({ rollout }) => rollout === wait.rollout) ?? {};
+    if (wait.kind === "queued") return "rollout";
+    const isOpen = wait.forSeconds === null;
+    const found = completed.find(
+      ({ rollout, isExpected = false }) => rollout === wait.rollout && isExpected === isOpen,
+    );
+    if (isOpen && found === undefined) return "rollout";
+    const { at = 0 } = found ?? {};
     time = Math.max(time, at + wait.soakSeconds * 1000);
   }
   return time;

@@ -4,7 +4,7 @@ import type { StatusEntry, StatusView } from "../../api/status.ts";
 import { cardsOf } from "../cards.ts";
 import { SEVERITIES } from "../cause.ts";
 import { entryOf, isOld } from "./entry.ts";
-import { OUTAGE } from "./silence.ts";
+import { isIncident } from "./silence.ts";
 
 const MAX_CARDS = 5;
 /** These causes have a deadline, so they get more urgent with age. */
@@ -23,15 +23,17 @@ export function orderedEntries(status: StatusView, more: readonly FindingView[] 
 
 /**
  * A large fleet is never free of trouble, so in a long list, old trouble at sites gets one line.
+ * Known trouble always does.
  */
 export function splitOlder(
   entries: readonly StatusEntry[],
   now: number,
 ): { cards: StatusEntry[]; older: StatusEntry[] } {
-  const shrinks = (entry: StatusEntry): boolean => entries.length > MAX_CARDS && isOldAtSites(entry, now);
+  const shrinks = (entry: StatusEntry): boolean =>
+    entry.known !== undefined || (entries.length > MAX_CARDS && isOldAtSites(entry, now));
   return { cards: entries.filter((entry) => !shrinks(entry)), older: entries.filter(shrinks) };
 }
 
 export function isOldAtSites(entry: StatusEntry, now: number): boolean {
-  return entry.sites.count > 0 && isOld(entry, now) && entry.key !== OUTAGE && !DEADLINES.has(entry.cause);
+  return entry.sites.count > 0 && isOld(entry, now) && !isIncident(entry) && !DEADLINES.has(entry.cause);
 }

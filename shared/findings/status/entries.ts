@@ -7,7 +7,8 @@ import { listFirst } from "../../list-first.ts";
 import { command } from "../../texts/behind-reasons.ts";
 import { formatCount, releaseName } from "../../texts/labels.ts";
 import { isOrAre } from "../../texts/site-health.ts";
-import { type Card, cardsOf } from "../cards.ts";
+import { type Card, cardOf, cardsOf } from "../cards.ts";
+import { siteRowOf } from "../causes.ts";
 import { type EntryContext, entryOf, siteEntry } from "./entry.ts";
 import { silenceEntries } from "./silence.ts";
 
@@ -26,8 +27,9 @@ export function entriesOf(
   sites: readonly StatusSite[],
   context: EntryContext,
 ): StatusEntry[] {
+  const own = sites.flatMap(ownFindings);
   const broken = new Set(sites.flatMap(failuresOfBrokenSite));
-  const findings = [...ofFleet, ...sites.flatMap(ownFindings).filter((finding) => !broken.has(finding))];
+  const findings = [...ofFleet, ...own.filter((finding) => !broken.has(finding) && !finding.known)];
   const cards = cardsOf(findings, context.fleet, null);
   const ofSites = Map.groupBy(
     cards.filter((card) => card.sites.length > 0),
@@ -41,8 +43,37 @@ export function entriesOf(
     ),
     ...silenceEntries(sites, context),
     ...(broken.size === 0 ? [] : [brokenSites([...broken], context)]),
-    ...[...ofSites.values()].flatMap((same) => entriesOfCause(same, context)),
+    ...[...ofSites.values()]
+      .flatMap((same) => entriesOfCause(same, context))
+      .map((entry) => withIncident(entry, context)),
+    ...knownEntries(own, context),
   ];
+}
+
+function withIncident(entry: StatusEntry, { fleet }: EntryContext): StatusEntry {
+  const found = fleet.incidents?.findLast(({ cause, bundle }) => cause === entry.cause && bundle === entry.bundle);
+  return found === undefined ? entry : { ...entry, incident: { since: found.since, total: found.total } };
+}
+
+/** Known trouble needs nobody, so each cause gets one notice for all its bundles. */
+function knownEntries(findings: readonly FindingView[], { fleet }: EntryContext): StatusEntry[] {
+  const marked = findings.filter(({ known, cause }) => known !== undefined && cause !== "behind-offline");
+  return Array.from(
+    Map.groupBy(marked, ({ cause }) => cause),
+    ([cause, same]): StatusEntry => {
+      const card = cardOf(same, { explains: [], fleet, now: null });
+      const [known] = same.flatMap((each) => each.known ?? []).toSorted((a, b) => a.until.localeCompare(b.until));
+      const bundles = new Set(same.map(({ bundle }) => bundle)).size;
+      const title = `${formatCount(bundles, "bundle")} at ${formatCount(card.sites.length, "site")} have the finding "${siteRowOf({ cause }).label}"`;
+      return {
+        ...entryOf(card, { fleet }),
+        ...(bundles > 1 && { title, bundle: undefined, rollout: undefined }),
+        key: `known ${cause}`,
+        severity: "notice",
+        known,
+      };
+    },
+  );
 }
 
 /** Leaves out what only follows from a long silence, which has an entry of its own. */
@@ -67,7 +98,7 @@ export function failuresOfBrokenSite({
   findings = [],
   bundles,
 }: Pick<StatusSite, "findings" | "bundles">): FindingView[] {
-  const failures = findings.filter(({ cause, explainedBy }) => cause === "unhealthy" && explainedBy === undefined);
+  const failures = findings.filter(({ cause, explainedBy, known }) => cause === "unhealthy" && !explainedBy && !known);
   return failures.length >= MIN_BUNDLES && 2 * failures.length > bundles.filter(({ digest }) => digest !== null).length
     ? failures
     : [];

@@ -1,4 +1,6 @@
 /** This file turns cards into the entries of the status, and says how old an entry is. */
+
+import type { FleetView } from "../../api/fleet.ts";
 import type { Period, Statement, StatusEntry } from "../../api/status.ts";
 import { formatDuration } from "../../texts/labels.ts";
 import { type Card, cardOf } from "../cards.ts";
@@ -10,7 +12,7 @@ const FIRST_SITES = 4;
 
 /** `now` is the time on the hub's clock, in ms. */
 export interface EntryContext {
-  fleet: Overview;
+  fleet: Overview & Pick<FleetView, "incidents">;
   now: number;
 }
 

@@ -25,6 +25,7 @@ export function statusOf(view: Omit<FleetView, "sites"> & { sites: readonly Stat
     freezes,
     joining,
     findings,
+    ...(view.justStartedAt && { justStartedAt: view.justStartedAt }),
     states: countStates(sites).map(([state, count]) => ({ state, count })),
     offline: { count: expected.filter(({ state }) => state === "offline").length, of: expected.length },
     unproven: sites.filter(({ unproven }) => unproven).length,

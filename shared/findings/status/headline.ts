@@ -4,7 +4,7 @@ import { isOrAre, sitesOf } from "../../texts/site-health.ts";
 import { needsPerson, type Severity } from "../cause.ts";
 import { STATE_LABELS, shownState } from "../site-state.ts";
 import { isOld, periodText } from "./entry.ts";
-import { OUTAGE } from "./silence.ts";
+import { isIncident } from "./silence.ts";
 
 const MAX_TITLES = 2;
 const MIN_AGE_MS = 60_000;
@@ -35,16 +35,16 @@ export function headline(entries: readonly StatusEntry[], status: StatusView): H
   const isNews = (entry: StatusEntry): boolean =>
     entry.sites.count === 0
       ? isFault(entry) || (entry.began !== undefined && !isOld(entry, now))
-      : entry.key === OUTAGE || !isOld(entry, now);
+      : isIncident(entry) || !isOld(entry, now);
   const news = open.filter(isNews);
   const all = news.length > 0 ? news : open;
   const named = [
-    ...all.filter(({ key }) => key === OUTAGE),
-    ...all.filter((entry) => entry.key !== OUTAGE && (isFault(entry) || !all.some(isFault))),
+    ...all.filter(isOutage),
+    ...all.filter((entry) => !isOutage(entry) && (isFault(entry) || !all.some(isFault))),
   ].toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
   const effects = named.flatMap(({ explains }) => explains.filter((each) => each.sites.count > 0 && isFault(each)));
   const more = titlesOf(named).length - MAX_TITLES;
-  const isUntold = silence !== null && !named.some(({ key }) => key === OUTAGE);
+  const isUntold = silence !== null && !named.some(isOutage);
   const [first = "", ...rest] = [
     ...(isUntold ? [silence] : []),
     ...titlesOf([...named, ...effects]).slice(0, MAX_TITLES),
@@ -56,7 +56,17 @@ export function headline(entries: readonly StatusEntry[], status: StatusView): H
   const clauses = [isAllOld ? `Nothing is new, but ${lowerFirst(first)}` : first, ...rest.map(lowerFirst)];
   // The colour is that of what the headline names, but losing sites must never make it milder.
   const { severity } = named.some(({ cause }) => cause === "offline") ? worst : (all[0] ?? worst);
-  return { text: `${joinClauses(clauses)}.`, age: isUntold ? undefined : ageOf(named, now), severity };
+  // A large fleet always has old trouble, and people stop reading a headline that is always red.
+  const isQuiet = news.length === 0 && silence === null;
+  return {
+    text: `${joinClauses(clauses)}.`,
+    age: isUntold ? undefined : ageOf(named, now),
+    severity: isQuiet ? "warning" : severity,
+  };
+}
+
+function isOutage(entry: StatusEntry): boolean {
+  return entry.cause === "offline" && isIncident(entry);
 }
 
 function ageOf(entries: readonly StatusEntry[], now: number): string | undefined {
@@ -81,7 +91,8 @@ function titlesOf(entries: readonly Statement[]): string[] {
 /**
  * In the first minutes of an outage, and after a start of the hub, nobody knows that all is well.
  */
-function silenceText({ offline: { count, of } }: StatusView): string | null {
+function silenceText({ offline: { count, of }, justStartedAt }: StatusView): string | null {
+  if (justStartedAt !== undefined) return "The hub has just started and waits for its sites";
   return 2 * count > of ? `${sitesOf(count, of)} ${isOrAre(count)} offline` : null;
 }
 

@@ -6,14 +6,15 @@ import type { StatusEntry } from "../../api/status.ts";
 import { listFirst } from "../../list-first.ts";
 import { formatCount } from "../../texts/labels.ts";
 import { isOrAre } from "../../texts/site-health.ts";
+import { cardOf } from "../cards.ts";
 import type { Silence } from "../site-causes.ts";
-import { type EntryContext, siteEntry } from "./entry.ts";
+import { type EntryContext, entryOf, siteEntry } from "./entry.ts";
 
-export const OUTAGE = "outage";
+const OUTAGE = "outage";
 export const LAST_SEEN_UNHEALTHY = "last-seen-unhealthy";
 /** After a restart of the hub or of a proxy, the sites are back within this time. */
-const OUTAGE_AFTER_MS = 5 * 60_000;
-const MIN_SITES = 3;
+export const OUTAGE_AFTER_MS = 5 * 60_000;
+export const MIN_SITES = 3;
 const MAX_NAMES = 3;
 /** The hub does not expect a message from these sites. */
 const NOT_EXPECTED: ReadonlySet<string> = new Set(["retired", "visited", "never-connected"]);
@@ -26,7 +27,12 @@ interface SilentSite extends Silence, Pick<Site, "labels"> {
 }
 
 export function isExpected({ findings = [] }: Site): boolean {
-  return !findings.some(({ cause }) => NOT_EXPECTED.has(cause));
+  return !findings.some(({ cause, known }) => NOT_EXPECTED.has(cause) || (cause === "offline" && known));
+}
+
+/** Such an entry stays news, however old it is. */
+export function isIncident({ key, incident }: StatusEntry): boolean {
+  return key === OUTAGE || incident !== undefined;
 }
 
 export function silenceEntries(sites: readonly Site[], context: EntryContext): StatusEntry[] {
@@ -43,13 +49,56 @@ export function silenceEntries(sites: readonly Site[], context: EntryContext): S
     ({ finding, countedFrom = finding.since ?? "", isLong }) =>
       isLong || context.now - Date.parse(countedFrom) >= OUTAGE_AFTER_MS,
   );
-  const outage = outageOf(lasting, expected);
+  const ofLabels = outageOf(lasting, expected);
+  const incidents = unexplainedIncidents(lasting, ofLabels, context);
+  const inIncidents = new Set(incidents.flatMap((incident) => incident.silent));
+  const outage =
+    incidents.length === 0
+      ? ofLabels
+      : outageOf(
+          lasting.filter((site) => !inIncidents.has(site)),
+          expected,
+        );
   const others = outage.others.filter(({ isLong }) => isLong).map(({ finding }) => finding);
   return [
+    ...incidents.map((incident) => incidentEntry(incident, context)),
     ...(outage.sites.length === 0 ? [] : [outageEntry(outage, expected, context)]),
     ...(others.length === 0 ? [] : [siteEntry(others, context, () => ({ severity: "warning" }))]),
     ...lastSeenUnhealthy(silent, context),
   ];
+}
+
+interface Incident {
+  since: string;
+  total: number;
+  silent: readonly SilentSite[];
+}
+
+/** If a few labels describe nine tenths of an incident's sites, their entry says more. */
+function unexplainedIncidents(lasting: readonly SilentSite[], ofLabels: Outage, { fleet }: EntryContext): Incident[] {
+  const unexplained = new Set(ofLabels.others);
+  return (fleet.incidents ?? []).flatMap(({ cause, since, total, sites }) => {
+    const ids = new Set(cause === "offline" ? sites : []);
+    const silent = lasting.filter(({ finding }) => ids.has(finding.site ?? ""));
+    const rest = ofLabels.labels.length <= MAX_NAMES ? silent.filter((site) => unexplained.has(site)) : silent;
+    return 10 * rest.length > silent.length ? { since, total, silent } : [];
+  });
+}
+
+function incidentEntry({ since, total, silent }: Incident, { fleet }: EntryContext): StatusEntry {
+  const findings = silent.map(({ finding }) => finding);
+  const together = `${formatCount(total, "site")} went offline together`;
+  const { length } = silent;
+  return {
+    ...entryOf(cardOf(findings, { explains: [], fleet, now: null }), { fleet }),
+    key: `incident ${since}`,
+    severity: 2 * silent.filter(({ isLong }) => isLong).length > length ? "error" : "warning",
+    title:
+      length === total ? together : `${together}, of which ${length.toLocaleString("en")} ${isOrAre(length)} not back`,
+    began: { first: since, last: since },
+    next: "Offline sites keep running what they have. Look for what they share, such as a carrier or a proxy.",
+    incident: { since, total },
+  };
 }
 
 interface Outage {
@@ -87,11 +136,11 @@ function isMost(silent: number, total: number): boolean {
 }
 
 /** Sites share a latitude or a longitude only by chance. */
-function labelsOf({ labels }: Pick<Site, "labels">): string[] {
+export function labelsOf({ labels }: Pick<Site, "labels">): string[] {
   return Object.entries(labels).flatMap(([key, value]) => (key === "lat" || key === "lon" ? [] : `${key}=${value}`));
 }
 
-function countLabels(sites: readonly Pick<Site, "labels">[]): Map<string, number> {
+export function countLabels(sites: readonly Pick<Site, "labels">[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const site of sites) for (const label of labelsOf(site)) counts.set(label, (counts.get(label) ?? 0) + 1);
   return counts;

@@ -81,7 +81,7 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 17,
+      version: 18,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
@@ -96,7 +96,8 @@ describe("on the disk", () => {
         archive: [],
         crashes: [],
         trouble: [],
-        programs: [{ schema: 17, version: VERSION }],
+        faults: [],
+        programs: [{ schema: 18, version: VERSION }],
       },
     });
     expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, storedBefore: "0.6.0" }, 6]);

@@ -70,6 +70,8 @@ export class HubLab {
   dependencies: readonly Dependency[] = [];
   /** From its next start on, the hub notes the ages of findings, with one hour as `alerts.offline`. */
   watchesTrouble = false;
+  /** A test can say which sites the broker has a connection to. */
+  connected: Set<string> | null = null;
   /** This runs when the engine exists, but has not started. */
   beforeStart = async (): Promise<void> => {};
   openStore = async (journal: Journal): Promise<Store> => sqliteStore({ file: join(this.dir, "hub.db"), journal });
@@ -117,6 +119,7 @@ export class HubLab {
     const watch = this.watchesTrouble
       ? new TroubleWatch({ ...watched, read: () => hub.read(), writer, clock, log })
       : null;
+    await watch?.load(store);
     watch?.start();
     const hub: Engine = new Engine({
       fleet: FLEET,
@@ -124,7 +127,11 @@ export class HubLab {
       writer,
       state: engineState,
       repository: this.throughMirror(repository, engineState),
-      observe: () => ({ dependencies: this.dependencies, trouble: watch?.current }),
+      observe: () => ({
+        dependencies: this.dependencies,
+        trouble: watch?.current,
+        ...(this.connected && { connected: this.connected }),
+      }),
       assignKey: this.assignKey,
       lifetimeMs: 30 * 86_400_000,
       pollMs: 5_000,

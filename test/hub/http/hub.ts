@@ -76,6 +76,14 @@ export class ScriptedHub implements HubPort {
   /** By site. */
   readonly changes = new Map<string, ConnectionChange[]>();
 
+  async faults() {
+    return { faults: [], completeSince: 0 };
+  }
+
+  async markKnown() {
+    return "known";
+  }
+
   async connectionChanges(site: string) {
     return this.changes.get(site) ?? [];
   }

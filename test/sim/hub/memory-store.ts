@@ -1,7 +1,7 @@
 import { markRestored } from "../../../hub/admin/restore-command.ts";
 import type { BundleCrashes } from "../../../hub/crashes/crash-entry.ts";
 import type { Site } from "../../../hub/fleet/site.ts";
-import type { TroubleTimes } from "../../../hub/fleet/trouble-times.ts";
+import type { EndedFault, TroubleTimes } from "../../../hub/fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../../../hub/joins/join-batch.ts";
 import type { Session } from "../../../hub/people/session.ts";
 import type { ArchivedRun } from "../../../hub/rollout/model/archived-run.ts";
@@ -54,6 +54,7 @@ interface State {
   /** Oldest first; none is ever forgotten. */
   events: StoredEvent[];
   connections: Map<string, ConnectionChange & { site: string }>;
+  faults: Map<string, EndedFault>;
   /** By site and number. */
   known: Map<string, StoredEvent>;
 }
@@ -113,6 +114,7 @@ export function memoryStore({
     audit: [],
     events: [],
     connections: new Map(),
+    faults: new Map(),
     known: new Map(),
   };
   const transaction = transactions<State>(journal, {
@@ -142,6 +144,7 @@ export function memoryStore({
       audit: from.audit,
       events: isKilled ? [...from.events] : from.events,
       connections: own(from.connections),
+      faults: own(from.faults),
       known: own(from.known),
     }),
   });
@@ -200,6 +203,10 @@ export function memoryStore({
         for (const change of batch.connections ?? []) {
           const key = `${change.site} ${change.at}`;
           if (!state.connections.has(key)) state.connections.set(key, change);
+        }
+        for (const fault of batch.faults ?? []) {
+          const key = `${fault.site} ${fault.until} ${fault.cause} ${fault.bundle}`;
+          if (!state.faults.has(key)) state.faults.set(key, fault);
         }
         record(batch.audit);
         for (const session of batch.sessions ?? []) state.sessions.set(session.id, session);
@@ -288,6 +295,13 @@ export function memoryStore({
         .map(({ at, isOnline }) => ({ at, isOnline }))
         .toSorted((a, b) => a.at - b.at)
         .slice(-limit),
+    faults: async ({ since, until, site, withUsual, limit }) =>
+      [...state.faults.values()]
+        .filter((each) => each.until >= since && each.since <= until)
+        .filter((each) => (site ?? each.site) === each.site && (withUsual || !each.isUsual))
+        .toSorted((a, b) => a.until - b.until)
+        .toReversed()
+        .slice(0, limit),
     newestBackupAt: async () => null,
     close: async () => {},
     holds: {

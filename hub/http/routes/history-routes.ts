@@ -1,0 +1,62 @@
+import type { Hono } from "hono";
+import * as z from "zod/mini";
+import { commitList } from "../../../shared/api/commits.ts";
+import { sitePast } from "../../../shared/api/site-past.ts";
+import { timelineView } from "../../../shared/api/timeline.ts";
+import { timestamp } from "../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../shared/errors.ts";
+import { findCommits } from "../../views/bundles/find-commits.ts";
+import { type Range, timeline } from "../../views/fleet/timeline.ts";
+import { pastOfSite } from "../../views/sites/site-past.ts";
+import { addReadRoute, type ReadRoute } from "../api-route.ts";
+import { problemResponse } from "../problem-response.ts";
+
+const DAY_MS = 86_400_000;
+
+const TIMELINE = {
+  name: "getTimeline",
+  path: "/api/v1/timeline",
+  summary: "Past incidents and releases, and coming waves and freezes; by default from a day ago until a day from now",
+  query: z.strictObject({ since: z.optional(timestamp), until: z.optional(timestamp) }),
+  answer: timelineView,
+} satisfies ReadRoute;
+
+const COMMITS = {
+  name: "findCommits",
+  path: "/api/v1/commits",
+  summary: "Commits of `main` by hash or by words of their subject, and how far each has come",
+  query: z.strictObject({ search: z._default(z.string().check(z.maxLength(200)), "") }),
+  answer: commitList,
+} satisfies ReadRoute;
+
+const SITE_PAST = {
+  name: "getSitePast",
+  path: "/api/v1/sites/{id}/past",
+  summary: "What a site ran during a period, who had approved that, and the site's faults",
+  query: TIMELINE.query,
+  answer: sitePast,
+} satisfies ReadRoute;
+
+export const HISTORY_ROUTES: readonly ReadRoute[] = [TIMELINE, COMMITS, SITE_PAST];
+
+export function addHistoryRoutes(app: Hono): void {
+  addReadRoute(app, TIMELINE, ({ seen: { hub }, query }) => timeline(hub, rangeOf(query, hub.read().now)));
+  // Only people without limits get the mirror, and they may also see all commits.
+  addReadRoute(app, COMMITS, ({ seen, query }) => findCommits(query.search, seen.hub.read(), seen.mirror === null));
+  addReadRoute(app, SITE_PAST, ({ seen: { hub }, parameters: { id = "" }, query }) => {
+    const { members, now } = hub.read();
+    const member = members.find((site) => site.id === id);
+    if (member === undefined) return problemResponse("not-found", `there is no site ${id}`);
+    return pastOfSite(hub, member, rangeOf(query, now));
+  });
+}
+
+function rangeOf(query: z.output<typeof TIMELINE.query>, now: number): Range {
+  const since =
+    query.since === undefined
+      ? Math.min(now, query.until === undefined ? now : Date.parse(query.until)) - DAY_MS
+      : Date.parse(query.since);
+  const until = query.until === undefined ? Math.max(now, since) + DAY_MS : Date.parse(query.until);
+  if (until < since) throw new AppError("schema", "`until` is earlier than `since`", { fix: "swap the two times" });
+  return { since, until };
+}

@@ -1,0 +1,37 @@
+import type { AuthoredCommit } from "../../../shared/api/commits.ts";
+import type { MainCommit } from "../../repository/repository-state.ts";
+import type { AnyRun } from "../../rollout/model/archived-run.ts";
+import type { Snapshot } from "../snapshot.ts";
+
+type Facts = Pick<Snapshot, "bundles" | "runs" | "archive" | "mainCommits">;
+
+/**
+ * Returns the newest commit with which a person has changed the bundle for this version. `skerry`
+ * builds from a commit of its own, and names that person's commit when it changes the rollout file.
+ */
+export function authoredCommitOf(
+  { bundles, runs, archive, mainCommits }: Facts,
+  bundle: string,
+  version: string,
+): AuthoredCommit | undefined {
+  const published = bundles.get(bundle)?.get(version);
+  if (published?.kind !== "accepted") return undefined;
+  const indexOf = (id: string): number => mainCommits.findIndex((commit) => commit.id === id);
+  const source = indexOf(published.publication.source.commit);
+  if (source === -1) return undefined;
+  const isOfVersion = ({ target }: AnyRun): boolean => target.digest === published.digest;
+  const causes = [...archive.filter(isOfVersion), ...runs.map(({ run }) => run).filter(isOfVersion)]
+    .flatMap(({ commit, rollout }) => causesIn(mainCommits[indexOf(commit)], rollout))
+    .map(indexOf)
+    // A newer commit has only brought the version back.
+    .filter((index) => index >= source);
+  return authored(mainCommits[causes.length === 0 ? source : Math.min(...causes)] as MainCommit);
+}
+
+export function causesIn(commit: MainCommit | undefined, rollout: string): string[] {
+  return commit?.links?.causes.flatMap(([name, cause]) => (name === rollout ? cause : [])) ?? [];
+}
+
+export function authored({ id, version = "", author, links }: MainCommit): AuthoredCommit {
+  return { id, subject: links?.title ?? version, author: author?.name ?? "an unknown author" };
+}

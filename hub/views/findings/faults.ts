@@ -1,0 +1,78 @@
+/** This file turns the noted times of trouble into faults, and says which of them are stored. */
+
+import { ownValue } from "../../../shared/own-value.ts";
+import type { FleetMember } from "../../fleet/site.ts";
+import type { EndedFault, Fault, TroubleTimes } from "../../fleet/trouble-times.ts";
+import { causeOfKey, isFault } from "./trouble-ages.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+/** A restart of the hub, of a proxy or of a Pod takes less time, and is no fault. */
+const MIN_FAULT_MS = 5 * 60_000;
+/** After this many silences in a day, only those of an hour or more are stored. */
+const SHORT_SILENCES = 6;
+/** Shops do not close on the minute, and summer time moves their hours. */
+const SAME_HOUR_MS = 70 * 60_000;
+/** The rules of this file need the silences that have ended within this time. */
+export const RECENT_MS = DAY_MS + HOUR_MS;
+
+/** Returns the recently ended silences of a site. */
+type SilencesOf = (site: string) => readonly EndedFault[];
+
+export function wasSilentYesterday(silences: readonly EndedFault[], at: number): boolean {
+  return silences.some(({ since, until }) => since <= at - DAY_MS + SAME_HOUR_MS && until >= at - DAY_MS);
+}
+
+/** Returns the faults that last, and those that have ended but may still come back. */
+export function currentFaults(times: TroubleTimes): Fault[] {
+  const silences = Object.entries(times.absences ?? {}).flatMap(([site, [since, isUsual]]): Fault[] =>
+    silentMs(times, site, times.at) < MIN_FAULT_MS ? [] : [{ site, cause: "offline", since, until: null, isUsual }],
+  );
+  return [...silences, ...reportedFaults(times, () => true)];
+}
+
+/**
+ * Returns the faults that `next` no longer has. Trouble that comes and goes is a single fault, so a
+ * site adds at most one row an hour for each cause, and a few rows a day for short silences.
+ */
+export function endedFaults(
+  last: TroubleTimes,
+  next: TroubleTimes,
+  members: readonly FleetMember[],
+  silencesOf: SilencesOf,
+): EndedFault[] {
+  const silences = members.flatMap(({ id, site: { heardAt } }): EndedFault[] => {
+    const absence = ownValue(last.absences, id);
+    if (absence === undefined || absence === ownValue(next.absences, id)) return [];
+    const until = silentMs(last, id, heardAt) > 0 ? Math.min(heardAt, next.at) : next.at;
+    const minMs = silencesOf(id).length < SHORT_SILENCES ? MIN_FAULT_MS : HOUR_MS;
+    const [since, isUsual] = absence;
+    return silentMs(last, id, until) < minMs ? [] : [{ site: id, cause: "offline", since, until, isUsual }];
+  });
+  const isOver = (site: string, key: string, since: number) => ownValue(next.causes, site)?.[key]?.[0] !== since;
+  return [...silences, ...reportedFaults(last, isOver).filter((fault): fault is EndedFault => fault.until !== null)];
+}
+
+/** The time while no hub ran does not count. */
+function silentMs({ silences }: TroubleTimes, site: string, until: number): number {
+  return until - (ownValue(silences, site) ?? until);
+}
+
+function reportedFaults(times: TroubleTimes, isWanted: (site: string, key: string, since: number) => boolean): Fault[] {
+  return Object.entries(times.causes).flatMap(([site, causes]) =>
+    Object.entries(causes).flatMap(([key, [since, until = null]]) => {
+      if ((until ?? times.at) - since < MIN_FAULT_MS || !isWanted(site, key, since)) return [];
+      const fault = { site, ...causeOfKey(key), since, until };
+      return isFault(fault) ? fault : [];
+    }),
+  );
+}
+
+/** Joins the faults in the hub's memory with those from the store, which overlap. */
+export function distinctFaults(faults: readonly Fault[]): Fault[] {
+  return [...new Map(faults.map((each) => [`${each.site} ${each.since} ${causeKey(each)}`, each])).values()];
+}
+
+export function causeKey({ cause, bundle }: Pick<Fault, "cause" | "bundle">): string {
+  return bundle === undefined ? cause : `${cause} ${bundle}`;
+}
