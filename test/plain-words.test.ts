@@ -24,17 +24,18 @@ it("comments wrap at 100 columns", () => {
 
 /** Other names for a revert or a rollback. Readers take each name for a different thing. */
 const OTHER_NAMES = [
-  /\b(?:go|goes|going|gone|went|steps?|stepped|stepping|way) back\b/,
-  /\b(?:takes?|taken|taking|took)(?: \S+){0,3} back\b/,
-  /\b(?:sends?|sent) (?:(?:a|one|the) site )?back\b/,
-  /\b(?:a|the) return\b|\breturn(?:s|ed)? to\b/,
-].map(({ source }) => new RegExp(`.{0,30}(?:${source}).{0,30}`, "gi"));
+  /\b(?:go|goes|going|gone|went|steps?|stepped|stepping|way) back\b/gi,
+  /\b(?:takes?|taken|taking|took)(?: (?!roll)\S+){0,3} back\b/gi,
+  /\b(?:sends?|sent) (?:(?:a|one|the) site )?back\b/gi,
+  /\b(?:a|the) return\b|\breturn(?:s|ed)? to\b/gi,
+];
 
 /** These uses are not about versions. */
 const OTHER_MEANINGS = /\bclock\b|the terminal/;
 
 function otherNamesIn(path: string, text: string): string[] {
-  return OTHER_NAMES.flatMap((name) => text.match(name) ?? [])
+  return OTHER_NAMES.flatMap((name) => [...text.matchAll(name)])
+    .map(({ index }) => text.slice(Math.max(0, index - 30), index + 40))
     .filter((phrase) => !OTHER_MEANINGS.test(phrase))
     .map((phrase) => `${path}: ${phrase}`);
 }
@@ -46,5 +47,12 @@ it("in messages and help texts, a person reverts and a site rolls back", () => {
       ({ path, text }) => !/old-releases|hub.ui/.test(path) && /\bback\b|(?:a|the) return|return\w* to/i.test(text),
     )
     .flatMap(({ path, text }) => messagesIn(path, text).flatMap((message) => otherNamesIn(path, message.text)));
+  expect(found).toEqual([]);
+});
+
+it("in the manual, a person reverts and a site rolls back", () => {
+  const found = globSync("{README.md,examples/README.md,docs/**/*.md}", { cwd: ROOT }).flatMap((path) =>
+    otherNamesIn(path, readFileSync(join(ROOT, path), "utf8").replaceAll(/\s+/g, " ")),
+  );
   expect(found).toEqual([]);
 });
