@@ -360,7 +360,7 @@
       expect: { a gets: v1 }
     - rule: An automatic rollback leaves a site with migrated data
       when: north names v2 revertAll, a commits, b fails
-      expect: { a gets: nothing, a has reason: /only a person/ }
+      expect: { a gets: nothing, a has reason: /only if a person/ }
     - rule: An automatic rollback lets no site go down that may commit the migration meanwhile
       when: north names v2 revertAll, a begins, b fails
       expect: { a is assigned: v1 }

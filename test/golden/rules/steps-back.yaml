@@ -107,13 +107,13 @@
       expect: { a gets: nothing }
     - rule: Revert continues a halted return
       when: north names v1, abort north, revert north
-      expect: { a gets: v1, news: /return continued/, north allows: start }
+      expect: { a gets: v1, news: /rollback continued/, north allows: start }
     - rule: A halted return stays halted when its file is renamed
       when: north names v1, abort north, north is renamed east
       expect: { a gets: nothing, a is behind: no-rollback }
     - rule: Revert continues a halted return under its new name
       when: north names v1, abort north, north is renamed east, revert east
-      expect: { a gets: v1, news: /return continued/ }
+      expect: { a gets: v1, news: /rollback continued/ }
     - rule: A return that a person has continued after a restore goes on under a new name
       when: north names v1, abort north, the hub is restored, revert north, north is renamed east, a accepts
       expect: { a gets: v1 }
