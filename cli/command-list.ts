@@ -99,6 +99,11 @@ const SITE: Sections = {
     ["release", "end a hold", siteVerbs],
     ["suspend", "let manual changes in the cluster stay", async () => (await siteSuspend()).siteSuspendCommand],
     ["resume", "end a suspension", async () => (await siteSuspend()).siteResumeCommand],
+    [
+      "mark-known",
+      "keep known trouble out of headline and alerts",
+      async () => (await import("./commands/site/mark-known.ts")).siteMarkKnownCommand,
+    ],
   ],
   "Add, change and remove sites:": [
     ["accept", "accept the machines that ask to join", siteRecords],

@@ -14,6 +14,7 @@ import {
 } from "../shared/api/fleet.ts";
 import type { FleetExport } from "../shared/api/fleet-export.ts";
 import type { JoinBatchView, JoinList, NewJoinBatch } from "../shared/api/joins.ts";
+import type { KnownAnswer, KnownRequest } from "../shared/api/known.ts";
 import type { LoginAnswer, loginCode } from "../shared/api/login.ts";
 import type { LogList, LogRequest } from "../shared/api/logs.ts";
 import type { AuditList } from "../shared/api/people.ts";
@@ -238,6 +239,11 @@ export class HubClient {
   ): Promise<ActionAnswer> {
     const { actionAnswer } = await import("../shared/api/actions.ts");
     return this.#post(actionAnswer, `/api/v1/sites/${encodeURIComponent(site)}/${verb}`, body);
+  }
+
+  async markKnown(request: KnownRequest): Promise<KnownAnswer> {
+    const { knownAnswer } = await import("../shared/api/known.ts");
+    return this.#post(knownAnswer, "/api/v1/known", request);
   }
 
   runFleetVerb(verb: FleetVerb, body: object): Promise<FleetVerbAnswer> {

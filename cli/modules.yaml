@@ -158,6 +158,7 @@ inspect:
   - render-for-site.ts
   - root-effects.ts
   - root-view.ts
+  - site-names.ts
   - site-query.ts
   - site-table.ts
   - upgrade-steps.ts
@@ -217,9 +218,11 @@ lock:
 records:
   - change-records.ts
   - label-effects.ts
+  - named-sites.ts
   - relabel.ts
 
 release:
+  - cause-commits.ts
   - checks/partial-removal.ts
   - checks/refused-values.ts
   - describe-version.ts
@@ -306,6 +309,7 @@ commands:
   - site/label.ts
   - site/logs.ts
   - site/ls.ts
+  - site/mark-known.ts
   - site/restart.ts
   - site/run.ts
   - site/show.ts

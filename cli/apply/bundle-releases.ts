@@ -7,7 +7,6 @@ import { delegationFor } from "../../shared/documents/root.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { AppError, allErrorsIn } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
-import { causeTrailers } from "../../shared/source/cause-trailer.ts";
 import { readBundle } from "../build/build-bundle.ts";
 import { MissingRights } from "../build/checks/missing-rights.ts";
 import { sourcePaths } from "../build/content/source-paths.ts";
@@ -20,10 +19,11 @@ import { rolloutsOf } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { type PublishedVersion, readHistory, readSignedManifest } from "../git/bundle-history.ts";
 import { readCommittedText, requireClean } from "../git/repository.ts";
-import { gitText, gitTextOrNull } from "../git/run-git.ts";
+import { gitTextOrNull } from "../git/run-git.ts";
 import type { VersionContent } from "../inspect/versions.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { readPolicySettings, SETTINGS_FILE } from "../policies/policy-settings.ts";
+import { causesOf } from "../release/cause-commits.ts";
 import { describeRelease, plannedContent, stopSentence } from "../release/describe-version.ts";
 import {
   type BuiltRelease,
@@ -302,7 +302,11 @@ async function releaseStep(
         verb,
         mirror: {},
         laterEdits: await lockAsMerged(signing, release),
-        trailers: await causesOf(signing, draft.paths, rollouts),
+        trailers: await causesOf(
+          signing.checkout.repository,
+          draft.paths,
+          rollouts.map((each) => ({ name: each.name, since: each.present.commit })),
+        ),
       });
     },
   };
@@ -352,24 +356,4 @@ async function noteOtherFiles(
       `the sites of ${file} keep ${written}, which has the reverted change. To move them too, write \`version: ${version}\` into that file after this merge`,
     );
   }
-}
-
-async function causesOf(
-  { checkout }: SigningContext,
-  paths: readonly string[],
-  rollouts: readonly TrackedRollout[],
-): Promise<string[]> {
-  const { folder, commit } = checkout.repository;
-  const trailers: string[] = [];
-  for (const { name, present } of rollouts) {
-    const merges = await gitText(folder, [
-      "rev-list",
-      "--first-parent",
-      `${present.commit}..${commit}`,
-      "--",
-      ...paths,
-    ]);
-    trailers.push(...causeTrailers(name, merges.match(/\w+/g) ?? []));
-  }
-  return trailers;
 }

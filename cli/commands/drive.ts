@@ -12,6 +12,7 @@ import { wantsData } from "../../shared/output/option.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
+import { siteIdAtHub } from "../inspect/site-names.ts";
 import { writeDrive } from "../publish/write-drive.ts";
 import { type PersonOptions, withPersonOptions } from "./options.ts";
 
@@ -20,7 +21,7 @@ export function driveCommand(context: CliContext): Command {
   withPersonOptions(command.command("write"))
     .description("write what the hub would give these sites now to a USB drive, and nothing of other sites")
     .argument("<folder>", "the folder of the drive")
-    .argument("[sites...]", "ids of the sites")
+    .argument("[sites...]", "ids or names of the sites")
     .option("--join <file>", "add this join file, for a machine that `skerry-agent install --from` sets up")
     .action((folder: string, sites: string[], options: WriteOptions) => write(context, folder, sites, options));
   withPersonOptions(command.command("read"))
@@ -37,10 +38,10 @@ interface WriteOptions extends PersonOptions {
 async function write(
   context: CliContext,
   folder: string,
-  ids: readonly string[],
+  names: readonly string[],
   options: WriteOptions,
 ): Promise<void> {
-  if (ids.length === 0 && options.join === undefined) {
+  if (names.length === 0 && options.join === undefined) {
     throw new AppError("usage", "the drive would be for nobody", {
       fix: "name a site, or give --join FILE for a new machine",
     });
@@ -49,7 +50,9 @@ async function write(
   const hub = new HubClient(context, options);
   const sites: DriveContent[] = [];
   try {
-    for (const id of new Set(ids)) sites.push(await hub.driveContent(id));
+    const ids = new Set<string>();
+    for (const name of names) ids.add(await siteIdAtHub(hub, name));
+    for (const id of ids) sites.push(await hub.driveContent(id));
     await writeDrive(context, hub, { folder: context.path(folder), sites, joinFile });
   } finally {
     await hub.close();

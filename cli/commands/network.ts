@@ -18,6 +18,7 @@ import { type CommitOptions, openSigningContext } from "../checkout/signing-cont
 import type { CliContext } from "../context.ts";
 import { HubClient, type HubOptions } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
+import { siteIdsInRepository } from "../records/named-sites.ts";
 import { NAMED_SITES } from "../secrets/values-file.ts";
 import { withHubOptions } from "./options.ts";
 import { withCommitOptions } from "./release.ts";
@@ -62,7 +63,7 @@ export function networkCommand(context: CliContext): Command {
 
 function withSelection(command: Command): Command {
   return command
-    .argument("[site...]", "ids of the sites")
+    .argument("[site...]", "ids or names of the sites")
     .option("-l, --selector <labels>", "sites with these labels, also later ones")
     .option("--all", "all sites, also later ones");
 }
@@ -84,7 +85,8 @@ async function signSettings(
     const value = settings[name];
     return value === undefined ? [] : [{ bundle: NETWORK_BUNDLE, name: NETWORK_VARIABLES[name], value }];
   });
-  const selection = sites.length > 0 ? { site: sites } : { selector: options.selector ?? "" };
+  const selection =
+    sites.length > 0 ? { site: await siteIdsInRepository(context, sites) } : { selector: options.selector ?? "" };
   const signing = await openSigningContext(context, options);
   await setVariables(signing, variables, selection, {
     needed: SINCE.networkSettings,

@@ -29,6 +29,7 @@ const ALL_VERBS = [
     "run",
     "suspend",
     "images",
+    "mark-known",
   ] as Permission[]),
 ];
 
@@ -42,7 +43,7 @@ export function whoCanCommand(context: CliContext): Command {
     .description("list the people who may do something; `join` stands for join files")
     .addArgument(new Argument("<verb>", "what they may do").choices(ALL_VERBS))
     .option("--rollout <name>", "for this rollout")
-    .option("--site <id>", "at this site");
+    .option("--site <site>", "at this site");
   return withPersonOptions(command).action(
     async (verb: Permission, options: PersonOptions & { rollout?: string; site?: string }) => {
       const hub = new HubClient(context, options);

@@ -19,7 +19,7 @@ export type Completion =
  */
 const NAME_KINDS: Readonly<Record<string, NameKind>> = {
   site: "site",
-  id: "site",
+  compare: "site",
   name: "bundle",
   "name@version": "version",
   "name@version|folder": "version",

@@ -36,6 +36,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   doctor: ["skerry doctor"],
   "fleet events": [
+    "skerry fleet events --timeline",
     "skerry fleet events --since 12h",
     "skerry fleet events --since 7d --who ada",
     "skerry fleet events --site s-0017 --since 2026-01-30 --until 2026-01-31",
@@ -82,7 +83,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "rollout abort": ['skerry rollout abort pos --reason "1.4.3 replaces it"'],
   "rollout approve": ['skerry rollout approve pos --wave canary --reason "the tills work"'],
   "rollout history": ["skerry rollout history pos", "skerry rollout history pos --last 20"],
-  "rollout ls": ["skerry rollout ls"],
+  "rollout ls": ["skerry rollout ls", "skerry rollout ls --commit 7d2e5b4", 'skerry rollout ls --commit "VAT rates"'],
   "rollout pause": ['skerry rollout pause pos --reason "stock-taking"'],
   "rollout plan": ["skerry rollout plan rollouts/pos.yaml"],
   "rollout promote": ['skerry rollout promote pos --wave canary --reason "an urgent repair"'],
@@ -130,6 +131,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "skerry site logs s-0017 --failed",
     "skerry site logs s-0017 --crashed",
   ],
+  "site mark-known": [
+    'skerry site mark-known s-0017 --until 30d --reason "the shop is being rebuilt"',
+    'skerry site mark-known --cause disk -l region=north --until 2026-12-24 --reason "new disks are ordered"',
+  ],
   "site restart": [
     'skerry site restart s-0017 till --reason "it hangs"',
     'skerry site restart --selector region=north till --at-once 5 --reason "new prices"',
@@ -152,7 +157,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "site retire": ["skerry site retire s-0017 --key ~/.ssh/id_ed25519"],
   "site retry": ['skerry site retry s-0017 --reason "the disk has room again"'],
   "site revert": ['skerry site revert s-0017 pos --reason "its printer fails with this version"'],
-  "site show": ["skerry site show s-0017"],
+  "site show": [
+    "skerry site show s-0017",
+    'skerry site show "Munich 1" --at 2026-01-31',
+    "skerry site show s-0017 --compare s-0018",
+  ],
   "site schema": ["skerry site schema > schemas/site.schema.json"],
   "site sign": ["skerry site sign s-0017.yaml --key ~/.ssh/id_ed25519"],
   "site sync": ['skerry site sync s-0017 --reason "the fix was pushed"'],

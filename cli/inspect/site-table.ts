@@ -13,7 +13,7 @@ import { CONNECTION, versionName } from "../../shared/texts/labels.ts";
 import { formatTime, type ReaderNow, withLocalTimes } from "../../shared/texts/time-text.ts";
 import type { CliContext } from "../context.ts";
 import { CSV_FACTS, factColumns, WIDE_FACTS } from "../output/fact-columns.ts";
-import type { Cell } from "../output/table.ts";
+import { type Cell, formatTableWithNotes } from "../output/table.ts";
 import { toned } from "../output/tone.ts";
 
 /** With `usual`, the table has only the versions that differ from these. */
@@ -25,10 +25,11 @@ export function printSites(
 ): void {
   if (format === "csv") context.print(formatCsv(csvRows(sites)));
   else if (format === "json" || format === "yaml") context.printData(sites);
-  else
-    context.printTable(
-      withNames(format === "wide" ? wideRows(sites, context.now) : rowsOf(sites, context.now, usual), sites),
-    );
+  else if (format === "wide") context.printTable(withNames(wideRows(sites, context.now), sites));
+  else {
+    const rows = withNames(rowsOf(sites, context.now, usual), sites);
+    for (const line of formatTableWithNotes(rows, context.terminal)) context.printAsIs(line);
+  }
 }
 
 /** Inserts the display names as the second column if any site has one. */

@@ -38,6 +38,22 @@ export function formatTable(rows: readonly (readonly Cell[])[], terminal?: Termi
   });
 }
 
+/**
+ * Formats a table whose last column has sentences, or `-`. If the terminal is too narrow for them,
+ * each sentence gets lines of its own below its row, so that none is cut.
+ */
+export function formatTableWithNotes(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
+  if (terminal === undefined || formatTable(rows).every((line) => displayWidth(line) <= terminal.columns))
+    return formatTable(rows, terminal);
+  return formatTable(
+    rows.map((row) => row.slice(0, -1)),
+    terminal,
+  ).flatMap((line, index) => {
+    const note = rows[index]?.at(-1) ?? "-";
+    return index === 0 || note === "-" ? line : [line, ...formatParagraph("  ", note, terminal)];
+  });
+}
+
 /** Formats names with their texts. In a terminal, long texts continue below their first line. */
 export function formatDetails(rows: readonly (readonly Cell[])[], terminal?: Terminal): string[] {
   const names = rows.map(([name = ""]) => plainText(textOf(name)));

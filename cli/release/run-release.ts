@@ -28,6 +28,7 @@ import { publishToMirror } from "../publish/publish-to-mirror.ts";
 import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
+import { causesOf } from "./cause-commits.ts";
 import { stopSentence } from "./describe-version.ts";
 import type { FleetOfNewRollout } from "./first-files.ts";
 import { type CompareValues, confirmMoves } from "./moves/review-moves.ts";
@@ -102,11 +103,13 @@ export async function signRelease(
 ): Promise<void> {
   const { checkout, keys } = signing;
   const { name, version } = plan;
-  const { command, verb, mirror, trailers, laterEdits = new Map() } = order;
+  const { command, verb, mirror, laterEdits = new Map() } = order;
   if (plan.newDelegation === null && !plan.isPublished)
     await keys.require(bundleRule(plan.root, name), `${name}@${version}`);
   await requireRolloutsForOthers(signing, plan);
   const author = await authorOfChange(checkout, plan);
+  const outdated = plan.outdated.map((each) => ({ name: each.name, since: plan.before?.manifest.source.commit }));
+  const trailers = order.trailers ?? (await causesOf(checkout.repository, plan.draft.paths, outdated));
   await commitSources(signing, plan, order, author);
   if (!plan.isPublished) await publishVersion(signing, plan, command, mirror);
   const unsigned = await writeRollouts(signing, plan, toSign, fleet);

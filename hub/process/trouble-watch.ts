@@ -109,7 +109,9 @@ export class TroubleWatch {
     this.#faults = [...current, ...companions];
   }
 
-  /** A fault is stored with the times that no longer have it, so that no kill loses or repeats it. */
+  /**
+   * A fault is stored with the times that no longer have it, so that no kill loses or repeats it.
+   */
   async #store(trouble: TroubleTimes): Promise<void> {
     const { writer, offlineMs } = this.#options;
     const [{ at }, faults] = [this.#stored, this.#unstored];

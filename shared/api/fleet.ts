@@ -568,7 +568,9 @@ export const fleetView = z.object({
    * waits. `GET /api/v1/joins` lists the requests.
    */
   joining: z.optional(z.nullable(z.object({ waiting: positiveInteger, newest: timestamp }))),
-  /** Lists the open incidents, if any. `sites` still have the trouble that began at `total` sites. */
+  /**
+   * Lists the open incidents, if any. `sites` still have the trouble that began at `total` sites.
+   */
   incidents: z.optional(
     z.array(
       z.object({

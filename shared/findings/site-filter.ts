@@ -43,3 +43,8 @@ export function matchesFilter(site: Site, { states, causes, offlineFor, bundle }
       has(({ cause, since = "" }) => cause === "offline" && now - Date.parse(since) > offlineFor * 1000))
   );
 }
+
+/** People type a site's display name without regard to case. */
+export function hasName({ displayName }: Pick<SiteView, "displayName">, name: string): boolean {
+  return displayName?.normalize().toLowerCase() === name.normalize().toLowerCase();
+}

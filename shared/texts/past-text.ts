@@ -1,3 +1,4 @@
+import type { FindingView } from "../api/finding.ts";
 import type { RanVersion } from "../api/site-past.ts";
 import { originText } from "./change-text.ts";
 import { atTime, formatTime } from "./time-text.ts";
@@ -18,4 +19,9 @@ export function responsibleTexts({ origin, approvals, signedBy }: RanVersion, no
     origin === null ? "the hub has no record of who asked for it" : originText(origin),
     ...(signedBy.length === 0 ? [] : [`signed by ${signedBy.join(", ")}`]),
   ];
+}
+
+/** For example: `known until 2 Feb 00:00, says ada: "the shop is being rebuilt"`. */
+export function knownText({ who, reason, until }: NonNullable<FindingView["known"]>, now: number): string {
+  return `known until ${formatTime(until, now)}, says ${who}: "${reason}"`;
 }

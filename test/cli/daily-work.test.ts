@@ -59,9 +59,10 @@ test("which sites run what?", async () => {
 test("why does s-2 not update?", async () => {
   expect(await answer("site show s-2")).toEqual([
     "site            s-2",
-    "labels          region=north,ring=shop",
     "state           rolled back",
+    "warning         has rolled back from pos 1.1.0 to 1.0.0: CrashLoopBackOff: container till exited with code 3, in apps/v1 Deployment shop/till",
     "to do           Release a fix, or repair the site and run `skerry site retry s-2 --reason TEXT`.",
+    "labels          region=north,ring=shop",
     "connection      online, last heard 09:01",
     "agent           0.2.0",
     "site record     1, for the bundles pos*",

@@ -34,8 +34,9 @@ test("the name, the address and the machine of a site", async () => {
     expect.stringMatching(/^s-2 +- +rolled back/),
   ]);
   expect((await answer("site ls -o csv"))[1]).toContain(",Köln Süd,Ring 1,");
-  expect((await answer("site show s-1")).slice(1, 5)).toEqual([
+  expect((await answer("site show s-1")).slice(1, 6)).toEqual([
     expect.stringMatching(/^name +Köln Süd$/),
+    expect.stringMatching(/^state +healthy$/),
     expect.stringMatching(/^address +Ring 1$/),
     expect.stringMatching(/^hostname +box-1$/),
     expect.stringMatching(/^serial number +004711$/),

@@ -18,8 +18,8 @@ intro: |
   bundles, and at least three, are unhealthy without such an explanation share one entry.
 
   - **Order.** Entries are ordered by severity. What began in the last day is *new*, and comes first.
-    The headline names what is new, or else what is old. With more than five entries, old trouble at
-    sites shrinks to one line, unless it has a deadline.
+    The headline names what is new, or else what is old, and is then not red. With more than five
+    entries, old trouble at sites shrinks to one line, unless it has a deadline.
   - **Age.** The hub notes once a minute when it first saw a cause at a site. A restart of the hub,
     silence, an update, or a recovery of less than an hour keeps that time.
   - **Silence.** An offline site becomes a warning after [`alerts.offline`](hub.md#alerts), and is
@@ -28,6 +28,30 @@ intro: |
   - **Outages.** If the whole fleet is offline, or at least three sites that are half of those with one
     label, that is a warning after five minutes, and a fault after `alerts.offline`. Retired sites and
     sites that are updated by USB drive do not count.
+
+  ## Incidents
+
+  An **incident** is one cause that begins within ten minutes at a tenth of the sites that you may
+  see, and at least at three. It is news after five minutes, for at most a week, and ends when nine
+  tenths of its sites have recovered. The [timeline](../operate/on-call.md) lists past incidents, and
+  past outages of one label.
+
+  - A site that was also silent at this hour yesterday does not count, and neither does a restart of
+    the hub. Shops that close early once a week do count.
+  - The hub stores each fault of five minutes or more. Being behind or held is no fault. After six
+    silences of a site in a day, it stores only those of an hour or more.
+  - Past incidents are measured against today's sites and labels.
+
+  ## Known trouble
+
+  `skerry site mark-known` marks the causes that sites have now, for at most a year. A mark belongs to
+  one site, cause and bundle, even if the trouble comes and goes.
+
+  - The trouble becomes a notice among the older entries, and sends no new alert. It stays in the
+    counts and the metrics, so your Prometheus rules still see it.
+  - A mark closes no open alert and changes no rollout. The audit log records it.
+  - You need the role `operator` for the cause's bundle at that site. A cause without a bundle, such
+    as `offline`, needs it for all bundles.
 
   ## States
 

@@ -77,8 +77,9 @@ export function lastRuns(snapshot: Snapshot): RunView[] {
 
 /** Other tests of this process use the real client, so it gets its methods back afterwards. */
 async function runFleetStatus(status: StatusView): Promise<void> {
-  const { get, joins } = HubClient.prototype;
-  HubClient.prototype.get = async (schema) => schema.parse(status);
+  const [{ get, joins }, { now }] = [HubClient.prototype, status];
+  HubClient.prototype.get = async (schema, path) =>
+    schema.parse(path.endsWith("/timeline") ? { now, since: now, until: now, entries: [] } : status);
   HubClient.prototype.joins = async () => ({ batches: [], requests: [] });
   try {
     await fleetStatus.parseAsync([], { from: "user" });

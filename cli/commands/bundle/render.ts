@@ -12,6 +12,7 @@ import type { CliContext } from "../../context.ts";
 import { renderForSite } from "../../inspect/render-for-site.ts";
 import { findVersion, type VersionContent } from "../../inspect/versions.ts";
 import { buildWorkTree } from "../../lock/build-work-tree.ts";
+import { siteIdInRepository } from "../../records/named-sites.ts";
 import { applyLabels, parseLabelArguments } from "../../records/relabel.ts";
 import { openFleet } from "../signing.ts";
 import { historyReader, pathInRepository } from "./open-folder.ts";
@@ -26,11 +27,12 @@ export function addRenderCommand(command: Command, context: CliContext): void {
   command
     .command("render <name@version|folder>")
     .description("print the objects that a site applies, one JSON object per line; secrets stay encrypted")
-    .option("--site <id>", "site whose signed record sets the values")
+    .option("--site <site>", "site whose signed record sets the values")
     .addOption(new Option("--labels <labels>", labels).conflicts("site"))
     .addOption(outputOption())
     .action(async (reference: string, options: RenderOptions) => {
-      const site = options.site ?? parseLabels(options.labels);
+      const site =
+        options.site === undefined ? parseLabels(options.labels) : await siteIdInRepository(context, options.site);
       const isFolder = /[/\\]/.test(reference) || (!reference.includes("@") && existsSync(context.path(reference)));
       const objects = await (isFolder ? renderFolder : renderVersion)(context, reference, site);
       // Objects of different kinds have different fields, and a CSV header needs all of them.

@@ -1,15 +1,20 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
 import type { EventView } from "../../../shared/api/fleet.ts";
-import { duration, durationMs, formatTimestamp, timestamp } from "../../../shared/documents/schema-types.ts";
+import type { TimelineEntry } from "../../../shared/api/timeline.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
-import { incompleteText } from "../../../shared/texts/time-text.ts";
+import { formatLogTime, formatTime, incompleteText } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { readEvents } from "../../inspect/read-events.ts";
+import { siteIdAtHub } from "../../inspect/site-names.ts";
 import { eventRow } from "../../output/event-row.ts";
+import type { Cell } from "../../output/table.ts";
 import { withHubOptions } from "../options.ts";
+import { pastTime } from "../past-time.ts";
+import { entriesIfAny, entryText, readTimeline, timelineLines } from "./timeline.ts";
 
 const POLL_MS = 2_000;
 const DAY_MS = 86_400_000;
@@ -20,6 +25,7 @@ interface EventOptions extends HubOptions, OutputOption {
   site?: string;
   who?: string;
   follow?: true;
+  timeline?: true;
 }
 
 export function fleetEventsCommand(context: CliContext): Command {
@@ -29,14 +35,21 @@ export function fleetEventsCommand(context: CliContext): Command {
     .addOption(
       new Option("--until <time>", "end, in the same forms; a day is included (default: now)").conflicts("follow"),
     )
-    .option("--site <id>", "events of this site")
+    .option("--site <site>", "events of this site")
     .option("--who <name>", "what this person did")
-    .option("-f, --follow", "print new events until you stop it");
+    .option("-f, --follow", "print new events until you stop it")
+    .addOption(
+      new Option(
+        "--timeline",
+        "list only incidents, long faults and releases, and the next day's waves and freezes",
+      ).conflicts(["site", "who", "follow"]),
+    );
   return withHubOptions(command).action(async (options: EventOptions) => {
     const hub = new HubClient(context, options);
-    const until = options.until === undefined ? undefined : timeOf("--until", options.until, context.now);
+    if (options.timeline) return printTimeline(context, hub, options);
+    const until = options.until === undefined ? undefined : pastTime("--until", options.until, context.now, "end");
     const since =
-      options.since === undefined ? (until ?? context.now) - DAY_MS : timeOf("--since", options.since, context.now);
+      options.since === undefined ? (until ?? context.now) - DAY_MS : pastTime("--since", options.since, context.now);
     if (until !== undefined && until <= since)
       throw new AppError("usage", "--until must be later than --since", { fix: "swap the two times" });
     const isWanted = ({ who = null, words, origin, storedAt }: EventView) => {
@@ -47,7 +60,7 @@ export function fleetEventsCommand(context: CliContext): Command {
       // A hub of version 0.1.0 has the person's name only in the message.
       return who === null ? (words ?? "").includes(` by ${options.who}`) : isPerson(who, options.who);
     };
-    const { site } = options;
+    const site = options.site && (await siteIdAtHub(hub, options.site));
     const isNew = ({ storedAt }: EventView) => Date.parse(storedAt) >= since;
     const range = { since: formatTimestamp(since), until: until === undefined ? undefined : formatTimestamp(until) };
     const warnings: string[] = [];
@@ -56,9 +69,11 @@ export function fleetEventsCommand(context: CliContext): Command {
     const events = found.filter(isWanted);
     const isData = wantsData(options.output);
     if (options.follow === undefined) {
+      const isOfFleet = !isData && (site ?? options.who) === undefined;
+      const incidents = isOfFleet ? incidentRows(await entriesIfAny(hub, range), context.now) : [];
       if (isData) context.printData(events);
-      else if (events.length === 0) context.print("no events");
-      else context.printDetails(events.map(eventRow));
+      else if (events.length + incidents.length === 0) context.print("no events");
+      else context.printDetails([...events.map(eventRow), ...incidents]);
       // The warning comes last, because a long list would push it off the screen.
       return context.printNotes("warning", warnings);
     }
@@ -77,15 +92,25 @@ export function fleetEventsCommand(context: CliContext): Command {
   });
 }
 
-/** A day is one in the reader's zone, and `--until` includes it. */
-function timeOf(flag: "--since" | "--until", text: string, now: number): number {
-  if (timestamp.safeParse(text).success) return Date.parse(text);
-  if (duration.safeParse(text).success) return now - durationMs(text);
-  if (timestamp.safeParse(`${text}T00:00:00Z`).success)
-    return Date.parse(`${text}T${flag === "--until" ? "24" : "00"}:00:00`);
-  throw new AppError("usage", `${flag} ${text} is not a duration, a day or a time`, {
-    fix: "write 12h, 7d, 2026-01-31 or 2026-01-31T18:00:00Z",
+async function printTimeline(context: CliContext, hub: HubClient, options: EventOptions): Promise<void> {
+  const [since, until] = (["since", "until"] as const).map((key) => {
+    const text = options[key];
+    return text && formatTimestamp(pastTime(`--${key}`, text, context.now, key === "until" ? "end" : "start"));
   });
+  const view = await readTimeline(hub, { since, until });
+  if (wantsData(options.output)) context.printData(view.entries);
+  else for (const line of timelineLines(view, context.terminal)) context.printAsIs(line);
+  if (view.completeSince !== undefined)
+    context.printNotes("warning", [
+      `faults that ended before ${formatTime(view.completeSince, context.now)} are left out`,
+    ]);
+}
+
+/** Incidents come last, because the events of their sites would push them off the screen. */
+function incidentRows(entries: readonly TimelineEntry[], now: number): Cell[][] {
+  return entries
+    .filter(({ kind }) => kind === "incident")
+    .map((entry) => [`${formatLogTime(entry.at)}  incident`, { text: entryText(entry, now), tone: "warn" }]);
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import type { FindingView } from "../../../shared/api/finding.ts";
 import type { BundleStages, Stage, Statement, StatusEntry, StatusView } from "../../../shared/api/status.ts";
+import type { TimelineEntry } from "../../../shared/api/timeline.ts";
 import { MAX_NAMES } from "../../../shared/findings/cards.ts";
 import type { Severity } from "../../../shared/findings/cause.ts";
 import { orderedEntries, splitOlder } from "../../../shared/findings/status/arrange.ts";
@@ -17,9 +18,11 @@ import {
 } from "../../../shared/findings/status/stage-text.ts";
 import { listFirst } from "../../../shared/list-first.ts";
 import { needsPerson, usedDependencies } from "../../../shared/texts/dependency-text.ts";
+import { knownText } from "../../../shared/texts/past-text.ts";
 import { withLocalTimes } from "../../../shared/texts/time-text.ts";
 import { type Cell, formatDetails, formatParagraph, type Terminal, type Tone } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
+import { briefTimeline } from "./timeline.ts";
 
 const SIGNS: Readonly<Record<Severity, { mark: string; tone: Tone }>> = {
   critical: { mark: "✗", tone: "bad" },
@@ -38,7 +41,12 @@ const MAX_OLDER_LINES = 8;
 type Paragraph = readonly [prefix: string, Cell];
 
 /** `own` holds the findings that `skerry` has made itself. */
-export function statusLines(status: StatusView, own: readonly FindingView[], terminal: Terminal | undefined): string[] {
+export function statusLines(
+  status: StatusView,
+  own: readonly FindingView[],
+  terminal: Terminal | undefined,
+  timeline: readonly TimelineEntry[] = [],
+): string[] {
   const now = Date.parse(status.now);
   const local = (cell: Cell): Cell =>
     typeof cell === "string" ? withLocalTimes(cell, now) : { ...cell, text: withLocalTimes(cell.text, now) };
@@ -55,6 +63,7 @@ export function statusLines(status: StatusView, own: readonly FindingView[], ter
     ]),
     lines(cards.flatMap((card) => paragraphsOf(card, now))),
     lines(olderParagraphs(older, now)),
+    briefTimeline(timeline, now, terminal),
     [...formatDetails(bundleRows(rows, now), terminal), ...(upToDate.length === 0 ? [] : [`${summary}.`])],
     lines([hubText(status), listAdvice(cards, older)].flatMap((text) => (text === null ? [] : [["", text] as const]))),
   ];
@@ -86,7 +95,8 @@ function titleOf({ title, because, sites: { count, first }, linesNameSites }: St
 
 function olderParagraphs(older: readonly StatusEntry[], now: number): Paragraph[] {
   if (older.length === 0) return [];
-  const textOf = (entry: StatusEntry): string => `${entry.title} (${ageText(entry, now)})`;
+  const textOf = (entry: StatusEntry): string =>
+    `${entry.title} (${[ageText(entry, now), entry.known && knownText(entry.known, now)].filter(Boolean).join("; ")})`;
   const rest = older.slice(MAX_OLDER_LINES).map(textOf).map(lowerFirst);
   return [
     ["", "Older:"],

@@ -12,6 +12,7 @@ import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { withHubOptions } from "../options.ts";
+import { printCommits } from "./commits.ts";
 import { causeLines, runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
 import {
   findRunOfCommit,
@@ -55,29 +56,29 @@ interface StatusOptions extends HubOptions, PushedOptions, OutputOption {
 }
 
 export function rolloutLsCommand(context: CliContext): Command {
-  return withHubOptions(new Command("ls").description("list rollouts with their latest run")).action(
-    async (options: HubOptions & OutputOption) => {
-      const { rollouts, runs } = await new HubClient(context, options).rollouts({ last: 1 });
-      const latest = rollouts
-        .filter(({ removed }) => removed !== true)
-        .map((rollout) => ({
-          ...rollout,
-          run: runs.findLast((run) => run.rollout === rollout.name) ?? null,
-        }));
-      if (wantsData(options.output)) return context.printData(latest);
-      const rows = failedFirst(latest, ({ run }) => run).map(
-        ({ name, version, deleted, refused, run, ...standing }) => [
-          name,
-          run ? runVersion(run) : (version ?? "-"),
-          run?.id ?? "-",
-          run?.phase ?? "-",
-          ...standingCells(standing),
-          refused ?? (deleted ? "its file was deleted" : withLocalTimes(run?.words ?? "no run yet", context.now)),
-        ],
-      );
-      context.printTable([["NAME", "VERSION", "RUN", "PHASE", ...STANDING_TITLES, "STATUS"], ...rows]);
-    },
-  );
+  const command = new Command("ls")
+    .description("list rollouts with their latest run")
+    .option("--commit <hash|words>", "say how far this commit of main has come, and when it can be everywhere");
+  return withHubOptions(command).action(async (options: HubOptions & OutputOption & { commit?: string }) => {
+    if (options.commit !== undefined) return printCommits(context, options.commit, options);
+    const { rollouts, runs } = await new HubClient(context, options).rollouts({ last: 1 });
+    const latest = rollouts
+      .filter(({ removed }) => removed !== true)
+      .map((rollout) => ({
+        ...rollout,
+        run: runs.findLast((run) => run.rollout === rollout.name) ?? null,
+      }));
+    if (wantsData(options.output)) return context.printData(latest);
+    const rows = failedFirst(latest, ({ run }) => run).map(({ name, version, deleted, refused, run, ...standing }) => [
+      name,
+      run ? runVersion(run) : (version ?? "-"),
+      run?.id ?? "-",
+      run?.phase ?? "-",
+      ...standingCells(standing),
+      refused ?? (deleted ? "its file was deleted" : withLocalTimes(run?.words ?? "no run yet", context.now)),
+    ]);
+    context.printTable([["NAME", "VERSION", "RUN", "PHASE", ...STANDING_TITLES, "STATUS"], ...rows]);
+  });
 }
 
 export function rolloutStatusCommand(context: CliContext): Command {

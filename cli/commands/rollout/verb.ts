@@ -5,6 +5,7 @@ import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import { REPEATED_REQUEST } from "../../../shared/texts/verb-effect.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
+import { siteIdAtHub } from "../../inspect/site-names.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { runLine } from "./output.ts";
 import { planRevert, revertOthers } from "./revert.ts";
@@ -40,22 +41,23 @@ export function rolloutVerbCommands(context: CliContext): Command {
       .description(`${DESCRIPTIONS[verb]} (phases: ${VERBS[verb].join(", ")})`)
       .argument("<name>", "name of the rollout")
       .option("--run <id>", "run to change (default: the latest)");
-    if (verb === "skip") command.requiredOption("--site <id>", "site to take out");
+    if (verb === "skip") command.requiredOption("--site <site>", "site to take out");
     else if (verb === "start") {
       command.option("--records-only", "roll out new site records on the version that each site runs; lifts no stop");
     } else {
       command.option("--wave <name>", "fail unless this wave is open; required to approve or promote a wave");
     }
     if (verb === "revert") command.option("--all-rollouts", "also revert the other rollouts that have this version");
-    if (verb === "approve") command.option("--site <id>", "approve only the takeover of this site");
+    if (verb === "approve") command.option("--site <site>", "approve only the takeover of this site");
     withVerbOptions(command).action(async (name: string, options: RunVerbOptions) => {
-      const { reason, wave, site, who, recordsOnly, output } = options;
+      const { reason, wave, who, recordsOnly, output } = options;
       const client = new HubClient(context, options);
       if (verb === "start") {
         // The other verbs need neither Git nor site records, and start sooner without that code.
         const { waitForRecords } = await import("../../inspect/wait-for-records.ts");
         await waitForRecords(context, client);
       }
+      const site = options.site && (await siteIdAtHub(client, options.site));
       const run = await findRun(client, name, options.run);
       if (verb === "start" && !recordsOnly && !(await mayLiftStop(context, client, run))) {
         context.printError("nothing was changed: the version stays stopped");

@@ -5,6 +5,7 @@ import { type OutputOption, outputOption, wantsData } from "../../../shared/outp
 import type { CliContext } from "../../context.ts";
 import type { HubOptions } from "../../hub-client.ts";
 import { readSites } from "../../records/change-records.ts";
+import { siteIdInRepository } from "../../records/named-sites.ts";
 import { earlierFiles, earlierRecords, runningEntries } from "../../secrets/earlier-values.ts";
 import { valueAt } from "../../secrets/entry-content.ts";
 import { entriesInRecords, exposureOf, sitesByEntry } from "../../secrets/exposure.ts";
@@ -46,18 +47,24 @@ export function addSecretInspectCommands(command: Command, context: CliContext):
     .command("ls")
     .argument("[NAME]", "only the variables with this name, or those of this bundle")
     .description("list the secret variables and their readers, without the values")
-    .option("--site <id>", "all secrets that this site has ever had, and which of them are still in use")
+    .option("--site <site>", "all secrets that this site has ever had, and which of them are still in use")
     .addOption(outputOption())
-    .action((only: string | undefined, { site, output }: SiteOption & OutputOption) =>
-      site === undefined ? listEntries(context, only, output) : listOfSite(context, site, only, output),
+    .action(async (only: string | undefined, { site, output }: SiteOption & OutputOption) =>
+      site === undefined
+        ? listEntries(context, only, output)
+        : listOfSite(context, await siteIdInRepository(context, site), only, output),
     );
   const get = command
     .command("get <bundle> <NAME>")
     .description("print the values of a secret variable in plain text, as CSV")
-    .option("--site <id>", "print only the value of this site")
+    .option("--site <site>", "print only the value of this site")
     .option("--running", "the values that the sites run now, as they have told the hub (default: those in Git)");
-  withHubOptions(get).action((bundle: string, name: string, options: GetOptions) =>
-    printValues(context, { bundle, name }, options),
+  withHubOptions(get).action(async (bundle: string, name: string, options: GetOptions) =>
+    printValues(
+      context,
+      { bundle, name },
+      { ...options, ...(options.site && { site: await siteIdInRepository(context, options.site) }) },
+    ),
   );
 }
 

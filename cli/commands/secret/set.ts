@@ -14,6 +14,7 @@ import { combineErrors, ErrorList } from "../../build/error-list.ts";
 import { type CommitOptions, openSigningContext, type SigningContext } from "../../checkout/signing-context.ts";
 import type { CliContext } from "../../context.ts";
 import { nameSites, readSignedSites, type SignedSite } from "../../records/change-records.ts";
+import { siteIdsInRepository } from "../../records/named-sites.ts";
 import { nextDocument, publishValues } from "../../secrets/change-values.ts";
 import { type OpenEntry, randomValue } from "../../secrets/entry-content.ts";
 import { parseValue, parseValueList, requireUsable } from "../../secrets/read-input.ts";
@@ -63,7 +64,7 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
     .allowExcessArguments()
     .option("-l, --selector <labels>", "sites with these labels, also later ones (default: all sites)")
     .addOption(
-      new Option("--site <id>", "only this site; repeat it for several")
+      new Option("--site <site>", "only this site; repeat it for several")
         .argParser((id: string, before: readonly string[] = []) => [...before, id])
         .conflicts("selector"),
     )
@@ -95,7 +96,8 @@ export function addSecretSetCommand(command: Command, context: CliContext): void
       ).conflicts(["selector", "site", "random", "fromFile", "from", "fromSops", "also"]),
     )
     .option("--no-return", "after a leak: a site that has started with the new value refuses the older ones");
-  withCommitOptions(set).action(async (bundle: string = "", name: string = "", options: SetOptions) => {
+  withCommitOptions(set).action(async (bundle: string = "", name: string = "", given: SetOptions) => {
+    const options = { ...given, ...(given.site && { site: await siteIdsInRepository(context, given.site) }) };
     const { fromSops } = options;
     if (fromSops !== undefined) {
       if (set.args.length > 0) {

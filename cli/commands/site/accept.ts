@@ -25,6 +25,7 @@ import {
   readSites,
   requireNoDraftEdits,
 } from "../../records/change-records.ts";
+import { siteIdsInRepository } from "../../records/named-sites.ts";
 import { requireAcceptedValues } from "../../release/checks/refused-values.ts";
 import { type JoiningSecrets, joiningSecrets } from "../../secrets/joining-sites.ts";
 import { type GroupKeyOption, readGroupKeys, withGroupKeyOption } from "../../sign/group-keys.ts";
@@ -58,8 +59,8 @@ export function addAcceptCommands(command: Command, context: CliContext): void {
   const replace = command
     .command("replace <site...>")
     .description("give a site the keys of a new machine; the site keeps its labels, values and floors");
-  withAcceptOptions(replace).action((sites: string[], options: AcceptOptions) =>
-    acceptSites(context, sites, options, true),
+  withAcceptOptions(replace).action(async (sites: string[], options: AcceptOptions) =>
+    acceptSites(context, await siteIdsInRepository(context, sites), options, true),
   );
 }
 
@@ -68,8 +69,9 @@ export function addRetireCommand(command: Command, context: CliContext): void {
     .command("retire <site...>")
     .description("close sites: they keep what they run, and get nothing new")
     .requiredOption("--reason <text>", "reason, for the commit");
-  withRecordOptions(retire).action(async (ids: string[], options: RecordOptions & { reason: string }) => {
+  withRecordOptions(retire).action(async (typed: string[], options: RecordOptions & { reason: string }) => {
     const signing = await openSigningContext(context, { push: false, ...options });
+    const ids = await siteIdsInRepository(context, typed);
     const { newest } = await readRootChain(signing.checkout.repository.folder);
     const { sites, faults } = await readSites(
       signing.checkout.repository,

@@ -4,6 +4,7 @@ import { DEFAULT_LOG_LINES, describeLog, MAX_LOG_LINES } from "../../../shared/m
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
+import { siteIdAtHub } from "../../inspect/site-names.ts";
 import { type PersonOptions, withPersonOptions } from "../options.ts";
 
 interface LogOptions extends PersonOptions {
@@ -21,7 +22,7 @@ export function siteLogsCommand(context: CliContext): Command {
   const crashed = new Option("--crashed", "the lines that the site kept of the last container that crashed");
   const command = new Command("logs")
     .description("print the last log lines of a workload at a site, if its bundle allows that")
-    .argument("<site>", "id of the site")
+    .argument("<site>", "id or name of the site")
     .argument("[workload]", "such as till or job/migrate; needed where the site has several")
     .option("-p, --previous", "the log of each container before its last restart")
     .addOption(failed.conflicts(["previous", "pod", "container"]))
@@ -30,10 +31,12 @@ export function siteLogsCommand(context: CliContext): Command {
     .option("--pod <name>", "only this Pod")
     .option("-c, --container <name>", "only this container")
     .option("--tail <lines>", `lines for each container, at most ${MAX_LOG_LINES}`, parseLines, DEFAULT_LOG_LINES);
-  return withPersonOptions(command).action(async (site: string, workload: string | undefined, options: LogOptions) => {
+  return withPersonOptions(command).action(async (name: string, workload: string | undefined, options: LogOptions) => {
     const { namespace, pod, container, tail: lines, who } = options;
     const of = (["failed", "crashed", "previous"] as const).find((flag) => options[flag]) ?? "current";
-    const answer = await new HubClient(context, options).logs(site, {
+    const hub = new HubClient(context, options);
+    const site = await siteIdAtHub(hub, name);
+    const answer = await hub.logs(site, {
       workload,
       namespace,
       pod,

@@ -6,6 +6,7 @@ import type { RestartedWorkload } from "../../../shared/messages/site-operation.
 import { wantsData } from "../../../shared/output/option.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
+import { siteIdAtHub } from "../../inspect/site-names.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 import { askInTurn, parseCount, parseTimeout, selectSites } from "./many-sites.ts";
 
@@ -34,7 +35,7 @@ export function siteRestartCommand(context: CliContext): Command {
   const timeout = new Option("--timeout <time>", "how long to wait until the new Pods are ready");
   const command = new Command("restart")
     .description("restart the Pods of a workload, if its bundle allows that, and wait until they are ready")
-    .argument("[site]", "id of the site; left out with --selector")
+    .argument("[site]", "id or name of the site; left out with --selector")
     .argument("[workload]", "such as till or statefulset/db")
     .option("-l, --selector <labels>", "at all sites with these labels; stops when it does not come back at one")
     .option("--at-once <sites>", "with --selector: how many sites restart at the same time", parseCount, 1)
@@ -53,7 +54,7 @@ export function siteRestartCommand(context: CliContext): Command {
         return outcome;
       };
       let outcomes: Outcome[];
-      if (selector === undefined) outcomes = [show(await restart(first))];
+      if (selector === undefined) outcomes = [show(await restart(await siteIdAtHub(hub, first)))];
       else {
         const sites = await selectSites(hub, selector, bundle);
         outcomes = await restartAll(sites, options.atOnce, async (site) => show(await orFailure(site, restart(site))));

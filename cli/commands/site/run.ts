@@ -46,7 +46,7 @@ export function siteResultCommand(context: CliContext): Command {
 function actionCommand(name: string): Command {
   const timeout = new Option("--timeout <time>", "how long to wait for a hub or site that has stopped answering");
   return new Command(name)
-    .argument("[site]", "id of the site; left out with --selector")
+    .argument("[site]", "id or name of the site; left out with --selector")
     .argument("[bundle]", "the bundle that has the action")
     .argument("[action]", "such as printer-test; `skerry site show` lists them")
     .option("-l, --selector <labels>", "at all sites with these labels and this bundle; equal results are grouped")

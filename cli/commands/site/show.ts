@@ -1,4 +1,4 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import type { Crash } from "../../../shared/api/crashes.ts";
 import type { EventView } from "../../../shared/api/fleet.ts";
 import {
@@ -10,12 +10,14 @@ import {
   siteDetails,
   siteObjectList,
 } from "../../../shared/api/site.ts";
-import { closestMatch } from "../../../shared/closest-match.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { cardOf } from "../../../shared/findings/cards.ts";
-import type { Severity } from "../../../shared/findings/cause.ts";
+import { needsPerson, type Severity } from "../../../shared/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
-import { worstFirst } from "../../../shared/findings/site-state.ts";
+import { compareSites } from "../../../shared/findings/compare-sites.ts";
+import { shownSeverity, worstFirst } from "../../../shared/findings/site-state.ts";
+import { ownFindings } from "../../../shared/findings/status/entries.ts";
+import { MAX_LISTED_BUNDLES } from "../../../shared/findings/status/unusual-bundles.ts";
 import { describeImages } from "../../../shared/messages/report.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
@@ -32,9 +34,11 @@ import {
   versionName,
 } from "../../../shared/texts/labels.ts";
 import { networkRows } from "../../../shared/texts/network-text.ts";
+import { knownText } from "../../../shared/texts/past-text.ts";
 import { atTime, formatTime, incompleteText, withLocalTimes } from "../../../shared/texts/time-text.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
+import { requireSite, siteIdAtHub } from "../../inspect/site-names.ts";
 import { querySites } from "../../inspect/site-query.ts";
 import { bundleText, isToldByBundle, labelsOf, stateCell } from "../../inspect/site-table.ts";
 import { withFindings } from "../../old-releases/older-hub.ts";
@@ -42,6 +46,7 @@ import { eventRow } from "../../output/event-row.ts";
 import type { Cell, Tone } from "../../output/table.ts";
 import { toned } from "../../output/tone.ts";
 import { withHubOptions } from "../options.ts";
+import { printPast } from "./show-past.ts";
 
 const SHOWN_EVENTS = 10;
 const SHOWN_CHANGES = 10;
@@ -58,28 +63,42 @@ type Bundle = SiteRow["bundles"][number] &
   Partial<Pick<BundleDetails, "lastFailure" | "history" | "actions" | "actionsRefused">>;
 type BundleDetails = SiteDetails["bundles"][number];
 
+type ShowOptions = HubOptions & OutputOption & { at?: string; compare?: string };
+
 export function siteShowCommand(context: CliContext): Command {
   const command = new Command("show")
     .description("show what a site runs, what it should run and why it does not, and who has changed it")
-    .argument("<site>", "id or display name of the site");
-  return withHubOptions(command).action(async (idOrName: string, options: HubOptions & OutputOption) => {
+    .argument("<site>", "id or name of the site")
+    .option("--at <time>", "what it ran then, and who had approved that: 2026-01-31, 2026-01-31T18:00:00Z or 12h (ago)")
+    .addOption(new Option("--compare <site>", "only how it differs from this other site").conflicts("at"));
+  return withHubOptions(command).action(async (idOrName: string, options: ShowOptions) => {
     const hub = new HubClient(context, options);
-    const site = await findSite(hub, idOrName, { mayBeName: true });
+    const site = await findSite(hub, idOrName);
     const { id } = site;
+    if (options.at !== undefined) return printPast(context, hub, id, options.at, options);
+    if (options.compare !== undefined)
+      return printDifferences(context, site, await findSite(hub, options.compare), options);
     const [{ events }, objects] = await Promise.all([hub.events({ site: id }), askForObjects(hub, id)]);
     const last = events.slice(0, SHOWN_EVENTS).toReversed();
     if (wantsData(options.output)) return context.printData({ ...site, objects, events: last });
+    const isCrowded = site.bundles.length > MAX_LISTED_BUNDLES && options.output !== "wide";
+    const brief = isCrowded ? site.bundles.filter((bundle) => isWell(bundle, site, objects)) : [];
     context.printDetails([
       ...siteRows(site, context.now),
       ...machineRows(site, context.now),
-      ...site.bundles.flatMap((bundle) => bundleRows(bundle, context.now)),
+      ...site.bundles.flatMap((bundle) => (brief.includes(bundle) ? [] : bundleRows(bundle, context.now))),
     ]);
     if (objects !== null) {
-      const rows = objectRows(objects, site);
-      const heading = rows.length === 0 ? "no objects" : "objects:";
+      const bundles = objects.bundles.filter((each) => !brief.some(({ bundle }) => bundle === each.bundle));
+      const rows = objectRows({ ...objects, bundles }, site);
       const missing = objects.missing && withLocalTimes(objects.missing, context.now);
-      context.print("", missing ? `no list of objects: ${missing}` : heading);
+      if (missing) context.print("", `no list of objects: ${missing}`);
+      else if (rows.length > 0 || brief.length === 0) context.print("", rows.length === 0 ? "no objects" : "objects:");
       context.printDetails(rows);
+    }
+    if (brief.length > 0) {
+      context.print("", "bundles without a problem (-o wide shows their objects and actions):");
+      context.printDetails(brief.map((bundle) => briefRow(bundle, context.now)));
     }
     if (site.changes?.length) {
       context.print("", "history:");
@@ -90,6 +109,33 @@ export function siteShowCommand(context: CliContext): Command {
     context.print("", last.length === 0 ? "no events" : "last events:");
     context.printDetails(last.map((event) => eventRow({ ...event, site: "" } satisfies EventView)));
   });
+}
+
+function printDifferences(context: CliContext, first: Site, second: Site, { output }: OutputOption): void {
+  const differences = compareSites(first, second);
+  if (wantsData(output)) return context.printData(differences);
+  if (differences.length === 0)
+    return context.print("the two sites have the same versions, labels and kind of machine");
+  context.printTable([
+    ["", ...[first, second].map(({ id, displayName = id }) => displayName)],
+    ...differences.map((each) => [each.what, each.first ?? "-", each.second ?? "-"]),
+  ]);
+}
+
+function isWell({ bundle, state, images }: Bundle, site: Site, objects: SiteObjectList | null): boolean {
+  const live = objects?.bundles.find((each) => each.bundle === bundle);
+  const isIntact = live === undefined || (live.healthy === live.total && live.drifted === 0);
+  return (
+    state === "committed" &&
+    isIntact &&
+    images === undefined &&
+    !ownFindings(site).some((each) => each.bundle === bundle)
+  );
+}
+
+function briefRow(bundle: Bundle, now: number): Cell[] {
+  const { why, since } = bundle;
+  return [`  ${bundleText(bundle)}`, why === null ? `since ${formatTime(since ?? "", now)}` : withLocalTimes(why, now)];
 }
 
 /** The newest change comes last, as in the list of events. */
@@ -103,30 +149,15 @@ function historyRows(all: readonly SiteChangeView[], now: number): Cell[][] {
 }
 
 /** Throws `not-found` with a suggestion of the site that was probably meant. */
-export async function findSite(hub: HubClient, id: string, { mayBeName = false } = {}): Promise<Site> {
+export async function findSite(hub: HubClient, idOrName: string): Promise<Site> {
   try {
-    return withFindings(await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(id)}`));
+    return withFindings(await hub.get(siteDetails, `/api/v1/sites/${encodeURIComponent(idOrName)}`));
   } catch (error) {
     if (!(error instanceof AppError) || (error.code !== "not-found" && error.code !== "unsupported")) throw error;
+    const id = await siteIdAtHub(hub, idOrName);
+    if (id !== idOrName) return await findSite(hub, id);
     const sites = await querySites(hub, {});
-    const site = sites.find((each) => each.id === id);
-    if (site !== undefined) return site;
-    const named = sites.filter(
-      ({ displayName }) => mayBeName && displayName?.normalize().toLowerCase() === id.normalize().toLowerCase(),
-    );
-    if (named.length > 1)
-      throw new AppError("usage", `${named.length} sites have the name ${id}`, {
-        fix: `use one of their ids: ${named.map((each) => each.id).join(", ")}`,
-      });
-    if (named[0] !== undefined) return await findSite(hub, named[0].id);
-    const similar = closestMatch(
-      id,
-      sites.flatMap((each) => (mayBeName && each.displayName ? [each.id, each.displayName] : each.id)),
-    );
-    const fix = "see `skerry site ls`, also with --waiting";
-    throw new AppError("not-found", `the hub has no site ${id}`, {
-      fix: similar === undefined ? fix : `did you mean ${similar}? Else ${fix}`,
-    });
+    return sites.find((each) => each.id === id) ?? (await findSite(hub, requireSite(sites, id)));
   }
 }
 
@@ -177,14 +208,18 @@ const FINDING_TITLES: Readonly<Record<Severity, [title: string, Tone]>> = {
   normal: ["note", "quiet"],
 };
 
-/** The rows of a bundle have its crashes, and say why it is not in the desired state. */
+/** What needs a person comes first. The rows of a bundle have its crashes, and why it waits. */
 function findingRows(site: Site, now: number): Cell[][] {
   const findings = worstFirst(site.findings);
   const rows = findings
-    .filter((finding) => siteRowOf(finding).delaysBundles || !isToldByBundle(finding, site))
+    .filter(
+      (finding) =>
+        needsPerson(siteRowOf(finding)) || siteRowOf(finding).delaysBundles || !isToldByBundle(finding, site),
+    )
     .filter(({ cause }) => cause !== "crashed")
     .map((finding): Cell[] => {
-      const [title, tone] = FINDING_TITLES[siteRowOf(finding).severity];
+      const [title, tone] = FINDING_TITLES[shownSeverity(finding)];
+      if (finding.known) return [title, `${detailOf(finding, now)} (${knownText(finding.known, now)})`];
       return [title, { text: detailOf(finding, now), tone }];
     });
   const fleet = { runs: [], rollouts: [] };
@@ -197,15 +232,15 @@ function siteRows(site: Site, now: number): Cell[][] {
   const head = withheld === null ? headText(site) : null;
   return [
     ["site", id],
+    ...(site.displayName === undefined ? [] : [["name", site.displayName]]),
+    ["state", stateCell(site)],
+    ...findingRows(site, now),
     ...Object.entries({
-      name: site.displayName,
       address: site.address,
       hostname: record?.hostname,
       "serial number": record?.serial,
     }).flatMap(([title, text]) => (text === undefined ? [] : [[title, text]])),
     ["labels", labelsOf(site) || "none"],
-    ["state", stateCell(site)],
-    ...findingRows(site, now),
     [
       "connection",
       `${CONNECTION[connection]}${lastHeard === null ? "" : `, last heard ${formatTime(lastHeard, now)}`}`,

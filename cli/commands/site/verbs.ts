@@ -3,6 +3,7 @@ import { wantsData } from "../../../shared/output/option.ts";
 import { SITE_VERBS, type SiteVerb } from "../../../shared/run-verbs.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
+import { siteIdAtHub } from "../../inspect/site-names.ts";
 import { type VerbOptions, withVerbOptions } from "../options.ts";
 
 const VERB_DESCRIPTIONS: Readonly<Record<SiteVerb, string>> = {
@@ -17,7 +18,8 @@ export function siteVerbCommands(context: CliContext): Command {
   const command = new Command("site");
   const act = async (site: string, verb: SiteVerb | "revert", options: VerbOptions, more: object = {}) => {
     const { reason, who, output } = options;
-    const answer = await new HubClient(context, options).runSiteVerb(site, verb, {
+    const hub = new HubClient(context, options);
+    const answer = await hub.runSiteVerb(await siteIdAtHub(hub, site), verb, {
       reason,
       ...(who && { who }),
       ...more,
@@ -26,12 +28,12 @@ export function siteVerbCommands(context: CliContext): Command {
     else context.print(answer.words);
   };
   for (const verb of SITE_VERBS) {
-    withVerbOptions(command.command(`${verb} <id>`).description(VERB_DESCRIPTIONS[verb])).action(
+    withVerbOptions(command.command(`${verb} <site>`).description(VERB_DESCRIPTIONS[verb])).action(
       (site: string, options: VerbOptions) => act(site, verb, options),
     );
   }
   const revert = command
-    .command("revert <id> <bundle>")
+    .command("revert <site> <bundle>")
     .description("revert one site to its previous version; it stays there until a newer version or `retry`");
   withVerbOptions(revert).action((site: string, bundle: string, options: VerbOptions) =>
     act(site, "revert", options, { bundle }),

@@ -54,6 +54,8 @@ const LIST = {
   query: z.strictObject({
     /** The syntax is that of `kubectl get -l`, as in `ring=lab,region in (north,south),!closed`. */
     selector: z.optional(selector),
+    /** Selects the sites with this id or display name. */
+    name: z.optional(z.string().check(z.maxLength(200))),
     /** Selects sites by a comma-separated list of states or conditions. */
     state: z.optional(listOf(STATE_WORDS)),
     /** Selects the sites that have a finding with one of these comma-separated causes. */

@@ -176,7 +176,7 @@ function comingEntries(snapshot: Snapshot): Entry[] {
       at > now ? [{ kind, at, severity: "normal", ...aboutRun(run, what), detail }] : [];
     const starts = waves.flatMap(({ name, sites, at }) => {
       const then = waitsFor?.wave === name ? `; then the run ${waitText(waitsFor)}` : "";
-      return coming("wave", at, `wave ${name} starts`, `${formatCount(sites, "site")}${then}`);
+      return coming("wave", at, `wave "${name}" starts`, `${formatCount(sites, "site")}${then}`);
     });
     // Sites of a wave that has begun, or that has passed, may still wait for their window.
     const opensAt = Date.parse((blockers.length === 0 && nextOpening(run, members, now)) || "");

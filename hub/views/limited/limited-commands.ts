@@ -77,7 +77,9 @@ export function limitSiteCommand(command: SiteCommand, snapshot: Snapshot, grant
   throw forbidden(`revert needs a role for this bundle at ${site}`);
 }
 
-/** Trouble without a bundle concerns the whole site, so it needs the role that may hold the site. */
+/**
+ * Trouble without a bundle concerns the whole site, so it needs the role that may hold the site.
+ */
 export function checkMarks({ marks }: KnownCommand, { members }: Snapshot, grants: readonly Grant[]): void {
   const labels = new Map(members.map((member) => [member.id, member.labels]));
   const allowing = grantsFor(grants, "mark-known");

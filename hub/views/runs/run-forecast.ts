@@ -25,7 +25,9 @@ interface Completion {
 }
 
 interface Outlook {
-  /** Says when the rollouts in `after` can complete. Without that, a run that waits has no times. */
+  /**
+   * Says when the rollouts in `after` can complete. Without that, a run that waits has no times.
+   */
   expected?: readonly Completion[];
   onWave?: Parameters<typeof forecastOf>[1];
 }

@@ -3,7 +3,7 @@ import type { SiteList, SiteRow } from "../../../shared/api/site.ts";
 import type { BehindView } from "../../../shared/api/standing.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
-import { matchesFilter, type SiteFilter } from "../../../shared/findings/site-filter.ts";
+import { hasName, matchesFilter, type SiteFilter } from "../../../shared/findings/site-filter.ts";
 import { versionsWithImage } from "../../../shared/image-search.ts";
 import { reasonByAssignment } from "../../../shared/texts/site-reason.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
@@ -22,6 +22,8 @@ import { siteContext, siteView } from "./site-view.ts";
 
 export interface SiteQuery extends SiteFilter {
   selector: LabelSelector;
+  /** Selects the sites with this id or display name. */
+  name?: string | undefined;
   /** Selects the sites that run this bundle or should. With `version`, they must be running it. */
   bundle?: string | undefined;
   version?: string | undefined;
@@ -44,12 +46,13 @@ interface Found extends SiteFindings {
 
 /** All sites are filtered and counted, but views are built only for the sites on the page. */
 export function siteList(snapshot: Snapshot, connections: Connections, query: SiteQuery): SiteList {
-  const { selector, waiting, cursor = "", limit, by } = query;
+  const { selector, waiting, cursor = "", limit, by, name } = query;
   const context = fleetContext(snapshot);
   const rowOf = siteRows(snapshot, connections);
   const hasBundle = bundleFilter(context, query);
   const hasImage = imageFilter(snapshot, query);
   const found = snapshot.members
+    .filter(({ id, description = {} }) => name === undefined || id === name || hasName(description, name))
     .filter((member) => matchesLabels(selector, member.labels) && hasBundle(member) && hasImage(member))
     .map((member): Found => ({ member, ...siteFindings(member, context) }))
     .filter((site) => matchesFilter(site, query, snapshot.now))

@@ -139,6 +139,7 @@ export const everything: Batch = {
   root: { number: 1, document: signed("root") },
   events: [{ site: "s1", at: 1_000, event: event(4) }],
   connections: [{ site: "s1", at: 1_000, isOnline: true }],
+  faults: [{ site: "s1", cause: "unhealthy", bundle: "pos", since: 1, until: 9 }],
   notices: [notice("started")],
   joinBatches: [joinBatch("stores")],
   joinRequests: [joinRequest("j1", "stores")],

@@ -300,6 +300,20 @@ export function storeContract(
       expect(await store.connections({ site: "s3", limit: 10 })).toEqual([]);
     });
 
+    it("keeps each ended fault once, and finds those that overlap a period", async () => {
+      const usual = { site: "s1", cause: "offline", since: 1, until: 10, isUsual: true as const };
+      const early = { site: "s1", cause: "unhealthy", bundle: "pos", since: 5, until: 20 };
+      const late = { site: "s2", cause: "offline", since: 15, until: 30 };
+      await writer.commit("first", { faults: [late, usual] });
+      await writer.commit("again", { faults: [late, early] });
+      const all = { since: 0, until: 99, limit: 10 };
+      expect(await store.faults(all)).toEqual([late, early]);
+      expect(await store.faults({ ...all, site: "s1", withUsual: true })).toEqual([early, usual]);
+      expect(await store.faults({ ...all, since: 21 })).toEqual([late]);
+      expect(await store.faults({ ...all, until: 14 })).toEqual([early]);
+      expect(await store.faults({ ...all, limit: 1 })).toEqual([late]);
+    });
+
     describe("a commit", () => {
       it("is named in the journal, and has no effect if it is killed", async () => {
         await writer.commit("first", everything);
@@ -321,6 +335,7 @@ export function storeContract(
           events: [{ site: "s1", at: 1, event: event(99) }],
           notices: [notice("n")],
           connections: [{ site: "s1", at: 2_000, isOnline: false }],
+          faults: [{ site: "s9", cause: "offline", since: 1, until: 2 }],
           joinBatches: [joinBatch("b9")],
           joinRequests: [joinRequest("j9", "b9")],
           sessions: [session("c9")],
@@ -508,6 +523,7 @@ export async function observe(store: Store) {
     events: await store.events({ limit: 100_000 }),
     audit: await store.audit({ limit: 100_000 }),
     connections: await store.connections({ site: "s1", limit: 100_000 }),
+    faults: await store.faults({ since: 0, until: Number.MAX_SAFE_INTEGER, withUsual: true, limit: 100_000 }),
   };
 }
 
@@ -521,23 +537,28 @@ export function retentionContract(make: () => Store | Promise<Store>): void {
         const number = 2 * firstDay + index + 1;
         return { site: of, at: number * 43_200_000, event: event(number), isOnline: true };
       });
-      return writer.commit("twice a day", { events: rows, connections: rows });
+      const faults = rows.map(({ at }) => ({ site: of, cause: "offline", since: at - 1, until: at }));
+      return writer.commit("twice a day", { events: rows, connections: rows, faults });
     };
     const kept = async (of: string) => {
-      const query = { site: of, limit: 1_000 };
-      return [(await store.events(query)).length, (await store.connections(query)).length];
+      const query = { site: of, since: 0, until: Number.MAX_SAFE_INTEGER, limit: 1_000 };
+      return [
+        (await store.events(query)).length,
+        (await store.connections(query)).length,
+        (await store.faults(query)).length,
+      ];
     };
     await add("s1", 0, 120);
     await add("s2", 0, 120);
     await add("s3", 0, 5);
     await add("s1", 120, 1);
-    expect(await kept("s1")).toEqual([2 * 91, 2 * 46]);
+    expect(await kept("s1")).toEqual([2 * 91, 2 * 46, 2 * 91]);
     // As with a clock that jumps ahead.
     await add("s1", 9_000, 1);
     await add("s3", 9_000, 1);
-    expect(await kept("s1")).toEqual([100, 20]);
-    expect(await kept("s2")).toEqual([240, 240]);
-    expect(await kept("s3")).toEqual([12, 12]);
+    expect(await kept("s1")).toEqual([100, 20, 5]);
+    expect(await kept("s2")).toEqual([240, 240, 240]);
+    expect(await kept("s3")).toEqual([12, 12, 5]);
     await store.close();
   });
 }

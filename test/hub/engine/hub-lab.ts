@@ -68,7 +68,9 @@ export class HubLab {
   /** Puts a mirror between the repository and the engine. By default, sites have another source. */
   throughMirror = (repository: Pick<RepositoryReader, "poll">, _state: EngineState): PolledRepository => repository;
   dependencies: readonly Dependency[] = [];
-  /** From its next start on, the hub notes the ages of findings, with one hour as `alerts.offline`. */
+  /**
+   * From its next start on, the hub notes the ages of findings, with one hour as `alerts.offline`.
+   */
   watchesTrouble = false;
   /** A test can say which sites the broker has a connection to. */
   connected: Set<string> | null = null;
@@ -311,7 +313,9 @@ site: { deadline: 60s, offlineAfter: 30s, reportEvery: 5s }
 ${rest}`;
 }
 
-/** Starts a hub with the first version, and with a site s-1, s-2 and so on for each set of labels. */
+/**
+ * Starts a hub with the first version, and with a site s-1, s-2 and so on for each set of labels.
+ */
 export async function hubWithSites(
   sites: readonly Record<string, string>[] = [{ ring: "lab" }, { ring: "shop" }],
   manifest: Partial<BundleManifest> = {},

@@ -88,6 +88,16 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   },
   "GET /api/v1/openapi.json": { answers: 200 },
   "GET /api/v1/events": { answers: 200 },
+  "GET /api/v1/timeline": [
+    { answers: 200 },
+    { path: "/api/v1/timeline?since=2026-02-01T00:00:00Z&until=2026-01-01T00:00:00Z", answers: 400 },
+  ],
+  "GET /api/v1/commits": { answers: 200 },
+  "GET /api/v1/sites/:id/past": { path: "/api/v1/sites/s-2/past", answers: [200, 200, 200, 200, 200, 200, 404] },
+  "POST /api/v1/known": {
+    body: { ...reason, sites: ["s-2"], cause: "offline", until: "2026-12-01T00:00:00Z" },
+    ...VERB,
+  },
   "GET /api/v1/stream": { answers: 200 },
   "GET /api/v1/changes": { answers: 200 },
   "GET /api/v1/status": { answers: 200 },

@@ -85,10 +85,10 @@ test("a run that waits for windows says when the first one opens, and each site 
   expect(lab.row("s-1")?.bundles[0]?.why).toContain("the window opens at 2027-01-01T02:00:00Z");
   vi.stubEnv("TZ", "Asia/Tokyo");
   onTestFinished(() => void vi.unstubAllEnvs());
-  const printTable = vi.fn();
-  const context = { now: Date.parse("2026-12-01T00:00:00Z"), printTable } as unknown as CliContext;
+  const printAsIs = vi.fn();
+  const context = { now: Date.parse("2026-12-01T00:00:00Z"), printAsIs } as unknown as CliContext;
   printSites(context, [lab.row("s-1") as SiteRow], undefined);
-  expect(printTable.mock.lastCall?.[0][1].at(-1)).toMatch(/; the window opens on 1 Jan at 11:00$/);
+  expect(printAsIs.mock.lastCall?.[0]).toMatch(/; the window opens on 1 Jan at 11:00$/);
 });
 
 test("a rollout file that is renamed during a run needs no person", async () => {

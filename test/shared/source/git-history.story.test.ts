@@ -179,3 +179,32 @@ test("the last change of a file may be a merge; it is unknown if it is too old",
   const later = await source.lastCommits(await headOf(source, "main"), paths);
   expect([...later.keys()]).toEqual([]);
 });
+
+test("a commit of main has the title of what it merges, and the causes that it names", async () => {
+  const { repository, source: open } = await gitLab();
+  commitFiles(repository, "main", { a: "1" }, "Start");
+  const commit = (message: string, ...parents: string[]) =>
+    git(
+      repository,
+      "-c",
+      "user.name=Ada",
+      "-c",
+      "user.email=a@example.com",
+      "commit-tree",
+      "main^{tree}",
+      "-m",
+      message,
+      ...parents.flatMap((id) => ["-p", id]),
+    );
+  const merged = commit("Round the prices", "main");
+  const local = commit("Merge branch 'prices'", "main", merged);
+  const request = commit("Merge pull request #12 from ada/vat\n\nPrint the VAT", local, merged);
+  git(repository, "update-ref", "refs/heads/main", commit(`Roll out\n\nSkerry-Cause: pos ${request}`, request));
+  const source = open();
+  expect((await source.versions(await headOf(source, "main"))).map(({ links }) => links)).toEqual([
+    { causes: [["pos", request]] },
+    { merged, title: "Print the VAT", causes: [] },
+    { merged, title: "Round the prices", causes: [] },
+    undefined,
+  ]);
+});
