@@ -96,6 +96,7 @@ const page: BuildOptions = {
   minify: true,
   format: "esm",
   target: "es2022",
+  loader: { ".woff2": "file" },
   jsx: "automatic",
   jsxImportSource: "preact",
   sourcemap: "linked",

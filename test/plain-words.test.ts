@@ -43,9 +43,7 @@ function otherNamesIn(path: string, text: string): string[] {
 it("in messages and help texts, a person reverts and a site rolls back", () => {
   // The converters recognise the texts that old releases have stored.
   const found = sources
-    .filter(
-      ({ path, text }) => !/old-releases|hub.ui/.test(path) && /\bback\b|(?:a|the) return|return\w* to/i.test(text),
-    )
+    .filter(({ path, text }) => !/old-releases/.test(path) && /\bback\b|(?:a|the) return|return\w* to/i.test(text))
     .flatMap(({ path, text }) => messagesIn(path, text).flatMap((message) => otherNamesIn(path, message.text)));
   expect(found).toEqual([]);
 });

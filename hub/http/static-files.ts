@@ -11,7 +11,7 @@ export interface StaticFile {
 }
 
 /** All these paths get the same HTML, and the code in `hub/ui/` shows the page for the address. */
-const PAGES = ["/", "/applications", "/rollouts/*", "/sites/*", "/bundles/*", "/events", "/audit"];
+const PAGES = ["/", "/applications", "/commits/*", "/rollouts/*", "/sites/*", "/bundles/*", "/events", "/audit"];
 
 /**
  * `folder` contains the built `app.js` and `app.css`, and the scripts and fonts they load. Throws

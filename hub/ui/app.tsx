@@ -1,8 +1,7 @@
-import { effect } from "@preact/signals";
 import { render } from "preact";
-import type { FleetView } from "../../shared/api/fleet.ts";
+import { useEffect } from "preact/hooks";
+import { ApplicationsPage } from "./bundles/applications-page.tsx";
 import { BundlePage } from "./bundles/bundle-page.tsx";
-import { BundlesPage } from "./bundles/bundles-page.tsx";
 import { AuditPage } from "./events/audit-page.tsx";
 import { EventsPage } from "./events/events-page.tsx";
 import { FleetPage } from "./fleet/fleet-page.tsx";
@@ -11,14 +10,14 @@ import { PageTitle } from "./parts/page-title.tsx";
 import { Loading, Notice, SignedOut } from "./parts/states.tsx";
 import { VerbDialog } from "./parts/verb-dialog.tsx";
 import { RolloutPage } from "./rollouts/rollout-page.tsx";
-import { RolloutsPage } from "./rollouts/rollouts-page.tsx";
+import { CommitPage } from "./search/commit-page.tsx";
+import { SearchBox } from "./search/search-box.tsx";
 import { SitePage } from "./site/site-page.tsx";
-import { SearchBox } from "./sites/search-box.tsx";
 import { SitesPage } from "./sites/sites-page.tsx";
-import { connect, connection, fleetStatus, fleetView, loadWholeFleet } from "./state/hub-stream.ts";
+import { connection, followHub, pageView } from "./state/hub-stream.ts";
 import { watchJoins } from "./state/joining.ts";
 import { loadMe } from "./state/person.ts";
-import { path, startRouter } from "./state/router.ts";
+import { arrive, path, startRouter } from "./state/router.ts";
 
 function App() {
   return (
@@ -38,46 +37,39 @@ function App() {
 }
 
 function Content() {
-  const state = connection.value;
+  const [state, view, [page, name, id]] = [connection.value, pageView.value, path.value];
+  useEffect(() => {
+    if (view !== null) arrive();
+  });
   if (state.kind === "refused") {
     return state.status === 401 ? <SignedOut /> : <Notice title="No access">Ask who runs this hub for a role.</Notice>;
   }
-  const [page] = path.value;
-  const [status, fleet] = [fleetStatus.value, fleetView.value];
-  if (status === null) return <Loading what="the fleet" />;
-  if (page === undefined) return <FleetPage status={status} />;
+  if (view === null) return <Loading what="the page" />;
+  if (page === undefined) return <FleetPage status={view.status} />;
   if (page === "audit") return <AuditPage />;
   if (page === "events") return <EventsPage />;
-  return fleet === null ? <Loading what="the fleet" /> : <Page fleet={fleet} />;
+  if (view.sites) return <SitesPage table={view.sites} />;
+  if (view.applications) return <ApplicationsPage applications={view.applications} status={view.status} />;
+  if (name === undefined) return <NotFound />;
+  if (view.site !== undefined) return <SitePage id={name} site={view.site} />;
+  if (view.bundle) return <BundlePage name={name} {...view.bundle} />;
+  if (view.rollout) return <RolloutPage name={name} id={id} {...view.rollout} />;
+  return page === "commits" ? <CommitPage id={name} /> : <NotFound />;
 }
 
-function Page({ fleet }: { fleet: FleetView }) {
-  const [page, name, id] = path.value;
-  switch (page) {
-    case "rollouts":
-      return name === undefined ? <RolloutsPage fleet={fleet} /> : <RolloutPage fleet={fleet} name={name} id={id} />;
-    case "sites":
-      return name === undefined ? <SitesPage fleet={fleet} /> : <SitePage id={name} />;
-    case "bundles":
-      return name === undefined ? <BundlesPage /> : <BundlePage name={name} />;
-    default:
-      return (
-        <>
-          <PageTitle title="Not found" />
-          <p>
-            There is no page at this address. Go to <a href="/">the fleet</a>.
-          </p>
-        </>
-      );
-  }
+function NotFound() {
+  return (
+    <>
+      <PageTitle title="Not found" />
+      <p>
+        There is no page at this address. Go to <a href="/">the fleet</a>.
+      </p>
+    </>
+  );
 }
 
-effect(() => {
-  const [page] = path.value;
-  if (page !== undefined && page !== "audit" && page !== "events") loadWholeFleet();
-});
 // Connecting first lets the hub prepare its response while the browser draws the empty page.
-connect();
+followHub();
 const root = document.getElementById("app");
 if (root !== null) render(<App />, root);
 startRouter();

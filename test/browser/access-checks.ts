@@ -8,12 +8,12 @@ export const ACCESS_CHECKS: readonly Check[] = [
       stage.hub.show(rolling(Date.now()));
       const page = await stage.open({}, "sites/s-0005?open=objects-pos");
       await stage.expecting(REFUSED, async () => {
-        await page.route("**/api/v1/changes", (route) => route.fulfill({ status: 401 }));
+        await page.route("**/api/ui/changes*", (route) => route.fulfill({ status: 401 }));
         await page.reload();
         await page.getByText("You are signed out").waitFor();
         await page.locator('main a[href="/login?to=%2Fsites%2Fs-0005%3Fopen%3Dobjects-pos"]').waitFor();
         await stage.shot(page, "signed-out-light", false);
-        await page.unroute("**/api/v1/changes");
+        await page.unroute("**/api/ui/changes*");
         await page.getByRole("heading", { name: "s-0005" }).waitFor();
       });
     },

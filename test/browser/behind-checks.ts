@@ -49,8 +49,8 @@ export const BEHIND_CHECKS: readonly Check[] = [
     what: "sites that are behind are counted and listed with their reasons, until they have caught up",
     run: async (stage) => {
       stage.hub.show(withLateShops({ "s-0010": "window", "s-0011": "window", "s-0012": "pinned" }));
-      const page = await stage.open({}, "rollouts");
-      await page.getByText("Rollout pos: stable 1.2.0, no candidate, 3 sites behind").waitFor();
+      const page = await stage.open({}, "rollouts/pos");
+      await page.getByText("stable 1.2.0, no candidate, 3 sites behind").waitFor();
       await page.getByRole("link", { name: "Sites", exact: true }).click();
       await page.getByLabel("Cause").selectOption({ label: "behind" });
       await counts(page.locator(".site-table tbody tr"), 3);
@@ -59,7 +59,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
       await page.getByRole("link", { name: "Fleet", exact: true }).click();
       await page.getByRole("link", { name: "pos 1.2.0", exact: true }).click();
       const list = page.getByRole("region", { name: "Sites that are behind" });
-      assert.match(await list.innerText(), /s-0010, s-0011: .*window.*\ns-0012: .*pinned/);
+      assert.match(await list.innerText(), /s-0010\s+s-0011\s+.*window.*\s+s-0012\s+.*pinned/);
       await lookAt(stage, page, "behind-rollout");
       stage.hub.show(withLateShops({}));
       await counts(page.getByText("behind"), 0);
@@ -93,7 +93,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
         await page.getByText("skerry rollout resume pos").filter({ visible: true }).first().waitFor();
         await lookAt(stage, page, `behind-${name}`);
         await page.getByRole("button", { name: "Resume" }).click();
-        assert.match(await page.getByRole("dialog").innerText(), /1 site would get another version:\s+s-0010: /);
+        assert.match(await page.getByRole("dialog").innerText(), /1 site would get another version:\s+s-0010\s+runs/);
       }
     },
   },
@@ -105,7 +105,7 @@ export const BEHIND_CHECKS: readonly Check[] = [
       await page.getByRole("button", { name: "Resume all" }).click();
       assert.match(
         await page.getByRole("dialog").innerText(),
-        /2 sites would .*\s+s-0010, s-0011: runs pos 1\.1\.0 instead of 1\.2\.0/,
+        /2 sites would .*\s+s-0010\s+s-0011\s+runs pos 1\.1\.0 instead of 1\.2\.0/,
       );
       await lookAt(stage, page, "behind-restore");
       await page.getByRole("dialog").getByRole("link", { name: "s-0010" }).click();

@@ -8,10 +8,10 @@ import { warnings } from "./warnings-scene.ts";
 const PAGES = [
   ["fleet", "", rolling],
   ["sites", "sites", paused],
-  ["rollouts", "rollouts", paused],
+  ["applications", "applications", paused],
   ["rollout", "rollouts/pos", paused],
   ["site", "sites/s-0005", warnings],
-  ["bundles", "bundles", paused],
+  ["site-history", "sites/s-0005?tab=history", paused],
   ["bundle", "bundles/pos", paused],
   ["events", "events", paused],
   ["missing-site", "sites/s-9999", paused],

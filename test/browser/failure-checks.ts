@@ -59,10 +59,13 @@ export const FAILURE_CHECKS: readonly Check[] = [
         left: [],
         jobs,
       };
-      const page = await stage.open({ viewport: DESKTOP }, "rollouts");
+      const page = await stage.open({ viewport: DESKTOP });
       await page.route("**/runs/*/changes", (route) => route.fulfill({ json: CHANGES }));
       await page.getByRole("link", { name: "pos 1.2.0", exact: true }).click();
-      await page.getByText("Released by ada with commit 2f81c04be7.").waitFor();
+      assert.match(
+        await page.getByRole("region", { name: "Details" }).innerText(),
+        /Released by\s+ada\s+File's commit\s+2f81c04be7/,
+      );
       const changes = page.getByRole("region", { name: "Changes since 1.1.0" });
       await changes.getByText("registry.example.com/shop/till 1.1.0 1.2.0").waitFor();
       await changes.getByText("shop/old-rates").waitFor();
@@ -86,7 +89,7 @@ export const FAILURE_CHECKS: readonly Check[] = [
     },
   },
   {
-    what: "a failed site says its failure once above its events, and has its Pods open",
+    what: "a failed site says its failure once, and has its Pods open",
     run: async (stage) => {
       const { hub } = stage;
       hub.show(paused(Date.now()));
@@ -97,18 +100,19 @@ export const FAILURE_CHECKS: readonly Check[] = [
       const page = await stage.open({ viewport: DESKTOP }, "sites/s-0006");
       await page.getByText("till-5d9c8b7f64-x2v7k").waitFor();
       await page.getByText("Last failure").waitFor();
-      await page.getByRole("region", { name: "Events" }).getByText(CRASH).waitFor();
-      hub.stored.pop();
-      await counts(page.getByText(CRASH), 2);
+      await counts(page.getByText(CRASH), 1);
       await lookAt(stage, page, "failed-site", true);
       await page.getByText("Objects with health and drift").click();
       await page.waitForURL(/closed=objects-pos/);
       await counts(page.locator(".tree"), 0);
+      await page.getByRole("link", { name: "History" }).click();
+      await page.getByRole("region", { name: "Events" }).getByText(CRASH).waitFor();
+      hub.stored.pop();
       hub.siteObjects = { missing: "the site is offline" };
     },
   },
   {
-    what: "with a failed rollout, its button, its waves and the map are on the first screen",
+    what: "with a failed rollout, its button, its progress and the map are on the first screen",
     run: async (stage) => {
       const scene = paused(Date.now());
       const members = scene.members
@@ -119,7 +123,7 @@ export const FAILURE_CHECKS: readonly Check[] = [
       await page.locator(".map-land").waitFor();
       for (const part of [
         page.getByRole("button", { name: "Revert" }),
-        page.locator(".stage-waves"),
+        page.locator(".stage .bar"),
         page.locator(".map"),
       ]) {
         const box = await part.boundingBox();
@@ -152,6 +156,7 @@ export const FAILURE_CHECKS: readonly Check[] = [
       });
       await page.getByRole("link", { name: "Logs of s-0005" }).click();
       await page.getByText(/run skerry-agent status at the site.*add logs: .* to bundle\.yaml/).waitFor();
+      await page.getByRole("link", { name: "History" }).click();
       await page.locator(".events li", { hasText: /rolled back\s*to pos 1\.1\.0/ }).waitFor();
       await page.unrouteAll({ behavior: "wait" });
     },

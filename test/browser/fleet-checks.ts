@@ -23,10 +23,9 @@ export const FLEET_CHECKS: readonly Check[] = [
       assert.match(attention, /pos 1\.2\.0 is paused[\s\S]*failed at 2 of 4 sites in wave canary/);
       assert.match(attention, /rollouts\/kiosk\.yaml starts no run/);
       await counts(page.locator(".cell"), SHOPS.length);
-      assert.match(
-        await page.getByRole("list", { name: "Stages of pos" }).innerText(),
-        /4 of 26 \(paused\).*canary: 2 of 6/s,
-      );
+      assert.match(await page.getByRole("list", { name: "Stages of pos" }).innerText(), /4 of 26 \(paused\)/);
+      const width = async (part: string) => (await page.locator(part).boundingBox())?.width ?? 0;
+      assert.equal(Math.round((26 * (await width(".stage .bar .tone-good"))) / (await width(".stage .bar"))), 4);
       await page.getByRole("link", { name: "List all 26 sites" }).click();
       await counts(page.locator(".site-table tbody tr"), SHOPS.length);
       assert.match(
@@ -50,7 +49,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       assert.match(await cards.first().innerText(), /^pos 1\.2\.0 is paused/);
       assert.deepEqual(await cards.first().getByRole("button").allInnerTexts(), ["Revert", "Retry failed", "Resume"]);
       assert.match(await cards.last().innerText(), /^1 site is held from the hub[\s\S]*stock-taking/);
-      assert.deepEqual(await cards.last().getByRole("button").allInnerTexts(), ["Release s-0005"]);
+      assert.deepEqual(await cards.last().getByRole("button").allInnerTexts(), ["Release s-0005", "Mark as known"]);
       await counts(page.getByText("skerry site release s-0005").filter({ visible: true }), 0);
       await cards.last().getByText("Advice and commands").click();
       await page.getByText("skerry site release s-0005").waitFor();
@@ -70,8 +69,8 @@ export const FLEET_CHECKS: readonly Check[] = [
       assert.match(await page.locator("#site-s-0003").innerText(), /Köln Süd/);
       await stage.shot(page, "name-list");
       await page.locator("#site-s-0003").getByRole("link").click();
-      await page.getByRole("heading", { name: "s-0003: Köln Süd" }).waitFor();
-      await page.getByText("Ring 1, Köln; machine box-3; serial number 004711").waitFor();
+      await page.getByRole("heading", { name: "Köln Süd" }).waitFor();
+      for (const text of ["Sites / s-0003", "Ring 1, Köln", "box-3", "004711"]) await page.getByText(text).waitFor();
       await stage.shot(page, "name-site");
     },
   },

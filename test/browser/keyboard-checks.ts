@@ -25,7 +25,7 @@ export const KEYBOARD_CHECKS: readonly Check[] = [
         "Skip to the content",
         "Fleet",
         "Events",
-        "Search sites, bundles and rollouts",
+        "Search sites, bundles and commits",
         "pos 1.2.0 is paused",
         "Revert",
         "pos 1.2.0",

@@ -59,7 +59,7 @@ export const MACHINES_CHECK: Check = {
       await page.getByLabel("Find").fill(text);
       await counts(page.locator(".site-table tbody tr"), sites);
     }
-    const site = await stage.open({}, "sites/s-0006");
+    const site = await stage.open({}, "sites/s-0006?tab=machines");
     assert.match(await site.getByRole("region", { name: "Machines" }).innerText(), /box-2\s+not ready since/);
     await stage.shot(site, "machines-site");
     const run = await stage.open({}, "rollouts/pos");

@@ -30,7 +30,7 @@ export const NETWORK_CHECK: Check = {
     assert.match(attention, /s-0001: reconnects about every 75 s/);
     assert.match(attention, /The proxy has failed at 1 site.*within 10 s\s+s-0002/s);
     await stage.shot(page, "network-fleet");
-    const site = await stage.open({}, "sites/s-0001");
+    const site = await stage.open({}, "sites/s-0001?tab=machines");
     const network = await site.getByRole("region", { name: "Network" }).innerText();
     assert.match(network, /HTTPS requests[\s\S]*proxy.shop.example:3128[\s\S]*every 28 s instead of 45 s/);
     await stage.shot(site, "network-site");

@@ -11,6 +11,7 @@ import { EVERY_PAGE_CHECKS } from "./every-page.ts";
 import { FAILURE_CHECKS } from "./failure-checks.ts";
 import { FLEET_CHECKS } from "./fleet-checks.ts";
 import { IMAGES_CHECK } from "./images-check.ts";
+import { INCIDENT_CHECKS } from "./incident-checks.ts";
 import { KEYBOARD_CHECKS } from "./keyboard-checks.ts";
 import { LOGS_CHECKS } from "./logs-check.ts";
 import { OBJECTS_CHECKS } from "./objects-check.ts";
@@ -27,6 +28,7 @@ const CHECKS: readonly Check[] = [
   ...FAILURE_CHECKS,
   ...BEHIND_CHECKS,
   ...CRASH_CHECKS,
+  ...INCIDENT_CHECKS,
   ...SEARCH_CHECKS,
   ...FLEET_CHECKS,
   ...ROLLOUT_CHECKS,

@@ -45,17 +45,17 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByRole("link", { name: "pos 1.1.0", exact: true }).click(STEP);
     const changes = page.getByRole("region", { name: "Changes since 1.0.0" });
     await changes.getByText('/data/greeting "welcome" "hello"').waitFor(STEP);
-    await page.getByText(/^Released by .+ with commit \w{10}\..* Signed with the key/).waitFor(STEP);
+    await page.getByText(/^Rollout.*Released by.+commit\w{10}Signing keys\w/).waitFor(STEP);
     await act(page, "Pause", "the tills are busy");
     await page.getByText("Paused by ada: the tills are busy").waitFor(STEP);
     await page.getByText("More actions").click();
     await page.getByRole("button", { name: "Keep paused" }).waitFor(STEP);
     await act(page, "Resume", "the shops are closed");
     await page.getByText("1 approval missing").waitFor(STEP);
-    await page.locator(".track-open", { hasText: "1 updated" }).waitFor(STEP);
+    await page.locator(".wave-open", { hasText: "1 updated" }).waitFor(STEP);
     await signIn(page, tokens.bob);
     await act(page, "Approve", "the lab looks good");
-    await page.locator(".track-passed", { hasText: "2 updated" }).waitFor(STEP);
+    await page.locator(".wave-passed", { hasText: "2 updated" }).waitFor(STEP);
     await page.getByText("Completed: 3 of 3 sites are updated").waitFor(STEP);
     await everySiteRuns(fleet, "1.1.0", fleet.sites);
 
@@ -76,7 +76,7 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await page.getByRole("heading", { name: "s-2" }).waitFor(STEP);
     await page.locator(".site-bundle", { hasText: "1.0.0" }).waitFor(STEP);
     const reverted = 'reverted by ada: "the receipts are wrong" (run pos-2)';
-    const change = page.getByRole("region", { name: "History" }).locator("details", { hasText: reverted });
+    const change = page.getByRole("region", { name: "Last changes" }).locator("details", { hasText: reverted });
     await change.getByText("pos 1.1.0 → 1.0.0").click(STEP);
     await change.getByRole("listitem").filter({ hasText: "applying" }).waitFor(STEP);
     await signIn(page, tokens.eve);
@@ -105,7 +105,7 @@ async function startOnlyRecords(page: Page): Promise<void> {
   await dialog.getByLabel("Reason").fill("a new secret");
   await dialog.getByRole("button", { name: "Start" }).click();
   await dialog.waitFor({ state: "hidden", ...STEP });
-  await page.getByRole("link", { name: "pos", exact: true }).click();
+  await page.getByRole("region", { name: "Details" }).getByRole("link", { name: "pos", exact: true }).click();
   await page.getByRole("heading", { name: "pos new site records" }).waitFor(STEP);
   await page.getByText("candidate 1.1.0 (stopped)").waitFor(STEP);
 }

@@ -5,6 +5,7 @@ import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runSkerry } from "../../cli/program.ts";
 import { breakAt, retailer } from "../lab/demo/retailer.ts";
+import { storeAt } from "../lab/demo/shops.ts";
 import type { SimulatedFleet } from "../lab/demo/simulated-fleet.ts";
 import { createToken } from "../lab/demo/token.ts";
 import { Undo } from "../lab/demo/undo.ts";
@@ -39,6 +40,10 @@ async function skerry(...args: string[]): Promise<string[]> {
     printError: print,
   });
   return lines;
+}
+
+function nameOf(id: string): string {
+  return storeAt(fleet.sites.findIndex((site) => site.id === id)).name;
 }
 
 async function open(path: string): Promise<Page> {
@@ -89,7 +94,7 @@ test("the lists of sites show what differs from the fleet, and why", async () =>
   expect((await cells.allInnerTexts()).map((text) => text.trim())).toEqual([
     "rolled back",
     "",
-    "5.19.0",
+    "warehouse-inventory-sync 5.19.0",
     expect.stringContaining("from warehouse-inventory-sync 5.20.0"),
   ]);
   await expectToFit(page, "sites");
@@ -98,7 +103,7 @@ test("the lists of sites show what differs from the fleet, and why", async () =>
 test("a site is found by its name, and its page begins with what is wrong and what has changed", async () => {
   expect((await skerry("site", "show", "berlin 2"))[0]).toMatch(/^site +de-berlin-hypermarket-0013$/);
   const page = await open("/sites/de-berlin-hypermarket-0013");
-  await expectOnFirstScreen(page.locator(".card"), page.getByRole("region", { name: "History" }));
+  await expectOnFirstScreen(page.locator(".card"), page.getByRole("region", { name: "Last changes" }));
   await expectToFit(page, "site");
 });
 
@@ -118,6 +123,62 @@ test("a bundle's page shows the commit of a version, and its way through the sta
   await expectToFit(page, "bundle");
 });
 
+test("the search finds a commit by its words, and says how far it has come", async () => {
+  const page = await open("/");
+  await page.getByRole("combobox", { name: "Search" }).fill("loyalty cards");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "Accept loyalty cards at the kiosks" }).waitFor();
+  expect(await page.locator(".health").innerText()).toContain("loyalty-card-service-production needs an approval");
+  expect(await page.getByRole("row", { name: "self-checkout-kiosk-north" }).innerText()).toMatch(
+    /3\.21\.0 at 2 of 14 sites, ends .* at the earliest/,
+  );
+  await expectToFit(page, "commit");
+});
+
+test("the old addresses of rollouts and bundles lead to one row for each application", async () => {
+  for (const path of ["/rollouts", "/bundles"]) {
+    const page = await open(path);
+    expect(await page.getByRole("rowheader").count()).toBe(15);
+    expect(await page.getByRole("rowheader").first().innerText()).toBe(
+      "loyalty-card-service 12.21.0\nAccept loyalty cards at the kiosks",
+    );
+    if (path === "/bundles") await expectToFit(page, "applications");
+  }
+});
+
+test("an archived run has a page with its waves", async () => {
+  const page = await open("/rollouts/point-of-sale-staging/point-of-sale-staging-2");
+  await page.getByRole("heading", { name: "point-of-sale 1.2.0" }).waitFor();
+  await page.getByRole("region", { name: "Waves" }).getByText("1 updated").waitFor();
+});
+
+test("the timeline has the last releases and the next waves", async () => {
+  const page = await open("/");
+  const lists = page.getByRole("region", { name: "Timeline" }).locator("ol");
+  await lists.first().getByText("loyalty-card-service 12.21.0 in production").waitFor();
+  await page.getByRole("link", { name: "Week" }).click();
+  await lists
+    .last()
+    .getByText(/self-checkout-kiosk.*early|early.*self-checkout-kiosk/)
+    .first()
+    .waitFor();
+});
+
+test("a site's page says what ran on a day, and how the site differs from another one", async () => {
+  const page = await open("/sites/de-berlin-supermarket-0029");
+  await page.getByRole("link", { name: "History" }).click();
+  await page.getByLabel("What ran here on").fill(new Date(Date.now() - 60 * 86_400_000).toISOString().slice(0, 10));
+  expect(await page.getByRole("row", { name: /^point-of-sale/ }).innerText()).toMatch(
+    /^point-of-sale 1\.19\.0.*signed by pos/s,
+  );
+  await expectToFit(page, "day");
+  await page.setViewportSize(LAPTOP);
+  await page.getByRole("link", { name: "Compare" }).click();
+  await page.getByLabel("Compare with").fill("Kiel 2");
+  await page.getByRole("row", { name: "bundle warehouse-inventory-sync 5.19.0 5.20.0" }).waitFor();
+  await expectToFit(page, "compare");
+});
+
 test("the pages of the audit log show each entry once", async () => {
   const token = createToken(fleet.hub, "eve", "admin");
   const page = await open("/");
@@ -131,7 +192,9 @@ test("the pages of the audit log show each entry once", async () => {
   expect(targets.length).toBeGreaterThan(100);
   const older = page.getByRole("link", { name: "Older" });
   while (targets.length > 0) {
-    const rows = targets.splice(0, 50).map((target) => expect.stringContaining(String(target ?? "")));
+    const rows = targets
+      .splice(0, 50)
+      .map((target) => expect.stringContaining(String(target ?? "").replace(/(?<=^site ).*/, nameOf)));
     await waitFor(async () => expect(await page.locator("tbody tr").allInnerTexts()).toEqual(rows));
     if (targets.length > 0) await older.click();
   }
@@ -146,8 +209,37 @@ test("new trouble and all that is under way are on the first screen, without the
   await breakAt(fleet.sites.slice(1, 6), "security-camera-recorder", "exited with code 3");
   await page.locator(".health.tone-bad", { hasText: "security-camera-recorder is unhealthy at 5 sites." }).waitFor();
   await expectOnFirstScreen(page.getByText("1 more for 40 d"), page.getByRole("region", { name: "Rollouts" }));
-  expect(asked.filter((path) => path.startsWith("/api/")).toSorted()).toEqual(["/api/v1/me", "/api/v1/status/changes"]);
+  expect(new Set(asked.filter((path) => path.startsWith("/api/") && path !== "/api/ui/names"))).toEqual(
+    new Set(["/api/v1/me", "/api/ui/changes", "/api/v1/timeline"]),
+  );
   await expectToFit(page, "fleet");
+});
+
+test("trouble that is marked as known leaves the headline, until the mark is removed", async () => {
+  const token = createToken(fleet.hub, "kim", "operator");
+  const page = await open("/");
+  const dialog = page.getByRole("dialog");
+  const confirm = async (name: string): Promise<void> => {
+    await dialog.getByLabel("Reason").fill("new cameras are ordered");
+    await dialog.getByLabel("Token", { exact: true }).fill(token);
+    await dialog.getByRole("button", { name }).click();
+    await dialog.getByRole("button", { name: "Close" }).click();
+  };
+  const news = page.locator(".health", { hasText: "security-camera-recorder" });
+  await page
+    .locator(".card", { hasText: "security-camera-recorder" })
+    .getByRole("button", { name: "Mark as known" })
+    .click();
+  // The card is about five sites, but two more have had the same trouble for weeks.
+  await dialog.getByText("all 7 sites that have it now").waitFor();
+  await confirm("Mark");
+  await news.waitFor({ state: "detached" });
+  const row = page.locator(".older li", { hasText: /known until .*, says kim: "new cameras are ordered"/ });
+  await row.locator("summary").first().click();
+  await expectToFit(page, "known");
+  await row.getByRole("button", { name: "Remove the mark" }).click();
+  await confirm("Remove");
+  await news.waitFor();
 });
 
 test("a revert can include other rollouts, and one card offers the rest", async () => {

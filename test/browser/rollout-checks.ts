@@ -12,7 +12,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       stage.hub.show(rolling(Date.now()));
       const page = await stage.open({}, RUN);
       await page.evaluate(() => document.body.setAttribute("data-same", "yes"));
-      const openWave = page.locator(".track-open");
+      const openWave = page.locator(".wave-open");
       await openWave.getByText("2 updated").waitFor();
       await page.getByText("3 more must be healthy before wave rest opens").waitFor();
       const waiting = await page.getByRole("region", { name: "Sites that are not done" }).innerText();
@@ -32,7 +32,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const page = await stage.open({}, RUN);
       await page.getByText('In the earlier wave "lab", 1 of 2 sites has become unhealthy with 1.2.0').waitFor();
       await page.getByText("1 more must be healthy again before the run goes on").waitFor();
-      await page.locator(".track-passed").getByText("1 unhealthy").waitFor();
+      await page.locator(".wave-passed").getByText("1 unhealthy").waitFor();
       await stage.shot(page, "broken-wave-light");
     },
   },
@@ -302,7 +302,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const page = await stage.open({}, "sites/s-0001");
       const dialog = page.getByRole("dialog");
       await page.getByRole("button", { name: "Revert pos here" }).click();
-      await dialog.getByText("This site returns to pos 1.1.0").waitFor();
+      await dialog.getByText("This site rolls back to pos 1.1.0").waitFor();
       await dialog.getByLabel("Your name").fill("Ann");
       await dialog.getByLabel("Reason").fill("its printer fails");
       await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
@@ -320,7 +320,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       stage.hub.show({ ...scene, members: members.map((each) => ({ ...each, description: { hostname: "box" } })) });
       const page = await stage.open({}, "sites/s-0001");
       // This text comes with the same answer of the hub as the button would.
-      await page.getByText("machine box").waitFor();
+      await page.getByText("box", { exact: true }).waitFor();
       await page.getByRole("button", { name: "Suspend pos" }).waitFor();
       await counts(page.getByRole("button", { name: "Revert pos here" }), 0);
     },

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from "playwright-core";
-import { type Api } from "../../hub/http/server.ts";
+import type { Api } from "../../hub/http/server.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import { systemClock } from "../../shared/process/system-clock.ts";
 import { ScriptedHub } from "../hub/http/hub.ts";

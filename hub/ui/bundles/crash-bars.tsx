@@ -29,7 +29,7 @@ export function CrashBars({ versions, listed }: Props) {
   return (
     <section aria-labelledby="crash-rates">
       <h2 id="crash-rates">Crashes for each site and day</h2>
-      <ul class="crash-bars">
+      <ul class="crash-bars panel padded">
         {bars.map(({ name, digest, isListed, perDay, crashes, sites, siteDays }) => (
           <li key={digest} class={isListed ? "tone-bad" : "tone-away"}>
             <b>{name}</b>

@@ -1,9 +1,9 @@
 import type { AuditList } from "../../../shared/api/people.ts";
 import { auditChanges } from "../../../shared/texts/audit-text.ts";
 import { TimeAgo } from "../parts/clock.tsx";
-import { siteHref } from "../parts/links.ts";
 import { ListTable } from "../parts/list-table.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
+import { SiteLink } from "../parts/site-link.tsx";
 import { Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { hubMessages } from "../state/hub-stream.ts";
@@ -61,7 +61,7 @@ function Row({ entry }: { entry: Entry }) {
     <tr>
       <th scope="row">
         {who}
-        <span class="detail audit-proof">
+        <span class="detail">
           {by === "commit" && action !== "start" ? "signature" : PROOF[by]}
           {from.length > 0 && `, from ${from.join(" ")}`}
         </span>
@@ -70,7 +70,14 @@ function Row({ entry }: { entry: Entry }) {
         <TimeAgo at={at} />
       </td>
       <td>
-        <b>{action}</b> {site === undefined ? target : <a href={siteHref(site)}>{target}</a>}
+        <b>{action}</b>{" "}
+        {site === undefined ? (
+          target
+        ) : (
+          <>
+            site <SiteLink id={site} />
+          </>
+        )}
       </td>
       <td class="reason">
         {changes.length > 0 && (

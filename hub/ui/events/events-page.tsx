@@ -2,6 +2,7 @@ import { useMemo } from "preact/hooks";
 import type { EventList as Events, EventView } from "../../../shared/api/fleet.ts";
 import type { EventKind } from "../../../shared/messages/event.ts";
 import { eventKindOf } from "../../../shared/texts/labels.ts";
+import { dayParameters } from "../parts/clock.tsx";
 import { EVENT_STYLE, EventList, kindText } from "../parts/event-list.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
@@ -9,6 +10,7 @@ import { Incomplete, Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { hubMessages } from "../state/hub-stream.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
+import { siteName } from "../state/site-names.ts";
 
 const KINDS = Object.keys(EVENT_STYLE) as EventKind[];
 /** The keys are the values of the query parameter `since`, in hours. */
@@ -27,7 +29,7 @@ export function EventsPage() {
   const day = queryValue("day");
   const limit = text !== "" || kind !== null || hours !== null || day !== null ? MOST : PAGE_ROWS;
   const before = Number(queryValue("before")) || null;
-  const period = useMemo(() => (day === null ? sinceText(hours) : dayText(day)), [hours, day]);
+  const period = useMemo(() => (day === null ? sinceText(hours) : `&${dayParameters(day) ?? ""}`), [hours, day]);
   const isSite = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(site);
   const { data, refusal } = useHub<Events>(
     `/api/v1/events?limit=${limit}${isSite ? `&site=${site}` : ""}${period}${before === null ? "" : `&before=${before}`}`,
@@ -76,7 +78,7 @@ export function EventsPage() {
           <input
             type="search"
             value={site}
-            placeholder="s-0017"
+            placeholder="id"
             onInput={({ currentTarget: { value } }) =>
               setQuery({ before: null, site: value === "" ? null : value }, "replace")
             }
@@ -120,14 +122,6 @@ function sinceText(hours: string | null): string {
   return `&since=${start.toISOString().slice(0, 19)}Z`;
 }
 
-/** Returns the parameters for a day such as `2026-12-30`, in the browser's time zone. */
-function dayText(day: string): string {
-  const start = new Date(`${day}T00:00`);
-  if (Number.isNaN(start.getTime())) return "";
-  const end = new Date(start.getFullYear(), start.getMonth(), start.getDate() + 1);
-  return `&since=${start.toISOString().slice(0, 19)}Z&until=${end.toISOString().slice(0, 19)}Z`;
-}
-
 function KindChip({ name, count, kind }: { name: EventKind; count: number; kind: string | null }) {
   const [tone, icon] = EVENT_STYLE[name];
   return (
@@ -144,7 +138,8 @@ function KindChip({ name, count, kind }: { name: EventKind; count: number; kind:
 }
 
 function matches({ site, bundle, version, code, object, words, who }: EventView, text: string): boolean {
-  const all = [site, bundle, version, code, object, words, who].join(" ").toLowerCase();
+  if (text === "") return true;
+  const all = [site, site && siteName(site), bundle, version, code, object, words, who].join(" ").toLowerCase();
   return text
     .toLowerCase()
     .split(/\s+/)

@@ -1,30 +1,33 @@
-import type { BundleStages } from "../../../shared/api/status.ts";
+import type { BundleStages, StatusView } from "../../../shared/api/status.ts";
 import { leadingStage, nextText, splitUpToDate } from "../../../shared/findings/status/stage-text.ts";
 import { hubNow } from "../parts/clock.tsx";
-import { RolloutsHead } from "../parts/fleet-pause.tsx";
-import { Fold } from "../parts/fold.tsx";
+import { PlannedFreezes } from "../parts/fleet-pause.tsx";
 import { bundleHref, rolloutHref } from "../parts/links.ts";
+import { Section } from "../parts/section.tsx";
 import { Stages } from "../parts/stages.tsx";
 
 /** Shows a row for each bundle, with its rollouts in the order in which a version passes them. */
-export function BundleRows({ bundles }: { bundles: readonly BundleStages[] }) {
-  const { rows, upToDate, summary } = splitUpToDate(bundles);
+export function BundleRows({ status }: { status: StatusView }) {
+  const { rows, upToDate, summary } = splitUpToDate(status.bundles);
   return (
-    <section aria-labelledby="runs-title">
-      <RolloutsHead />
-      {rows.length > 0 && <Rows bundles={rows} />}
-      {upToDate.length > 0 && (
-        <Fold name="up-to-date" class="notices" summary={summary}>
-          <Rows bundles={upToDate} />
-        </Fold>
+    <Section id="rollouts" title="Rollouts" tools={upToDate.length > 0 && <a href="/applications">{summary}</a>}>
+      <PlannedFreezes status={status} />
+      {rows.length > 0 ? (
+        <Rows bundles={rows} />
+      ) : (
+        <p class="empty-state">
+          {upToDate.length > 0
+            ? "No rollout is under way."
+            : "No runs yet. To start one, change the version in a rollout file of the fleet repository."}
+        </p>
       )}
-    </section>
+    </Section>
   );
 }
 
 function Rows({ bundles }: { bundles: readonly BundleStages[] }) {
   return (
-    <ul class="bundle-rows">
+    <ul class="bundle-rows panel rows">
       {bundles.map((row) => {
         const [{ rollout, version }, all] = [leadingStage(row), row.stages.flat()];
         return (
@@ -35,7 +38,7 @@ function Rows({ bundles }: { bundles: readonly BundleStages[] }) {
                   {row.bundle} <span class="version">{version}</span>
                 </a>
               </h3>
-              <p class="quiet">{nextText(all, hubNow())}</p>
+              <p class="detail">{nextText(all, hubNow())}</p>
             </div>
             <Stages row={row} />
           </li>

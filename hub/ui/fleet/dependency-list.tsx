@@ -1,7 +1,8 @@
 import type { StatusView } from "../../../shared/api/status.ts";
 import { needsPerson, stateText, usedDependencies } from "../../../shared/texts/dependency-text.ts";
 import { Fold } from "../parts/fold.tsx";
-import { WithCode } from "../parts/summary.tsx";
+import { Section } from "../parts/section.tsx";
+import { Prose } from "../parts/summary.tsx";
 
 /** A fault of the hub has a card. What the hub has seen of each of its parts is behind a fold. */
 export function DependencyList({ fleet }: { fleet: StatusView }) {
@@ -10,20 +11,19 @@ export function DependencyList({ fleet }: { fleet: StatusView }) {
   const faulty = dependencies.filter(needsPerson).map(({ name }) => name);
   const summary = faulty.length === 0 ? "The hub works" : `The hub has a problem with its ${faulty.join(" and its ")}`;
   return (
-    <section id="hub" aria-labelledby="hub-title">
-      <h2 id="hub-title">Hub</h2>
-      <Fold name="hub" summary={summary}>
+    <Section id="hub" title="Hub">
+      <Fold name="hub" class="panel padded" summary={summary}>
         <ul class="dependencies">
           {dependencies.map((dependency) => (
             <li key={dependency.name}>
               <b>{dependency.name}</b> {stateText(dependency)}
               <p class="facts">
-                <WithCode text={dependency.message} />
+                <Prose text={dependency.message} />
               </p>
             </li>
           ))}
         </ul>
       </Fold>
-    </section>
+    </Section>
   );
 }

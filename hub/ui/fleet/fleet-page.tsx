@@ -3,16 +3,18 @@ import { needsPerson } from "../../../shared/findings/cause.ts";
 import { isOldAtSites, splitOlder } from "../../../shared/findings/status/arrange.ts";
 import { headline } from "../../../shared/findings/status/headline.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
-import { withLocalTimes } from "../../../shared/texts/time-text.ts";
+import { StateBar, StateCounts } from "../parts/bar.tsx";
 import { Cards, OlderCards, SEVERITY } from "../parts/cards.tsx";
+import { FleetButtons } from "../parts/fleet-pause.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
+import { Section } from "../parts/section.tsx";
 import { Headline } from "../parts/summary.tsx";
 import { cards } from "../state/cards.ts";
 import { BundleRows } from "./bundle-rows.tsx";
 import { DependencyList } from "./dependency-list.tsx";
 import { SiteOverview } from "./site-overview.tsx";
-import { StateBar } from "./state-bar.tsx";
+import { Timeline } from "./timeline.tsx";
 import { WaitingList } from "./waiting-list.tsx";
 
 /** The page shows what needs attention first, then what is under way, and then old trouble. */
@@ -26,32 +28,31 @@ export function FleetPage({ status }: { status: StatusView }) {
   // The list of rollouts shows a planned freeze, with the button that cancels it.
   const notices = current.filter((card) => !needsPerson(card) && card.cause !== "freeze-planned");
   const { text, age, severity } = headline(cards.value, status);
-  const sign = severity !== "normal" ? SEVERITY[severity] : ({ tone: "good", icon: "check" } as const);
+  // Old trouble alone needs nobody today, so it gives the headline no colour.
+  const sign =
+    severity === "normal"
+      ? ({ tone: "good", icon: "check" } as const)
+      : SEVERITY[urgent.length === 0 ? "notice" : severity];
   return (
     <>
-      <PageTitle title={status.fleet}>
-        <StateBar states={status.states} />
-      </PageTitle>
+      <PageTitle title={status.fleet} actions={<FleetButtons status={status} />} />
       {/* Screen readers announce only this line, because the cards change every second. */}
       <div role="status">
-        <Headline sign={{ ...sign, text: withLocalTimes(text, now) }} age={age} />
+        <Headline sign={{ ...sign, text }} age={age} />
       </div>
-      <div class="overview">
+      <div class="fleet-counts">
+        <StateCounts states={status.states} />
+        <StateBar states={status.states} />
+      </div>
+      <div class="columns">
         <div>
           {urgent.length > 0 && (
-            <section aria-labelledby="needs-title">
-              <h2 id="needs-title">Needs attention</h2>
+            <Section id="needs" title="Needs attention">
               <Cards cards={urgent} />
-            </section>
+            </Section>
           )}
-          <BundleRows bundles={status.bundles} />
-          {old.length + older.length > 0 && (
-            <section aria-labelledby="older-title">
-              <h2 id="older-title">Older trouble</h2>
-              <Cards cards={old} />
-              <OlderCards cards={older} />
-            </section>
-          )}
+          <BundleRows status={status} />
+
           {notices.length > 0 && (
             <Fold
               name="notices"
@@ -63,9 +64,15 @@ export function FleetPage({ status }: { status: StatusView }) {
             </Fold>
           )}
           <WaitingList />
+          <Timeline status={status} />
         </div>
         <div>
-          <SiteOverview unproven={status.unproven} />
+          <SiteOverview status={status} />
+          {old.length + older.length > 0 && (
+            <Section id="older" title="Older trouble">
+              <OlderCards cards={[...old, ...older]} />
+            </Section>
+          )}
           <DependencyList fleet={status} />
         </div>
       </div>

@@ -1,9 +1,9 @@
-import type { MapSite } from "../../../shared/api/status.ts";
+import type { PlacedSite } from "../../../shared/api/pages.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 
 const MAX_GROUPS = 12;
 
-export function labelKeys(sites: readonly MapSite[]): string[] {
+export function labelKeys(sites: readonly PlacedSite[]): string[] {
   const keys = new Set<string>();
   for (const { labels } of sites) for (const key of Object.keys(labels)) keys.add(key);
   return [...keys].toSorted();
@@ -12,7 +12,7 @@ export function labelKeys(sites: readonly MapSite[]): string[] {
 /**
  * Returns the label that gives the most groups, up to `MAX_GROUPS`, or "" if no label is suitable.
  */
-export function defaultGrouping(sites: readonly MapSite[], keys: readonly string[]): string {
+export function defaultGrouping(sites: readonly PlacedSite[], keys: readonly string[]): string {
   let best = { key: "", groups: 1 };
   for (const key of keys) {
     const groups = new Set(sites.map(({ labels }) => ownValue(labels, key))).size;
@@ -24,8 +24,8 @@ export function defaultGrouping(sites: readonly MapSite[], keys: readonly string
 /**
  * The groups are sorted by value. Sites without the label form the last group, whose value is "".
  */
-export function groupSites(sites: readonly MapSite[], key: string): [value: string, sites: MapSite[]][] {
-  const groups = new Map<string, MapSite[]>();
+export function groupSites(sites: readonly PlacedSite[], key: string): [value: string, sites: PlacedSite[]][] {
+  const groups = new Map<string, PlacedSite[]>();
   for (const site of sites) {
     const value = ownValue(site.labels, key) ?? "";
     const group = groups.get(value);

@@ -1,11 +1,11 @@
-import type { MapSite } from "../../../shared/api/status.ts";
-import { type Area, positionOf } from "./position.ts";
+import type { PlacedSite } from "../../../shared/api/pages.ts";
+import { type Area, positionOf } from "../../../shared/api/position.ts";
 
 /** A cell combines sites that are close to each other on the map. */
 export interface MapCell {
   x: number;
   y: number;
-  sites: MapSite[];
+  sites: PlacedSite[];
   /** This is the bounding box of the cell's sites. */
   area: Area;
 }
@@ -44,7 +44,7 @@ export function projectionFor(area: Area, width: number, height: number): Projec
 }
 
 /** Returns the bounding box of the sites, or null if no site has a position. */
-export function areaAround(sites: readonly MapSite[]): Area | null {
+export function areaAround(sites: readonly PlacedSite[]): Area | null {
   let area: Area | null = null;
   for (const site of sites) {
     const position = positionOf(site);
@@ -64,8 +64,8 @@ export function areaAround(sites: readonly MapSite[]): Area | null {
  * are merged if their circles would overlap. So are cells whose areas overlap, because the link to
  * an area must list only the sites of its cell.
  */
-export function mapCells(sites: readonly MapSite[], { x, y }: Projection, size: number): MapCell[] {
-  const bySquare = new Map<string, MapSite[]>();
+export function mapCells(sites: readonly PlacedSite[], { x, y }: Projection, size: number): MapCell[] {
+  const bySquare = new Map<string, PlacedSite[]>();
   for (const site of sites) {
     const position = positionOf(site);
     if (position === null) continue;
@@ -74,7 +74,7 @@ export function mapCells(sites: readonly MapSite[], { x, y }: Projection, size: 
     if (cell === undefined) bySquare.set(square, [site]);
     else cell.push(site);
   }
-  const cellOf = (members: MapSite[]): MapCell => {
+  const cellOf = (members: PlacedSite[]): MapCell => {
     const area = areaAround(members) as Area;
     return { x: x((area.west + area.east) / 2), y: y((area.south + area.north) / 2), sites: members, area };
   };

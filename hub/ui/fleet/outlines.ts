@@ -1,5 +1,5 @@
+import type { Area, Position } from "../../../shared/api/position.ts";
 import type { Projection } from "./map-cells.ts";
-import type { Area, Position } from "./position.ts";
 
 /**
  * An outline is a closed line around land. Its longitudes continue beyond 180 degrees instead of

@@ -1,10 +1,10 @@
-import type { MapSite } from "../../../shared/api/status.ts";
+import type { PlacedSite } from "../../../shared/api/pages.ts";
 import { countStates, STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
+import { StateBar, StateCounts } from "../parts/bar.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { siteHref, sitesHref } from "../parts/links.ts";
 import { groupSites } from "./grouping.ts";
-import { StateBar } from "./state-bar.tsx";
 
 /** With more sites than this, the cells show no names. */
 const MAX_NAMED = 40;
@@ -13,23 +13,27 @@ const MAX_CELLS = 300;
 const MAX_GROUPS = 40;
 
 /** Shows a cell for each site, or only the counts of each group if there are many sites. */
-export function SiteGroups({ sites, label }: { sites: readonly MapSite[]; label: string }) {
-  const groups: [string, readonly MapSite[]][] = label === "" ? [["", sites]] : groupSites(sites, label);
+export function SiteGroups({ sites, label }: { sites: readonly PlacedSite[]; label: string }) {
+  const groups: [string, readonly PlacedSite[]][] = label === "" ? [["", sites]] : groupSites(sites, label);
   const asBars = sites.length > MAX_CELLS;
   const more = groups.length - MAX_GROUPS;
   return (
-    <ul class={asBars ? "group-bars" : "cell-groups"}>
+    <ul class="groups">
       {groups.slice(0, MAX_GROUPS).map(([value, members]) => {
         const find = value === "" ? undefined : `${label}=${value}`;
+        const states = countStates(members).map(([state, count]) => ({ state, count }));
         const title = label === "" ? "All" : value === "" ? `without ${label}` : value;
         return (
           <li key={value} class="group">
             <h3>
               {find === undefined ? title : <a href={sitesHref({ find })}>{title}</a>}{" "}
-              <span class="count">{formatCount(members.length, "site")}</span>
+              <span class="quiet">{formatCount(members.length, "site")}</span>
             </h3>
             {asBars ? (
-              <StateBar states={countStates(members).map(([state, count]) => ({ state, count }))} find={find} />
+              <>
+                <StateBar states={states} />
+                <StateCounts states={states} find={find} />
+              </>
             ) : (
               <Cells sites={members} showsNames={sites.length <= MAX_NAMED} />
             )}
@@ -41,17 +45,17 @@ export function SiteGroups({ sites, label }: { sites: readonly MapSite[]; label:
   );
 }
 
-function Cells({ sites, showsNames }: { sites: readonly MapSite[]; showsNames: boolean }) {
+function Cells({ sites, showsNames }: { sites: readonly PlacedSite[]; showsNames: boolean }) {
   return (
     <div class={showsNames ? "cells cells-named" : "cells"}>
       {sites.map((site) => {
-        const { id } = site;
+        const { id, name } = site;
         const { tone, icon, text } = STATE_LABELS[shownState(site)];
-        const title = `${id} ${text}`;
+        const title = `${name} ${text}`;
         return (
           <a key={id} class={`cell tone-${tone}`} href={siteHref(id)} title={title} aria-label={title}>
             <Icon name={icon} />
-            {showsNames && id}
+            {showsNames && name}
           </a>
         );
       })}

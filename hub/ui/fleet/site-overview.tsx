@@ -1,31 +1,42 @@
 import { computed } from "@preact/signals";
+import { positionOf } from "../../../shared/api/position.ts";
+import type { StatusView } from "../../../shared/api/status.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
+import { StateBar, StateCounts } from "../parts/bar.tsx";
 import { sitesHref } from "../parts/links.ts";
+import { Section } from "../parts/section.tsx";
 import { NoSites } from "../parts/states.tsx";
-import { mapSites } from "../state/hub-stream.ts";
+import { pageView } from "../state/hub-stream.ts";
 import { queryValue, setQuery } from "../state/router.ts";
 import { defaultGrouping, labelKeys } from "./grouping.ts";
-import { positionOf } from "./position.ts";
 import { SiteGroups } from "./site-groups.tsx";
 import { SiteMap } from "./site-map.tsx";
 
 /** No label has this name, so the parameter `by` can use it for the map. */
 const MAP = "@map";
 
+const placed = computed(() => pageView.value?.map);
+export const mapSites = computed(() => Object.values(placed.value ?? {}).toSorted((a, b) => (a.id < b.id ? -1 : 1)));
 const keys = computed(() => labelKeys(mapSites.value).filter((key) => key !== "lat" && key !== "lon"));
 const grouping = computed(() => defaultGrouping(mapSites.value, keys.value));
 const hasMap = computed(() => mapSites.value.some((site) => positionOf(site) !== null));
 
 /** Shows the states of all sites on a map, or grouped by a label. */
-export function SiteOverview({ unproven }: { unproven: number }) {
+export function SiteOverview({ status: { states, unproven } }: { status: StatusView }) {
   const sites = mapSites.value;
   if (sites.length === 0) return <NoSites />;
   const by = queryValue("by") ?? (hasMap.value ? MAP : grouping.value);
   return (
-    <section aria-labelledby="sites" class="site-overview">
-      <div class="section-head">
-        <h2 id="sites">Sites</h2>
-        <a href="/sites">List {sites.length === 1 ? "it" : `all ${formatCount(sites.length, "site")}`}</a>
+    <Section
+      id="sites"
+      title="Sites"
+      tools={<a href="/sites">List {sites.length === 1 ? "it" : `all ${formatCount(sites.length, "site")}`}</a>}
+    >
+      <div class="panel site-overview">
+        <div class="site-totals">
+          <StateCounts states={states} />
+          <StateBar states={states} />
+        </div>
         <select
           aria-label="Show the sites"
           value={by}
@@ -39,17 +50,17 @@ export function SiteOverview({ unproven }: { unproven: number }) {
             </option>
           ))}
         </select>
+        {by === MAP ? (
+          <SiteMap sites={sites} maxHeight={400} hrefOfArea={(area) => sitesHref({ area })} />
+        ) : (
+          <SiteGroups sites={sites} label={by} />
+        )}
       </div>
-      {by === MAP ? (
-        <SiteMap sites={sites} maxHeight={500} hrefOfArea={(area) => sitesHref({ area })} />
-      ) : (
-        <SiteGroups sites={sites} label={by} />
-      )}
       {unproven > 0 && (
         <p class="unproven">
           <a href={sitesHref({ find: "without proof" })}>{formatCount(unproven, "site")} without proof of identity</a>
         </p>
       )}
-    </section>
+    </Section>
   );
 }

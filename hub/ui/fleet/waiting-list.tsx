@@ -3,8 +3,8 @@ import { formatCount } from "../../../shared/texts/labels.ts";
 import type { WaitingMachine } from "../../../shared/texts/waiting-machines.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Icon } from "../parts/icon.tsx";
-import { mapSites } from "../state/hub-stream.ts";
 import { joiningMachines } from "../state/joining.ts";
+import { mapSites } from "./site-overview.tsx";
 
 const DEFAULT_ROWS = 20;
 const MAX_ROWS = 100;
@@ -20,7 +20,7 @@ export function WaitingList() {
       <h2 id="waiting" tabIndex={-1}>
         Waiting to join
       </h2>
-      <ol>
+      <ol class="panel rows">
         {rows.map((machine) => (
           <Machine
             key={JSON.stringify(machine.statement)}

@@ -1,5 +1,6 @@
 import type { ActionAnswer } from "../../../shared/api/actions.ts";
 import type { ActionView } from "../../../shared/api/site.ts";
+import { siteName } from "../state/site-names.ts";
 import { VerbForm } from "./verb-form.tsx";
 
 export interface ActionRequest {
@@ -23,7 +24,7 @@ export function ActionForm({ site, bundle, action, id, onStarted, close }: Actio
     close();
   };
   return (
-    <VerbForm {...{ close, request, onSent }} submitLabel="Run" verb="site" title={`Run ${name} at ${site}`}>
+    <VerbForm {...{ close, request, onSent }} submitLabel="Run" verb="site" title={`Run ${name} at ${siteName(site)}`}>
       {description !== undefined && <p>{description}</p>}
       <p class="quiet">The site runs it once, for at most {timeout}. The first answer can take 15 seconds.</p>
       {Object.entries(parameters).map(([key, { enum: values, pattern, default: usual }]) =>

@@ -1,26 +1,20 @@
-import type { BehindGroup } from "../../../shared/texts/behind-groups.ts";
+import type { SitesBehind } from "../../../shared/api/pages.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
-import { siteHref } from "./links.ts";
-import { WithCode } from "./summary.tsx";
+import { sitesHref } from "./links.ts";
+import { SiteChips } from "./site-link.tsx";
+import { Prose } from "./summary.tsx";
 
-const MAX_GROUPS = 10;
-const MAX_NAMES = 10;
-
-/** Shows a line for each group of sites that are behind for the same reason. */
-export function BehindList({ groups }: { groups: readonly BehindGroup[] }) {
-  const more = groups.slice(MAX_GROUPS).flatMap(({ sites }) => sites).length;
+/** Shows a row for each group of sites that are behind for the same reason. */
+export function BehindList({ groups, count, hasAdvice = false }: SitesBehind & { hasAdvice?: boolean }) {
+  const more = groups.reduce((rest, group) => rest - group.count, count);
   return (
-    <ul class="behind">
-      {groups.slice(0, MAX_GROUPS).map(({ rollout, sites, message }) => (
+    <ul class="behind panel rows">
+      {groups.map(({ rollout, bundle, sites, message, next, ...group }) => (
         <li key={`${rollout} ${message}`}>
-          {sites.slice(0, MAX_NAMES).map((site, index) => (
-            <span key={site}>
-              {index > 0 && ", "}
-              <a href={siteHref(site)}>{site}</a>
-            </span>
-          ))}
-          {sites.length > MAX_NAMES && ` and ${formatCount(sites.length - MAX_NAMES, "more site")}`}:{" "}
-          <WithCode text={message} />
+          <SiteChips first={sites} count={group.count} href={sitesHref({ cause: "behind", bundle })} />
+          <p>
+            <Prose text={hasAdvice && next !== null ? `${message}. ${next}` : message} />
+          </p>
         </li>
       ))}
       {more > 0 && <li class="quiet">and {formatCount(more, "more site")}</li>}

@@ -2,21 +2,27 @@ import type { FindingView } from "../../../shared/api/finding.ts";
 import type { Statement, StatusEntry } from "../../../shared/api/status.ts";
 import { cardOf } from "../../../shared/findings/cards.ts";
 import type { Severity } from "../../../shared/findings/cause.ts";
+import { needsPerson } from "../../../shared/findings/cause.ts";
 import { detailOf } from "../../../shared/findings/causes.ts";
 import { shownSeverity } from "../../../shared/findings/site-state.ts";
 import { ageText } from "../../../shared/findings/status/entry.ts";
 import { LAST_SEEN_UNHEALTHY } from "../../../shared/findings/status/silence.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import { formatCount, type Label, SITE_VERB, VERB } from "../../../shared/texts/labels.ts";
-import { withLocalTimes } from "../../../shared/texts/time-text.ts";
+import { type Label, SITE_VERB, VERB } from "../../../shared/texts/labels.ts";
+import { knownText } from "../../../shared/texts/past-text.ts";
 import { cards as allCards, withExplained } from "../state/cards.ts";
 import { mayResumeFleet, mayUse, me } from "../state/person.ts";
+import { siteName, siteNames } from "../state/site-names.ts";
 import { Counting, hubNow, TimeAgo } from "./clock.tsx";
 import { RESUME_ALL } from "./fleet-pause.tsx";
 import { Icon } from "./icon.tsx";
+import type { Trouble } from "./known-form.tsx";
+import { knownOfCard } from "./known-form.tsx";
 import { bundleHref, rolloutHref, runHref, siteHref, sitesHref } from "./links.ts";
-import { WithCode } from "./summary.tsx";
-import { openFleetVerb, openSiteVerb, openStep } from "./verb-dialog.tsx";
+import { SiteChips } from "./site-link.tsx";
+import { withSitesCounted } from "./site-words.ts";
+import { Prose } from "./summary.tsx";
+import { openFleetVerb, openKnown, openSiteVerb, openStep } from "./verb-dialog.tsx";
 
 export const SEVERITY: Readonly<Record<Severity, Pick<Label, "tone" | "icon">>> = {
   critical: { tone: "bad", icon: "cross" },
@@ -39,46 +45,70 @@ const SECTIONS: ReadonlyMap<string, string> = new Map([
 export function Cards({ cards, hasButtons = true }: { cards: readonly StatusEntry[]; hasButtons?: boolean }) {
   if (cards.length === 0) return null;
   return (
-    <ul class="cards">
-      {cards.map((card) => {
-        const buttons = hasButtons ? card.steps.flatMap((step) => buttonOf(step, card) ?? []) : [];
-        return (
-          <li key={card.key} class={`card tone-${SEVERITY[card.severity].tone}`}>
-            <Icon name={SEVERITY[card.severity].icon} />
-            <Title card={card} />
-            <Age card={card} />
-            <Details card={card} explains={card.explains} />
-            {(buttons.length > 0 || card.next !== undefined) && (
-              <div class="card-steps">
-                {buttons.map(({ text, open }, index) => (
-                  <button key={text} type="button" class={index === 0 ? "verb verb-sure" : "verb"} onClick={open}>
-                    {text}
-                  </button>
-                ))}
-                <Advice text={card.next} hasButtons={buttons.length > 0 || (!hasButtons && card.steps.length > 0)} />
-              </div>
-            )}
-          </li>
-        );
-      })}
-    </ul>
-  );
-}
-
-/** Shows a line for each group of sites with old trouble. Its link leads to the details. */
-export function OlderCards({ cards }: { cards: readonly StatusEntry[] }) {
-  if (cards.length === 0) return null;
-  return (
-    <ul class="older">
+    <ul class="cards panel rows">
       {cards.map((card) => (
-        <li key={card.key} class={`tone-${SEVERITY[card.severity].tone}`}>
+        <li key={card.key} class={`card tone-${SEVERITY[card.severity].tone}`}>
           <Icon name={SEVERITY[card.severity].icon} />
           <Title card={card} />
           <Age card={card} />
+          <Details card={card} explains={card.explains} />
+          <Steps card={card} hasButtons={hasButtons} />
         </li>
       ))}
     </ul>
   );
+}
+
+/** Shows a line for each group of sites with old or known trouble. A click opens its details. */
+export function OlderCards({ cards }: { cards: readonly StatusEntry[] }) {
+  return (
+    <ul class="older panel rows">
+      {cards.map((card) => (
+        <li key={card.key}>
+          <details>
+            <summary>
+              <span>
+                <Prose text={card.title} /> {card.known && <span class="badge tone-none">known</span>}
+              </span>
+              <Age card={card} />
+            </summary>
+            <Known mark={card.known} />
+            <Details card={card} explains={card.explains} />
+            <Steps card={card} hasButtons />
+          </details>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Steps({ card, hasButtons }: { card: StatusEntry; hasButtons: boolean }) {
+  const buttons = hasButtons ? card.steps.flatMap((step) => buttonOf(step, card) ?? []) : [];
+  const trouble = hasButtons && mayUse("mark-known") ? knownOfCard(card) : null;
+  return (
+    <div class="card-steps">
+      {buttons.map(({ text, open }, index) => (
+        <button key={text} type="button" class={index === 0 ? "verb small verb-sure" : "verb small"} onClick={open}>
+          {text}
+        </button>
+      ))}
+      {trouble !== null && <KnownButton trouble={trouble} />}
+      <Advice text={card.next} hasButtons={buttons.length > 0 || (!hasButtons && card.steps.length > 0)} />
+    </div>
+  );
+}
+
+export function KnownButton({ trouble }: { trouble: Trouble }) {
+  if (!mayUse("mark-known")) return null;
+  return (
+    <button type="button" class="verb small" onClick={() => openKnown(trouble)}>
+      {trouble.isKnown ? "Remove the mark" : "Mark as known"}
+    </button>
+  );
+}
+
+function Known({ mark }: { mark: StatusEntry["known"] }) {
+  return mark === undefined ? null : <p>This is {knownText(mark, hubNow())}</p>;
 }
 
 function Age({ card }: { card: StatusEntry }) {
@@ -92,7 +122,8 @@ function Age({ card }: { card: StatusEntry }) {
 
 /** Shows one finding on the page of its site. If a card explains it, the next steps are there. */
 export function SiteFinding({ finding }: { finding: FindingView }) {
-  const severity = shownSeverity(finding);
+  const { site = "", cause, bundle, known } = finding;
+  const severity = known ? "notice" : shownSeverity(finding);
   const now = hubNow();
   const explanation = withExplained(allCards.value).find(({ key }) => key === finding.explainedBy);
   const { next } = cardOf([finding], { explains: [], fleet: { runs: [], rollouts: [] }, now });
@@ -101,17 +132,23 @@ export function SiteFinding({ finding }: { finding: FindingView }) {
       <Icon name={SEVERITY[severity].icon} />
       <p class="card-title">
         <b>
-          {finding.site}: <WithCode text={detailOf({ ...finding, words: undefined }, now)} />
+          {siteName(site)}: <Prose text={detailOf({ ...finding, words: undefined }, now)} />
         </b>
       </p>
       {finding.since !== undefined && <TimeAgo at={finding.since} />}
       <div class="card-details">
         {finding.words !== undefined && (
           <p>
-            <WithCode text={finding.words} />
+            <Prose text={finding.words} />
           </p>
         )}
         {explanation === undefined ? <Advice text={next} hasButtons={false} /> : <Title card={explanation} />}
+        <Known mark={known} />
+      </div>
+      <div class="card-steps">
+        {(known || cause === "offline" || needsPerson({ severity })) && (
+          <KnownButton trouble={{ sites: [site], cause, bundle, isKnown: known !== undefined }} />
+        )}
       </div>
     </li>
   );
@@ -122,7 +159,7 @@ export function Advice({ text, hasButtons }: { text: string | undefined; hasButt
   if (text === undefined) return null;
   const advice = (
     <p class="advice">
-      <WithCode text={withLocalTimes(text, hubNow())} />
+      <Prose text={text} />
     </p>
   );
   if (!hasButtons || !text.includes("`")) return advice;
@@ -135,11 +172,12 @@ export function Advice({ text, hasButtons }: { text: string | undefined; hasButt
 }
 
 function Title({ card }: { card: Statement }) {
-  const [href, title] = [hrefOf(card), withLocalTimes(card.title, hubNow())];
+  const href = hrefOf(card);
+  const title = <Prose text={card.title} />;
   return (
     <p class="card-title">
       {href === undefined ? <b>{title}</b> : <a href={href}>{title}</a>}
-      {card.because !== undefined && `, ${card.because}`}
+      {card.because !== undefined && <Prose text={`, ${card.because}`} />}
     </p>
   );
 }
@@ -151,21 +189,10 @@ function Details({ card, explains = [] }: { card: Statement; explains?: readonly
     <div class="card-details">
       {lines.map((line) => (
         <p key={line}>
-          <WithCode text={withLocalTimes(line, hubNow())} />
+          <Prose text={withSitesCounted(line, siteNames.value)} />
         </p>
       ))}
-      {sites.count > 0 && (
-        <p class="card-sites">
-          {sites.first.map((site) => (
-            <a key={site} href={siteHref(site)}>
-              {site}
-            </a>
-          ))}
-          {sites.count > sites.first.length && (
-            <a href={listHref(card)}>and {formatCount(sites.count - sites.first.length, "more site")}</a>
-          )}
-        </p>
-      )}
+      {sites.count > 0 && <SiteChips {...sites} href={listHref(card)} />}
       {explains.map((explained) => (
         <div key={explained.key} class="card-explained">
           <Title card={explained} />
@@ -194,7 +221,9 @@ function buttonOf(step: StatusEntry["steps"][number], { steps }: StatusEntry): {
   const { run, site, notBy } = step;
   if (site !== undefined) {
     const verb = step.verb as SiteVerb;
-    return mayUse(verb) ? { text: `${SITE_VERB[verb].title} ${site}`, open: () => openSiteVerb(site, verb) } : null;
+    return mayUse(verb)
+      ? { text: `${SITE_VERB[verb].title} ${siteName(site)}`, open: () => openSiteVerb(site, verb) }
+      : null;
   }
   if (run === undefined) return mayResumeFleet() ? { text: RESUME_ALL, open: () => openFleetVerb("resume") } : null;
   const verb = step.verb as Verb;

@@ -25,6 +25,14 @@ export function Counting({ text }: { text(now: number): string }) {
   return <>{text(now.value)}</>;
 }
 
+/** Returns `since` and `until` for a day such as `2026-12-30`, in the browser's time zone. */
+export function dayParameters(day: string): string | null {
+  const start = new Date(`${day}T00:00`);
+  if (Number.isNaN(start.getTime())) return null;
+  const end = new Date(start.getFullYear(), start.getMonth(), start.getDate() + 1);
+  return `since=${start.toISOString().slice(0, 19)}Z&until=${end.toISOString().slice(0, 19)}Z`;
+}
+
 const FIELDS = { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit" } as const;
 const MINUTE = new Intl.DateTimeFormat("en-GB", FIELDS);
 const WITH_YEAR = new Intl.DateTimeFormat("en-GB", { ...FIELDS, year: "numeric" });

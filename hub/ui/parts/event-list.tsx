@@ -4,7 +4,9 @@ import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
 import { eventKindOf, eventText, type IconName, STATE, type Tone } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
-import { bundleHref, siteHref } from "./links.ts";
+import { bundleHref } from "./links.ts";
+import { SiteLink } from "./site-link.tsx";
+import { Prose } from "./summary.tsx";
 
 export const EVENT_STYLE: Readonly<Record<EventKind, readonly [Tone, IconName]>> = {
   started: ["none", "ring"],
@@ -43,7 +45,7 @@ const DIRECTION: Readonly<Partial<Record<EventKind, string>>> = {
 /** Lists events in the given order. With `ofSite`, the rows leave out the name of the site. */
 export function EventList({ events, ofSite = false }: { events: readonly EventView[]; ofSite?: boolean }) {
   return (
-    <ol class={ofSite ? "events events-of-site" : "events"}>
+    <ol class={ofSite ? "events events-of-site panel rows" : "events panel rows"}>
       {events.map((event) => (
         <EventRow key={event.row} event={event} ofSite={ofSite} />
       ))}
@@ -61,9 +63,7 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
       <span class="event-when">
         <TimeAgo at={event.storedAt} />
       </span>
-      {!ofSite && (
-        <span class="event-site">{event.site === "" ? "hub" : <a href={siteHref(event.site)}>{event.site}</a>}</span>
-      )}
+      {!ofSite && <span class="event-site">{event.site === "" ? "hub" : <SiteLink id={event.site} />}</span>}
       <span class={`event-kind tone-${tone}`}>
         <Icon name={icon} />
         {kindText(kind)}
@@ -74,11 +74,16 @@ function EventRow({ event, ofSite }: { event: EventView; ofSite: boolean }) {
             {DIRECTION[kind]}
             {event.removes && "the removal of "}
             <a href={bundleHref(event.bundle)}>{event.bundle}</a>{" "}
-            {version !== "" && <code class="version">{version}</code>}{" "}
+            {version !== "" && <span class="version">{version}</span>}{" "}
           </>
         )}
         {event.object !== null && <code> {event.object}</code>}
-        {text !== null && <span class="event-words"> {text}</span>}
+        {text !== null && (
+          <span class="event-words">
+            {" "}
+            <Prose text={text} />
+          </span>
+        )}
         {event.code !== null && <span class="event-words"> (code {event.code})</span>}
         {event.who != null && !event.words?.includes(event.who) && <span class="event-words"> by {event.who}</span>}
       </span>

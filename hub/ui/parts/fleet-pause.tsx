@@ -1,29 +1,17 @@
 import type { StatusView } from "../../../shared/api/status.ts";
 import { freezeText } from "../../../shared/texts/freeze-text.ts";
 import { cards } from "../state/cards.ts";
-import { fleetStatus } from "../state/hub-stream.ts";
 import { isLimitedFor, mayResumeFleet, mayUse } from "../state/person.ts";
 import { openFleetVerb, openFreeze } from "./verb-dialog.tsx";
 
 export const RESUME_ALL = "Resume all";
 
-/** Shows the heading of a list of rollouts, with what pauses and resumes all of them. */
-export function RolloutsHead({ isHidden = false }: { isHidden?: boolean }) {
-  const status = fleetStatus.value;
-  if (status === null) return null;
+/** Shows the buttons that pause and resume all rollouts. */
+export function FleetButtons({ status }: { status: StatusView }) {
   return (
     <>
-      <div class="section-head">
-        <h2 id="runs-title" class={isHidden ? "hidden" : ""}>
-          Rollouts
-        </h2>
-        <ResumeButton status={status} />
-        <PauseButtons status={status} />
-      </div>
-      <PlannedFreezes status={status} />
-      {status.bundles.length === 0 && (
-        <p class="quiet">No runs yet. To start one, change the version in a rollout file of the fleet repository.</p>
-      )}
+      <ResumeButton status={status} />
+      <PauseButtons status={status} />
     </>
   );
 }
@@ -57,19 +45,19 @@ function PauseButtons({ status: { paused, bundles } }: { status: StatusView }) {
 }
 
 /** Shows the freezes that have not begun. */
-function PlannedFreezes({ status: { freezes = [], now } }: { status: StatusView }) {
+export function PlannedFreezes({ status: { freezes = [], now } }: { status: StatusView }) {
   const mayResume = mayResumeFleet();
   return (
     <>
       {freezes
         .filter(({ hasBegun }) => !hasBegun)
         .map((freeze) => (
-          <div key={freezeText(freeze, null)} class="planned-freeze">
+          <div key={freezeText(freeze, null)} class="planned-freeze panel">
             <p>
               <b>A freeze is planned</b> {freezeText(freeze, Date.parse(now))}
             </p>
             {mayResume && (
-              <button type="button" class="verb" onClick={() => openFreeze(freeze)}>
+              <button type="button" class="verb small" onClick={() => openFreeze(freeze)}>
                 Cancel the freeze
               </button>
             )}

@@ -6,15 +6,15 @@ import { Icon } from "./icon.tsx";
 
 const PAGES = [
   ["", "Fleet"],
+  ["applications", "Applications"],
   ["sites", "Sites"],
-  ["rollouts", "Rollouts"],
-  ["bundles", "Bundles"],
   ["events", "Events"],
   ["audit", "Audit"],
 ] as const;
 
 export function Header({ children }: { children: ComponentChildren }) {
-  const [current = ""] = path.value;
+  const [page = ""] = path.value;
+  const current = ["rollouts", "bundles", "commits"].includes(page) ? "applications" : page;
   return (
     <header class="masthead">
       <a class="brand" href="/" aria-label="Skerry: the fleet">
@@ -40,11 +40,16 @@ export function Header({ children }: { children: ComponentChildren }) {
 
 function Account() {
   const person = me.value;
-  if (person === null) return <a href={signInHref()}>Sign in</a>;
+  if (person === null)
+    return (
+      <a class="verb small" href={signInHref()}>
+        Sign in
+      </a>
+    );
   return (
     <span class="account">
       {person.name ?? "shared token"}
-      <button type="button" class="verb" onClick={() => void signOut()}>
+      <button type="button" class="verb small" onClick={() => void signOut()}>
         Sign out
       </button>
     </span>

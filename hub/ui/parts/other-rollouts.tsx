@@ -1,14 +1,14 @@
 import type { RevertView } from "../../../shared/api/fleet.ts";
 import { otherRolloutsText, revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { useHub } from "../state/hub-answer.ts";
-import { WithCode } from "./summary.tsx";
+import { Prose } from "./summary.tsx";
 
 type Others = NonNullable<RevertView["others"]>;
 
 /** Lets a person include the other rollouts of a version in its revert. */
 export function OtherRollouts({ others }: { others: Others }) {
   return (
-    <div class="way-back">
+    <div class="effects">
       <p>
         <b>Other rollouts keep this version, unless you include them.</b>
       </p>
@@ -30,7 +30,7 @@ function OtherRollout({ run }: { run: Others[number] }) {
       {data !== null &&
         revertWarnings(data).map((warning) => (
           <p key={warning} class="problem">
-            <WithCode text={`${warning}.`} />
+            <Prose text={`${warning}.`} />
           </p>
         ))}
     </>

@@ -5,10 +5,12 @@ import { useEffect } from "preact/hooks";
 export function PageTitle({
   title,
   above,
+  actions,
   children,
 }: {
   title: string;
   above?: ComponentChildren;
+  actions?: ComponentChildren;
   children?: ComponentChildren;
 }) {
   useEffect(() => {
@@ -19,6 +21,7 @@ export function PageTitle({
       {above !== undefined && <p class="above">{above}</p>}
       <h1 tabIndex={-1}>{title}</h1>
       {children}
+      {actions !== undefined && <div class="verbs">{actions}</div>}
     </div>
   );
 }

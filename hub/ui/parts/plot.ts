@@ -6,7 +6,7 @@ export interface PlottedHistory {
   versions: (BundleDetails["history"]["versions"][number] & { colour: number | "unknown" })[];
 }
 
-const HEIGHT_PX = 200;
+const HEIGHT_PX = 160;
 const DAY_SECONDS = 86_400;
 
 /** `onPoint` receives the index of the time under the pointer, or null when the pointer leaves. */
@@ -43,7 +43,10 @@ function stacked({ times, versions }: PlottedHistory): uPlot.AlignedData {
   const sums = versions.map((_, first) =>
     times.map((_time, index) => versions.slice(first).reduce((sum, { sites }) => sum + (sites[index] ?? 0), 0)),
   );
-  return [times.map((time) => Date.parse(time) / 1000), ...sums];
+  const seconds = times.map((time) => Date.parse(time) / 1000);
+  // The present gets some width, because a release of today would be invisible after a long past.
+  const [first = 0, last = 0] = [seconds[0], seconds.at(-1)];
+  return [[...seconds, last + (last - first) / 40], ...sums.map((sum) => [...sum, sum.at(-1) ?? 0])];
 }
 
 function optionsFor(
@@ -52,7 +55,12 @@ function optionsFor(
   onPoint: (index: number | null) => void,
 ): uPlot.Options {
   const colour = (name: string) => getComputedStyle(box).getPropertyValue(name);
-  const axis = { stroke: colour("--soft"), grid: { stroke: colour("--line"), width: 1 }, ticks: { show: false } };
+  const axis = {
+    font: `12px ${getComputedStyle(box).fontFamily}`,
+    stroke: colour("--soft"),
+    grid: { stroke: colour("--line"), width: 1 },
+    ticks: { show: false },
+  };
   const steps = uPlot.paths.stepped?.({ align: 1 });
   return {
     width: box.clientWidth,

@@ -1,6 +1,9 @@
-import type { RolloutView } from "../../../shared/api/fleet.ts";
-import { type Label, standingText } from "../../../shared/texts/labels.ts";
+import type { Label } from "../../../shared/texts/labels.ts";
+import { withLocalTimes } from "../../../shared/texts/time-text.ts";
+import { siteNames } from "../state/site-names.ts";
+import { hubNow } from "./clock.tsx";
 import { Icon } from "./icon.tsx";
+import { withSiteNames } from "./site-words.ts";
 
 /** People read this line first in an incident. Screen readers must not announce each new age. */
 export function Headline({ sign: { tone, icon, text }, age }: { sign: Label; age?: string | undefined }) {
@@ -8,7 +11,7 @@ export function Headline({ sign: { tone, icon, text }, age }: { sign: Label; age
     <p class={`health tone-${tone}`}>
       <Icon name={icon} />
       <span>
-        {text}{" "}
+        <Prose text={text} />{" "}
         {age !== undefined && (
           <span class="health-age" aria-hidden="true">
             {age}
@@ -19,21 +22,11 @@ export function Headline({ sign: { tone, icon, text }, age }: { sign: Label; age
   );
 }
 
-/** Shows a rollout's stable version and candidate, and how many of its sites run neither. */
-export function Standing({ file }: { file: RolloutView | undefined }) {
-  const text = file && standingText(file);
-  return text ? (
-    <p class="quiet standing">
-      Rollout {file.name}: {text}
-    </p>
-  ) : null;
-}
-
-/** Renders text between backticks as code. The hub's messages mark commands in this way. */
-export function WithCode({ text }: { text: string }) {
+/** Shows a text of the hub with the names of sites, local times, and its commands as code. */
+export function Prose({ text }: { text: string }) {
   // The punctuation after a command stays with it, so that no line begins with a full stop.
   const parts = text.split(/(`[^`]*`[.,;:]?)/).map((part, index) => {
-    if (index % 2 === 0) return part;
+    if (index % 2 === 0) return withSiteNames(withLocalTimes(part, hubNow()), siteNames.value);
     const [, command, punctuation] = part.split("`");
     return (
       <span key={index} class="inline-command">

@@ -1,28 +1,31 @@
 import { signal } from "@preact/signals";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { FreezeView, RevertView, RunView } from "../../../shared/api/fleet.ts";
+import type { FleetVerbPreview, RunPage, SitesBehind } from "../../../shared/api/pages.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
-import { behindGroups } from "../../../shared/texts/behind-groups.ts";
 import { freezesEndedByResume, freezeText } from "../../../shared/texts/freeze-text.ts";
 import { formatCount, runVersion, SITE_VERB, VERB } from "../../../shared/texts/labels.ts";
 import {
   fleetVerbEffect,
   keptVersionWarnings,
-  resumesLateSites,
   revertEffect,
   revertWarnings,
   takeoversToApprove,
   verbEffect,
 } from "../../../shared/texts/verb-effect.ts";
 import { type Answer, askHub, type Refusal } from "../state/hub-answer.ts";
-import { fleetView, loadWholeFleet } from "../state/hub-stream.ts";
+import { fleetStatus } from "../state/hub-stream.ts";
 import { path } from "../state/router.ts";
+import { siteName } from "../state/site-names.ts";
 import { ActionForm, type ActionRequest } from "./action-form.tsx";
 import { BehindList } from "./behind.tsx";
 import { hubNow } from "./clock.tsx";
+import type { Trouble } from "./known-form.tsx";
+import { KnownForm } from "./known-form.tsx";
 import { OtherRollouts } from "./other-rollouts.tsx";
-import { WithCode } from "./summary.tsx";
+import { SiteLink } from "./site-link.tsx";
+import { Prose } from "./summary.tsx";
 import { clearResult, Result, VerbForm } from "./verb-form.tsx";
 
 type RepairRequest =
@@ -30,29 +33,30 @@ type RepairRequest =
   | { site: string; repair: "suspend" | "resume"; bundle: string };
 
 type VerbRequest =
-  | { run: RunView; verb: Verb }
+  | (RunPage & { verb: Verb })
+  | { trouble: Trouble }
   | { refusal: Refusal }
   | { recordsOf: RunView }
   | { site: string; siteVerb: SiteVerb }
   | { revertAt: string; bundle: string; to: string }
   | RepairRequest
   | ActionRequest
-  | { fleetVerb: FleetVerb }
+  | { fleetVerb: FleetVerb; preview: FleetVerbPreview }
   | { freeze: FreezeView | null };
 
 const openedVerb = signal<VerbRequest | null>(null);
 /** This is null while the preview is loading. */
 const revertPreview = signal<Answer<RevertView> | null>(null);
 
-export function openRunVerb(run: RunView, verb: Verb): void {
-  open({ run, verb });
+export function openRunVerb(page: RunPage, verb: Verb): void {
+  open({ ...page, verb });
   revertPreview.value = null;
-  if (verb === "revert") void loadRevertPreview(run);
+  if (verb === "revert") void loadRevertPreview(page.run);
 }
 
 /** A card only names its run, so the run is loaded first. */
 export async function openStep({ rollout, id }: Pick<RunView, "rollout" | "id">, verb: Verb): Promise<void> {
-  const { data, refusal } = await askHub<RunView>(`/api/v1/rollouts/${rollout}/runs/${id}`);
+  const { data, refusal } = await askHub<RunPage>(`/api/ui/rollouts/${rollout}/runs/${id}`);
   if (data !== null) openRunVerb(data, verb);
   else if (refusal !== null) open({ refusal });
 }
@@ -75,8 +79,16 @@ export function openOperation(request: RepairRequest | ActionRequest): void {
   open(request);
 }
 
+export function openKnown(trouble: Trouble): void {
+  open({ trouble });
+}
+
+/** The dialog opens only with its preview, so that nobody confirms it without the warnings. */
 export function openFleetVerb(fleetVerb: FleetVerb): void {
-  open({ fleetVerb });
+  void askHub<FleetVerbPreview>("/api/ui/fleet-verbs").then(({ data, refusal }) => {
+    if (data !== null) open({ fleetVerb, preview: data });
+    else if (refusal !== null) open({ refusal });
+  });
 }
 
 /** Opens the dialog that cancels this freeze, or that plans a new freeze if `freeze` is null. */
@@ -86,13 +98,7 @@ export function openFreeze(freeze: FreezeView | null): void {
 
 function open(request: VerbRequest): void {
   clearResult();
-  if (needsWholeFleet(request)) loadWholeFleet();
   openedVerb.value = request;
-}
-
-/** These dialogs warn of effects beyond one run, and must not be confirmed without the warning. */
-function needsWholeFleet(request: VerbRequest): boolean {
-  return "fleetVerb" in request || ("run" in request && (request.verb === "start" || request.verb === "resume"));
 }
 
 function close(): void {
@@ -112,7 +118,7 @@ function RevertPreview({ run }: { run: RunView }) {
   const { left, jobs, others } = preview.data;
   return (
     <>
-      <div class="way-back">
+      <div class="effects">
         <p>
           <b>{revertEffect(preview.data)}</b>
         </p>
@@ -134,7 +140,7 @@ function RevertPreview({ run }: { run: RunView }) {
             <ul class="left">
               {left.map(({ site, why }) => (
                 <li key={site}>
-                  <code>{site}</code> {why}
+                  <SiteLink id={site} /> {why}
                 </li>
               ))}
             </ul>
@@ -143,7 +149,7 @@ function RevertPreview({ run }: { run: RunView }) {
       </div>
       {[...revertWarnings(preview.data), ...keptVersionWarnings(run, preview.data)].map((warning) => (
         <p key={warning} class="problem">
-          <WithCode text={`${warning}.`} />
+          <Prose text={`${warning}.`} />
         </p>
       ))}
       {others !== undefined && <OtherRollouts others={others} />}
@@ -154,30 +160,23 @@ function RevertPreview({ run }: { run: RunView }) {
 export function VerbDialog() {
   const dialog = useRef<HTMLDialogElement>(null);
   const current = openedVerb.value;
-  const isLoading = current !== null && needsWholeFleet(current) && fleetView.value === null;
   useEffect(() => {
-    if (current !== null && !isLoading) dialog.current?.showModal();
+    if (current !== null) dialog.current?.showModal();
     else dialog.current?.close();
-  }, [current, isLoading]);
+  }, [current]);
   // A link in the dialog leads to another page, which the dialog must not cover.
   useLayoutEffect(close, [path.value.join("/")]);
   return (
-    <>
-      {isLoading && (
-        <p class="dialog-wait" role="status">
-          Counting the sites…
-        </p>
-      )}
-      <dialog ref={dialog} aria-labelledby="verb-title" onCancel={close}>
-        {current !== null && !isLoading && <Form request={current} />}
-      </dialog>
-    </>
+    <dialog ref={dialog} aria-labelledby="verb-title" onCancel={close}>
+      {current !== null && <Form request={current} />}
+    </dialog>
   );
 }
 
 function Form({ request }: { request: VerbRequest }) {
   if ("refusal" in request) return <Result title="Nothing was changed" text={request.refusal.detail} close={close} />;
   if ("run" in request) return <RunForm {...request} />;
+  if ("trouble" in request) return <KnownForm {...request} close={close} />;
   if ("recordsOf" in request) return <RecordsForm {...request} />;
   if ("repair" in request) return <RepairForm {...request} />;
   if ("action" in request) return <ActionForm {...request} close={close} />;
@@ -187,9 +186,9 @@ function Form({ request }: { request: VerbRequest }) {
   return "site" in request ? <SiteForm {...request} /> : <FleetForm {...request} />;
 }
 
-function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
+function RunForm({ run, verb, resumed, file: rollout }: Extract<VerbRequest, { verb: Verb }>) {
   const title = VERB[verb];
-  const file = verb === "start" ? fleetView.value?.rollouts.find(({ name }) => name === run.rollout) : undefined;
+  const file = verb === "start" ? rollout : undefined;
   const version = file?.version ?? runVersion(run);
   const wave = verb === "approve" && takeoversToApprove(run).length > 0 ? null : run.wave;
   const request = (field: (name: string) => string) => ({
@@ -202,17 +201,17 @@ function RunForm({ run, verb }: Extract<VerbRequest, { verb: Verb }>) {
   });
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={title} title={`${title} ${run.bundle} ${version}`}>
-      <p>{verbEffect(run, verb)}</p>
+      <p>
+        <Prose text={verbEffect(run, verb)} />
+      </p>
       {verb === "revert" && <RevertPreview run={run} />}
       {verb === "revert" && !run.back && run.recordsOnly !== true && (
-        <p class="quiet way-back">
+        <p class="quiet effects">
           You need not change the rollout file. The hub does not roll this version out again by itself, and your next
           release starts a new run.
         </p>
       )}
-      {verb === "resume" && (
-        <WaitingSites rollout={run.rollout} reasons={resumesLateSites(run) ? ["failures", "upgrade"] : ["restore"]} />
-      )}
+      {verb === "resume" && <WaitingSites {...resumed} />}
       {file?.isStopped === true && (
         <>
           <p class="problem">
@@ -247,19 +246,16 @@ function RecordsForm({ recordsOf: { rollout, id } }: Extract<VerbRequest, { reco
   );
 }
 
-/** Lists the sites that are behind for one of the `reasons`, which the dialog's verb ends. */
-function WaitingSites({ rollout, reasons }: { rollout?: string; reasons: readonly string[] }) {
-  const groups = behindGroups(fleetView.value?.sites ?? []).filter(
-    (group) => reasons.includes(group.reason) && (rollout === undefined || group.rollout === rollout),
-  );
+/** Lists the sites that are behind until a person resumes. */
+function WaitingSites({ groups, count }: SitesBehind) {
   if (groups.length === 0) return null;
   return (
-    <div class="way-back">
+    <div class="effects">
       <p>
-        <b>{formatCount(new Set(groups.flatMap(({ sites }) => sites)).size, "site")} would get another version:</b>
+        <b>{formatCount(count, "site")} would get another version:</b>
       </p>
-      <BehindList groups={groups} />
-      {reasons.includes("restore") && (
+      <BehindList groups={groups} count={count} />
+      {groups.some(({ reason }) => reason === "restore") && (
         <p class="problem">
           If one of these versions was reverted after the backup, revert it again before you resume.
         </p>
@@ -272,7 +268,7 @@ function SiteForm({ site, siteVerb }: Extract<VerbRequest, { siteVerb: SiteVerb 
   const { title, effect } = SITE_VERB[siteVerb];
   const request = () => ({ path: `/api/v1/sites/${site}/${siteVerb}`, body: {} });
   return (
-    <VerbForm showsResult {...{ close, request }} submitLabel={title} verb="site" title={`${title} ${site}`}>
+    <VerbForm showsResult {...{ close, request }} submitLabel={title} verb="site" title={`${title} ${siteName(site)}`}>
       <p>{effect}</p>
     </VerbForm>
   );
@@ -286,14 +282,14 @@ function SiteRevertForm({ revertAt: site, bundle, to }: Extract<VerbRequest, { r
       {...{ close, request }}
       submitLabel="Revert"
       verb="revert"
-      title={`Revert ${bundle} at ${site}`}
+      title={`Revert ${bundle} at ${siteName(site)}`}
     >
       <p>
-        This site returns to{" "}
+        This site rolls back to{" "}
         <b>
           {bundle} {to}
         </b>
-        , and stays there until you retry it or a run gives it another version. Data does not go back, also after a
+        , and stays there until you retry it or a run gives it another version. Its data stays as it is, also after a
         phase with <code>noReturn</code>.
       </p>
     </VerbForm>
@@ -317,7 +313,13 @@ function RepairForm({ site, repair, ...target }: RepairRequest) {
   });
   const name = "workload" in target ? target.workload : target.bundle;
   return (
-    <VerbForm showsResult {...{ close, request }} submitLabel={title} verb="site" title={`${title} ${name} at ${site}`}>
+    <VerbForm
+      showsResult
+      {...{ close, request }}
+      submitLabel={title}
+      verb="site"
+      title={`${title} ${name} at ${siteName(site)}`}
+    >
       <p>{effect}</p>
       {repair === "suspend" && (
         <label>
@@ -329,17 +331,17 @@ function RepairForm({ site, repair, ...target }: RepairRequest) {
   );
 }
 
-function FleetForm({ fleetVerb: verb }: Extract<VerbRequest, { fleetVerb: FleetVerb }>) {
+function FleetForm({ fleetVerb: verb, preview }: Extract<VerbRequest, { fleetVerb: FleetVerb }>) {
   const request = () => ({ path: `/api/v1/fleet/${verb}`, body: {} });
-  const fleet = fleetView.value;
+  const fleet = fleetStatus.value;
   if (fleet === null) return null;
   // A freeze can begin while the dialog is open, so a click on the button is not enough consent.
-  const freezes = verb === "resume" ? freezesEndedByResume(fleet) : [];
+  const freezes = verb === "resume" && !fleet.isRestored ? freezesEndedByResume({ ...fleet, runs: [], sites: [] }) : [];
   return (
     <VerbForm {...{ verb, close, request }} submitLabel={VERB[verb]} title={`${VERB[verb]} all rollouts`}>
-      <p>{fleetVerbEffect(fleet, verb)}</p>
+      <p>{verb === "pause" ? preview.pause : fleetVerbEffect({ ...fleet, runs: [] }, verb)}</p>
       {verb === "resume" && (fleet.paused?.by ?? []).every(({ isFreeze }) => isFreeze) && (
-        <WaitingSites reasons={["restore"]} />
+        <WaitingSites {...preview.resumed} />
       )}
       {freezes.length > 0 && <p class="problem">The fleet is frozen. If you resume, the freeze ends now.</p>}
       {freezes.map((freeze) => (

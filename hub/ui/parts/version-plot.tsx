@@ -35,7 +35,7 @@ export function VersionPlot({ bundle, since = "" }: { bundle: BundleDetails; sin
   useEffect(() => plot.current?.show(latest.current), [key]);
   const index = at === null || at >= shown.times.length ? shown.times.length - 1 : at;
   return (
-    <figure class="plot">
+    <figure class="plot panel padded">
       <div ref={box} class="plot-box" aria-hidden="true" />
       <figcaption>
         {shown.versions.map(({ version, removes, sites, hasFailed, colour }) => (

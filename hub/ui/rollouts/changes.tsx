@@ -16,7 +16,7 @@ export function Changes({ run }: { run: RunView }) {
   return (
     <section aria-labelledby="changes">
       <h2 id="changes">{data?.from == null ? "What the version has" : `Changes since ${data.from}`}</h2>
-      <div class="version-changes">
+      <div class="version-changes panel padded">
         {data === null ? <p class="problem">{refusal?.detail}</p> : <Details {...data} />}
       </div>
     </section>

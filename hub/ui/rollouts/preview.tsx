@@ -3,6 +3,7 @@ import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
+import { siteName } from "../state/site-names.ts";
 
 /** Shows the results of the dry run. Sites with the same result share one row. */
 export function Preview({ run }: { run: RunView }) {
@@ -23,14 +24,14 @@ export function Preview({ run }: { run: RunView }) {
 function Row({ run, row }: { run: RunView; row: PreviewView["rows"][number] }) {
   const { code, diff, sites, first } = row;
   const summary = (
-    <>
+    <span>
       <b>{formatCount(sites, "site")}</b>{" "}
       {code === null ? "ready" : <span class="preview-code">not ready: {CODE_TEXT[code]}</span>}{" "}
       <span class="quiet">
-        {first.join(", ")}
+        {first.map(siteName).join(", ")}
         {sites > first.length && " ..."}
       </span>
-    </>
+    </span>
   );
   if (diff === null) return <p class="preview-row">{summary}</p>;
   return (

@@ -1,48 +1,52 @@
 import type { BundleDetails } from "../../../shared/api/bundle.ts";
-import type { FleetView, RunView } from "../../../shared/api/fleet.ts";
+import type { RunView } from "../../../shared/api/fleet.ts";
+import type { PageView, RunPage } from "../../../shared/api/pages.ts";
 import type { RolloutDetails } from "../../../shared/api/rollout.ts";
 import type { StatusEntry } from "../../../shared/api/status.ts";
-import { behindGroups } from "../../../shared/texts/behind-groups.ts";
+import { forecastSentence } from "../../../shared/texts/forecast-text.ts";
 import { gateSentences, stepText } from "../../../shared/texts/gate-text.ts";
-import { formatCount, hasFailed, PHASE, phaseLabel, runVersion } from "../../../shared/texts/labels.ts";
-import { otherTrouble, runHeadline } from "../../../shared/texts/run-headline.ts";
-import { withLocalTimes } from "../../../shared/texts/time-text.ts";
+import { formatCount, phaseLabel, runVersion, standingText } from "../../../shared/texts/labels.ts";
+import { otherTrouble } from "../../../shared/texts/run-headline.ts";
+import { waveSize } from "../../../shared/texts/verb-effect.ts";
 import { BehindList } from "../parts/behind.tsx";
 import { Advice, Cards } from "../parts/cards.tsx";
 import { hubNow, TimeAgo } from "../parts/clock.tsx";
 import { Commit } from "../parts/commit.tsx";
 import { Fold } from "../parts/fold.tsx";
-import { Badge } from "../parts/icon.tsx";
+import { Badge, Icon } from "../parts/icon.tsx";
 import { bundleHref, rolloutHref } from "../parts/links.ts";
 import { PageTitle } from "../parts/page-title.tsx";
-import { Forecast, fileOfNewest } from "../parts/run-list.tsx";
+import { Properties, Section } from "../parts/section.tsx";
+import { SiteChips, SiteLink } from "../parts/site-link.tsx";
+import { Stages } from "../parts/stages.tsx";
 import { Incomplete, Loading, Notice, Refused } from "../parts/states.tsx";
-import { Headline, Standing, WithCode } from "../parts/summary.tsx";
+import { Headline, Prose } from "../parts/summary.tsx";
 import { VersionPlot } from "../parts/version-plot.tsx";
-import { WaveTrack } from "../parts/wave-track.tsx";
 import { cards } from "../state/cards.ts";
 import { useHub } from "../state/hub-answer.ts";
+import { fleetStatus, hubMessages, selection } from "../state/hub-stream.ts";
 import { Changes } from "./changes.tsx";
 import { Preview } from "./preview.tsx";
 import { RunButtons } from "./run-buttons.tsx";
 import { RunSites } from "./run-sites.tsx";
-import { RunTable } from "./run-table.tsx";
+import { RunTable, shownRuns } from "./run-table.tsx";
+import { WaveTable } from "./wave-table.tsx";
+
+type Props = { name: string; id: string | undefined } & NonNullable<PageView["rollout"]>;
 
 /** Shows the run with this `id`, or the rollout's last run if `id` is undefined. */
-export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: string; id: string | undefined }) {
-  const current = fleet.runs.findLast((run) => run.rollout === name && (id === undefined || run.id === id));
-  const older = useHub<RunView>(
-    current === undefined && id !== undefined ? `/api/v1/rollouts/${name}/runs/${id}` : null,
+export function RolloutPage({ name, id, file, run }: Props) {
+  const archived = useHub<RunPage>(
+    run === null && id !== undefined ? `/api/ui/rollouts/${name}/runs/${id}?${selection.value}` : null,
     null,
   );
-  const run = current ?? older.data;
-  if (run !== null) return <Run run={run} fleet={fleet} />;
-  if (older.refusal !== null) return <Refused refusal={older.refusal} />;
+  const page = run ?? archived.data;
+  if (page !== null) return <Run page={page} />;
+  if (archived.refusal !== null) return <Refused refusal={archived.refusal} />;
   if (id !== undefined) return <Loading what="the run" />;
-  const file = fleet.rollouts.find((rollout) => rollout.name === name);
   return (
     <>
-      <PageTitle title={name} above={<a href="/rollouts">Rollouts</a>} />
+      <PageTitle title={name} above={<a href="/applications">Applications</a>} />
       <Notice title="This rollout has no run">
         {file === undefined
           ? `There is no rollouts/${name}.yaml in the fleet repository.`
@@ -52,89 +56,100 @@ export function RolloutPage({ fleet, name, id }: { fleet: FleetView; name: strin
   );
 }
 
-function Run({ run, fleet }: { run: RunView; fleet: FleetView }) {
-  const file = fileOfNewest(run, fleet);
+function Run({ page }: { page: RunPage }) {
+  const { run, isNewest, behind } = page;
   const remark = otherTrouble(run);
+  const row = fleetStatus.value?.bundles.find((each) => each.bundle === run.bundle);
   const ownCards = cards.value
-    .filter((card) => file !== undefined && isAbout(card, run))
+    .filter((card) => isNewest && isAbout(card, run))
     .map((card) => ({ ...card, explains: card.explains.filter((explained) => explained.run !== run.id) }));
-  const sites = run.waves.reduce((sum, wave) => sum + wave.sites.length, 0);
-  const bundle = useHub<BundleDetails>(`/api/v1/bundles/${run.bundle}`, run).data;
-  const rollout = useHub<RolloutDetails>(`/api/v1/rollouts/${run.rollout}`, run.phase).data;
+  const bundle = useHub<BundleDetails>(
+    `/api/v1/bundles/${run.bundle}${isNewest ? "?last=20" : ""}`,
+    hubMessages.value,
+  ).data;
+  const published = bundle?.versions.find((version) => version.published?.digest === run.digest)?.published;
   return (
-    <div class={`rollout phase-${run.phase} ${hasFailed(run) ? "has-failed" : ""}`}>
+    <>
       <PageTitle
         title={`${run.bundle} ${runVersion(run)}`}
         above={
           <>
-            <a href="/rollouts">Rollouts</a> / <a href={rolloutHref(run.rollout)}>{run.rollout}</a> /{" "}
-            <code>{run.id}</code>
+            <a href="/applications">Applications</a> / <a href={bundleHref(run.bundle)}>{run.bundle}</a> / {run.id}
           </>
         }
       >
         <Badge sign={phaseLabel(run)} detail={stepText(run)} />
-        <p class="facts">
-          {run.back && "Return to an earlier version. "}
-          {formatCount(sites, "site")} in {formatCount(run.waves.length, "wave")}, started{" "}
-          <TimeAgo at={run.startedAt} />
-          {run.since !== run.startedAt && run.phase !== "rolling" && (
-            <>
-              , {PHASE[run.phase].text} <TimeAgo at={run.since} />
-            </>
-          )}
-          . <a href={bundleHref(run.bundle)}>All versions of {run.bundle}</a>
-        </p>
-        <Commit published={bundle?.versions.find(({ published }) => published?.digest === run.digest)?.published} />
-        <Origin run={run} bundle={bundle} rollout={rollout} />
-        <Standing file={file} />
+        <Commit published={published} />
       </PageTitle>
-      <RunHeadline run={run} />
-      <div class="because">
-        <WithCode text={withLocalTimes(run.words, hubNow())} />
-        <Reasons reasons={run.reasons} />
+      {isNewest && row !== undefined && row.stages.flat().length > 1 && (
+        <Stages row={row} current={run.rollout} isLarge />
+      )}
+      <div class="columns">
+        <div>
+          <State page={page} />
+          <Cards cards={ownCards} hasButtons={false} />
+          <Section id="waves" title="Waves">
+            <WaveTable {...page} />
+            <Gate run={run} />
+          </Section>
+          <RunSites {...page} />
+          {run.recordsOnly !== true && <Changes key={run.id} run={run} />}
+          <div class="folds">
+            <Preview run={run} />
+            <LeftOut {...page} />
+          </div>
+          <History run={run} bundle={bundle} />
+        </div>
+        <div>
+          <Section id="details" title="Details">
+            <Details {...page} keys={published?.signedBy ?? []} />
+          </Section>
+          {isNewest && behind.count > 0 && (
+            <Section id="behind" title="Sites that are behind">
+              <BehindList {...behind} hasAdvice />
+            </Section>
+          )}
+          {remark !== null && (
+            <Fold name="other-trouble" class="notices" summary="Other trouble at these sites">
+              <p class="quiet">
+                <Prose text={remark} />
+              </p>
+            </Fold>
+          )}
+        </div>
       </div>
-      <Forecast run={run} />
-      <Cards cards={ownCards} hasButtons={false} />
-      {run.inCommon?.map(({ trait, words }) => (
-        <p key={trait} class="in-common">
-          <b>In common:</b> {words}
-        </p>
-      ))}
-      <RunButtons run={run} file={file} />
-      <Advice text={run.next} hasButtons />
-      {remark !== null && <p class="quiet in-common">{remark}</p>}
-      {file && <SitesBehind sites={fleet.sites} rollout={run.rollout} />}
-      {run.recordsOnly !== true && <Changes key={run.id} run={run} />}
-      <section aria-labelledby="waves-title">
-        <h2 id="waves-title">Waves</h2>
-        <WaveTrack run={run} />
-        <Gate run={run} />
-      </section>
-      <RunSites run={run} />
-      <History run={run} bundle={bundle} rollout={rollout} />
-      <div class="folds">
-        <Preview run={run} />
-        {run.left.length > 0 && (
-          <Fold name="left" summary={`${formatCount(run.left.length, "site")} left out`}>
-            <ul class="left">
-              {run.left.map(({ site, why }) => (
-                <li key={site}>
-                  <code>{site}</code> {why}
-                </li>
-              ))}
-            </ul>
-          </Fold>
-        )}
-      </div>
-    </div>
+    </>
   );
 }
 
-function RunHeadline({ run }: { run: RunView }) {
-  const headline = runHeadline(run);
-  if (headline === null) return null;
-  const icon = headline.tone === "good" ? "check" : headline.tone === "none" ? "ring" : "bang";
-  return <Headline sign={{ ...headline, icon }} />;
+/** Says how far the run has come, what it waits for, and what a person can do. */
+function State({ page }: { page: RunPage }) {
+  const { run, headline } = page;
+  const forecast = forecastSentence(run, hubNow());
+  const icon = headline?.tone === "good" ? "check" : headline?.tone === "none" ? "ring" : "bang";
+  return (
+    <Section id="state" title="State">
+      <div class="rollout panel padded">
+        {headline !== null && <Headline sign={{ ...headline, icon }} />}
+        <div class="because">
+          <Prose text={run.words} />
+          <Reasons reasons={run.reasons} />
+        </div>
+        {run.inCommon?.map(({ trait, words }) => (
+          <p key={trait}>
+            <b>In common:</b> {words}
+          </p>
+        ))}
+        {forecast !== null && (
+          <p class="quiet">
+            <Icon name="clock" /> {forecast}
+          </p>
+        )}
+        <RunButtons page={page} />
+        <Advice text={run.next} hasButtons />
+      </div>
+    </Section>
+  );
 }
 
 /** The page tells the run's own state, so it needs only the cards of its file and its crashes. */
@@ -145,55 +160,52 @@ function isAbout(card: StatusEntry, run: RunView): boolean {
     : card.rollout === run.rollout || card.steps.some((step) => step.run?.id === run.id);
 }
 
-function SitesBehind({ sites, rollout }: Pick<FleetView, "sites"> & { rollout: string }) {
-  const groups = behindGroups(sites)
-    .filter((group) => group.rollout === rollout)
-    .map((group) => (group.next === null ? group : { ...group, message: `${group.message}. ${group.next}` }));
-  if (groups.length === 0) return null;
+function LeftOut({ run: { left }, leftOut }: RunPage) {
+  if (leftOut === 0) return null;
   return (
-    <section aria-labelledby="behind">
-      <div class="section-head">
-        <h2 id="behind">Sites that are behind</h2>
-      </div>
-      <BehindList groups={groups} />
-    </section>
+    <Fold name="left" summary={`${formatCount(leftOut, "site")} left out`}>
+      <ul class="left">
+        {left.map(({ site, why }) => (
+          <li key={site}>
+            <SiteLink id={site} /> {why}
+          </li>
+        ))}
+        {leftOut > left.length && <li>and {formatCount(leftOut - left.length, "more site")}</li>}
+      </ul>
+    </Fold>
   );
 }
 
-/** `bundle` and `rollout` are null until the hub has responded. */
-interface Surroundings {
-  run: RunView;
-  bundle: BundleDetails | null;
-  rollout: RolloutDetails | null;
-}
-
-/**
- * Shows who released the version. Git does not verify authors, so the signing keys are named too.
- */
-function Origin({ run, bundle, rollout }: Surroundings) {
-  const summary = rollout?.runs.find(({ id }) => id === run.id);
-  if (summary === undefined) return null;
-  const { startedBy, reason, commit } = summary;
-  const published = bundle?.versions.find((version) => version.published?.digest === run.digest)?.published;
-  const keys = published?.signedBy ?? [];
-  return (
-    <p class="facts">
-      {reason === null ? "Released" : "Started"}
-      {startedBy !== null && (
-        <>
-          {" "}
-          by <b>{startedBy}</b>
-        </>
-      )}{" "}
-      with commit <code title={commit}>{commit.slice(0, 10)}</code>
-      {reason !== null && `: ${reason}`}.
-      {keys.length > 0 && ` Signed with the ${keys.length === 1 ? "key" : "keys"} ${keys.join(", ")}.`}
-    </p>
-  );
+/** Git does not verify authors, so the signing keys are named too. */
+function Details({ run, file, isNewest, keys }: RunPage & { keys: readonly string[] }) {
+  const { startedBy, reason, commit, approvals, waves } = run;
+  const rows = {
+    Rollout: (
+      <>
+        <a href={rolloutHref(run.rollout)}>{run.rollout}</a>
+        <span class="detail">{isNewest && file && standingText(file)}</span>
+      </>
+    ),
+    Purpose: run.back && "rollback to an earlier version",
+    Sites: `${waves.reduce((sum, wave) => sum + waveSize(wave), 0).toLocaleString("en")} in ${formatCount(waves.length, "wave")}`,
+    Started: <TimeAgo at={run.startedAt} />,
+    "Last step": run.since !== run.startedAt && <TimeAgo at={run.since} />,
+    [reason === null ? "Released by" : "Started by"]: startedBy,
+    Reason: reason,
+    "File's commit": <code title={commit}>{commit.slice(0, 10)}</code>,
+    "Signing keys": keys.join(", "),
+    "Approved by": approvals.map((each) => `${each.who}: ${each.reason}`).join("; "),
+  };
+  return <Properties rows={rows} />;
 }
 
 /** Shows how many sites ran each version, and the other runs of the rollout. */
-function History({ run, bundle, rollout }: Surroundings) {
+function History({ run, bundle }: { run: RunView; bundle: BundleDetails | null }) {
+  // The list leaves out this run, and one further run shows that there are more.
+  const rollout = useHub<RolloutDetails>(
+    `/api/v1/rollouts/${run.rollout}?last=${shownRuns() + 2}`,
+    `${run.id} ${run.phase}`,
+  ).data;
   const others = (rollout?.runs ?? []).filter(({ id }) => id !== run.id);
   return (
     <>
@@ -218,14 +230,13 @@ function Gate({ run }: { run: RunView }) {
   const sentences = gateSentences(run);
   if (sentences.length === 0) return null;
   return (
-    <div class="gate">
-      <h3>The gate</h3>
-      <ul>
-        {sentences.map((text) => (
-          <li key={text}>{text}</li>
-        ))}
-      </ul>
-    </div>
+    <ul class="gate quiet">
+      {sentences.map((text) => (
+        <li key={text}>
+          <Prose text={text} />
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -236,8 +247,8 @@ function Reasons({ reasons }: Pick<RunView, "reasons">) {
     <ul class="reasons">
       {reasons.map(({ code, words, sites, first }) => (
         <li key={`${code} ${words}`}>
-          <code>{first.join(" ")}</code>
-          {sites > first.length && ` and ${formatCount(sites - first.length, "more site")}`}: {words}
+          <p>{words}</p>
+          <SiteChips first={first} count={sites} />
         </li>
       ))}
     </ul>

@@ -1,4 +1,5 @@
 import type { RolloutView, RunView } from "../../../shared/api/fleet.ts";
+import type { RunPage } from "../../../shared/api/pages.ts";
 import type { Verb } from "../../../shared/run-verbs.ts";
 import { hasFailed, VERB } from "../../../shared/texts/labels.ts";
 import { resumesLateSites, verbEffect } from "../../../shared/texts/verb-effect.ts";
@@ -15,11 +16,12 @@ interface Props {
 }
 
 /** Shows buttons for the usual next steps. The other verbs are folded away. */
-export function RunButtons({ run, file }: Props) {
+export function RunButtons({ page }: { page: RunPage }) {
+  const [run, file] = [page.run, page.isNewest ? page.file : undefined];
   const usual = usualVerbs(run).filter((verb) => mayUseOnRun(run, verb));
   const others = run.verbs.filter((verb) => !usual.includes(verb) && mayUseOnRun(run, verb));
   const button = (verb: Verb, look: string) => (
-    <button key={verb} type="button" class={`verb ${look}`} onClick={() => openRunVerb(run, verb)}>
+    <button key={verb} type="button" class={`verb ${look}`} onClick={() => openRunVerb(page, verb)}>
       {buttonText(run, verb)}
     </button>
   );

@@ -1,17 +1,22 @@
 import type { RolloutDetails } from "../../../shared/api/rollout.ts";
-import { formatCount, resultLabel, runVersion } from "../../../shared/texts/labels.ts";
+import { resultLabel, runVersion } from "../../../shared/texts/labels.ts";
 import { TimeAgo } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { runHref } from "../parts/links.ts";
 import { ListTable } from "../parts/list-table.tsx";
+import { Prose } from "../parts/summary.tsx";
 import { hrefWith, queryValue } from "../state/router.ts";
 
 const MAX_ROWS = 10;
 const ALL_ROWS = 100;
 
+export function shownRuns(): number {
+  return queryValue("runs") === "all" ? ALL_ROWS : MAX_ROWS;
+}
+
 /** Shows who rolled out which version and how the run ended, with the newest run first. */
 export function RunTable({ rollout, runs }: { rollout: string; runs: RolloutDetails["runs"] }) {
-  const maxRows = queryValue("runs") === "all" ? ALL_ROWS : MAX_ROWS;
+  const maxRows = shownRuns();
   return (
     <>
       <ListTable columns={["Version", "Result", "Started", "By", "What happened"]}>
@@ -27,13 +32,15 @@ export function RunTable({ rollout, runs }: { rollout: string; runs: RolloutDeta
               <TimeAgo at={startedAt} />
             </td>
             <td>{startedBy ?? "a commit"}</td>
-            <td class="reason">{reason === null ? words : `${words} The reason for its start was: ${reason}`}</td>
+            <td class="reason">
+              <Prose text={reason === null ? words : `${words} The reason for its start was: ${reason}`} />
+            </td>
           </tr>
         ))}
       </ListTable>
       {runs.length > maxRows && (
         <p class="pager">
-          {maxRows} of {formatCount(runs.length, "run")}
+          <span>These are the last {maxRows} runs.</span>
           {maxRows === MAX_ROWS && <a href={hrefWith({ runs: "all" })}>Show more</a>}
         </p>
       )}

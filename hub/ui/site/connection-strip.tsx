@@ -24,27 +24,30 @@ export function ConnectionStrip({ connections, now }: Pick<SiteDetails, "connect
   return (
     <section aria-labelledby="connection">
       <h2 id="connection">Connection over {DAYS} days</h2>
-      <div class="strip" aria-hidden="true">
-        {spans.map(({ state, from, until }) => (
-          <i
-            key={from}
-            class={`strip-${state}`}
-            style={{
-              left: `${(100 * (from - start)) / (end - start)}%`,
-              width: `${(100 * (until - from)) / (end - start)}%`,
-            }}
-            title={`${state} from ${new Date(from).toISOString()} for ${formatDuration((until - from) / 1000)}`}
-          />
-        ))}
+      <div class="panel padded">
+        <div class="strip" aria-hidden="true">
+          {spans.map(({ state, from, until }) => (
+            <i
+              key={from}
+              class={`strip-${state}`}
+              style={{
+                left: `${(100 * (from - start)) / (end - start)}%`,
+                width: `${(100 * (until - from)) / (end - start)}%`,
+              }}
+              title={`${state} from ${new Date(from).toISOString()} for ${formatDuration((until - from) / 1000)}`}
+            />
+          ))}
+        </div>
+        <p class="strip-scale" aria-hidden="true">
+          <span>{formatDuration(known / 1000)} ago</span>
+          <span>now</span>
+        </p>
+        <p>
+          Connected {percent}% of {formatDuration(known / 1000)}
+          {cuts > 0 && `; offline ${cuts === 1 ? "once" : `${cuts} times`}, ${formatDuration(offlineMs / 1000)} in all`}
+          .
+        </p>
       </div>
-      <p class="strip-scale" aria-hidden="true">
-        <span>{formatDuration(known / 1000)} ago</span>
-        <span>now</span>
-      </p>
-      <p>
-        Connected {percent}% of {formatDuration(known / 1000)}
-        {cuts > 0 && `; offline ${cuts === 1 ? "once" : `${cuts} times`}, ${formatDuration(offlineMs / 1000)} in all`}.
-      </p>
     </section>
   );
 }

@@ -6,12 +6,11 @@ import { suspensionsOf } from "../../../shared/messages/suspension.ts";
 import { recentCrash } from "../../../shared/texts/crash-text.ts";
 import { hasWantedFailed, isPresentFailure, STATE, versionName } from "../../../shared/texts/labels.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
-import { withLocalTimes } from "../../../shared/texts/time-text.ts";
-import { Elapsed, hubNow, TimeAgo } from "../parts/clock.tsx";
+import { Elapsed, TimeAgo } from "../parts/clock.tsx";
 import { DiffView } from "../parts/diff-view.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { bundleHref } from "../parts/links.ts";
-import { WithCode } from "../parts/summary.tsx";
+import { Prose } from "../parts/summary.tsx";
 import { SiteAction } from "./site-actions.tsx";
 import { CrashCounts, LastCrash } from "./site-crashes.tsx";
 import { LastFailure, VersionHistory } from "./site-history.tsx";
@@ -93,7 +92,7 @@ export function SiteBundle({ site: view, bundle, details, now }: Props) {
         <>
           {details.why !== null && !isExplained && (
             <p class="site-why">
-              This site <WithCode text={`${withLocalTimes(details.why, hubNow())}.`} />
+              This site <Prose text={`${details.why}.`} />
             </p>
           )}
           {images !== undefined && (images.state !== "downloading" || details.why === null) && (
@@ -190,8 +189,8 @@ function Failure({
 
 function Version(named: Pick<BundleView, "version" | "digest" | "removes">) {
   return (
-    <code class="version" title={`digest ${named.digest}…`}>
+    <span class="version" title={`digest ${named.digest}…`}>
       {versionName(named)}
-    </code>
+    </span>
   );
 }

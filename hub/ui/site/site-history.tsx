@@ -1,7 +1,7 @@
 import type { SiteDetails } from "../../../shared/api/site.ts";
 import { changeDetails, changeText } from "../../../shared/texts/change-text.ts";
 import { CODE_TEXT } from "../../../shared/texts/code-text.ts";
-import { formatCount, formatDuration, versionName } from "../../../shared/texts/labels.ts";
+import { formatDuration, versionName } from "../../../shared/texts/labels.ts";
 import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Fold } from "../parts/fold.tsx";
@@ -10,7 +10,6 @@ import { Incomplete } from "../parts/states.tsx";
 type Bundle = SiteDetails["bundles"][number];
 
 const MAX_VERSIONS = 8;
-const LAST_CHANGES = 3;
 
 /** Shows the versions from oldest to newest. A version that ran longer gets a wider box. */
 export function VersionHistory({ history, now }: { history: Bundle["history"]; now: string }) {
@@ -23,7 +22,7 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
         .map(({ how, from, until, ...version }) => {
           const seconds = Math.max(0, (Date.parse(until ?? now) - Date.parse(from)) / 1000);
           return (
-            <li key={from} class={`history-${how}`} style={{ flexGrow: Math.sqrt(seconds) }} title={`since ${from}`}>
+            <li key={from} class={`history-${how}`} style={{ flexGrow: seconds }} title={`since ${from}`}>
               <b>{versionName(version)}</b>
               <span>
                 {how === "reverted" && "after a rollback, "}
@@ -37,18 +36,16 @@ export function VersionHistory({ history, now }: { history: Bundle["history"]; n
 }
 
 /** Shows who changed which bundle, newest first. The events of each change are behind a fold. */
-export function SiteChanges({ changes = [], completeSince }: Pick<SiteDetails, "changes" | "completeSince">) {
+export function SiteChanges({
+  title,
+  changes = [],
+  completeSince,
+}: Pick<SiteDetails, "changes" | "completeSince"> & { title: string }) {
   if (changes.length === 0 && completeSince === undefined) return null;
   return (
     <section aria-labelledby="changes">
-      <h2 id="changes">History</h2>
-      <ChangeList changes={changes.slice(0, LAST_CHANGES)} />
-      {changes.length > LAST_CHANGES && (
-        <Fold name="changes" class="notices" summary={formatCount(changes.length - LAST_CHANGES, "earlier change")}>
-          <ChangeList changes={changes.slice(LAST_CHANGES)} />
-          <p class="quiet">Any older changes are among the site's events.</p>
-        </Fold>
-      )}
+      <h2 id="changes">{title}</h2>
+      <ChangeList changes={changes} />
       <Incomplete what="site's events" since={completeSince} />
     </section>
   );
@@ -56,12 +53,15 @@ export function SiteChanges({ changes = [], completeSince }: Pick<SiteDetails, "
 
 function ChangeList({ changes = [] }: Pick<SiteDetails, "changes">) {
   return (
-    <ol class="site-changes">
+    <ol class="site-changes panel rows">
       {changes.map((change) => {
         const name = `change-${change.steps[0]?.row}`;
         const summary = (
           <>
-            <Time at={change.at} /> <b>{changeText(change).replace("->", "→")}</b> <span>{changeDetails(change)}</span>
+            <Time at={change.at} />{" "}
+            <span>
+              <b>{changeText(change).replace("->", "→")}</b> <span class="detail">{changeDetails(change)}</span>
+            </span>
           </>
         );
         return (

@@ -3,13 +3,15 @@ import { diskText, NODE_TRAITS, nodeState, siteFactRows } from "../../../shared/
 import { hubNow } from "../parts/clock.tsx";
 import { Badge } from "../parts/icon.tsx";
 import { sitesHref } from "../parts/links.ts";
+import { Properties } from "../parts/section.tsx";
 
 /** Each fact of a node links to all sites that have the same fact. */
-export function SiteMachines({ facts }: { facts: FactsView }) {
+export function SiteMachines({ facts }: { facts: FactsView | undefined }) {
+  if (facts === undefined) return <p class="empty-state">This site has not reported its machines.</p>;
   return (
     <section aria-labelledby="machines">
       <h2 id="machines">Machines</h2>
-      <ul class="machines">
+      <ul class="machines panel rows">
         {facts.nodes.map((node) => {
           const text = nodeState(node, hubNow());
           return (
@@ -19,20 +21,18 @@ export function SiteMachines({ facts }: { facts: FactsView }) {
                 sign={text === "ready" ? { text, icon: "check", tone: "good" } : { text, icon: "cross", tone: "bad" }}
               />
               <span>disk {diskText(node.diskFree)}</span>
-              {NODE_TRAITS.filter((trait) => node[trait] !== "").map((trait) => (
-                <a key={trait} href={sitesHref({ find: `${trait}=${node[trait]}` })}>
-                  {trait}={node[trait]}
-                </a>
-              ))}
+              <span class="tags">
+                {NODE_TRAITS.filter((trait) => node[trait] !== "").map((trait) => (
+                  <a key={trait} href={sitesHref({ find: `${trait}=${node[trait]}` })}>
+                    {trait}={node[trait]}
+                  </a>
+                ))}
+              </span>
             </li>
           );
         })}
       </ul>
-      {siteFactRows(facts).map(([title, text]) => (
-        <p key={title} class="facts">
-          {title}: {text}
-        </p>
-      ))}
+      <Properties rows={Object.fromEntries(siteFactRows(facts))} />
     </section>
   );
 }

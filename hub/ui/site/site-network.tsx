@@ -1,5 +1,6 @@
 import type { SiteView } from "../../../shared/api/fleet.ts";
 import { networkRows } from "../../../shared/texts/network-text.ts";
+import { Properties } from "../parts/section.tsx";
 
 export function SiteNetwork({ site }: { site: SiteView }) {
   const rows = networkRows(site);
@@ -7,11 +8,7 @@ export function SiteNetwork({ site }: { site: SiteView }) {
   return (
     <section aria-labelledby="network">
       <h2 id="network">Network</h2>
-      {rows.map(([title, text]) => (
-        <p key={title} class="facts">
-          {title}: {text}
-        </p>
-      ))}
+      <Properties rows={Object.fromEntries(rows)} />
     </section>
   );
 }

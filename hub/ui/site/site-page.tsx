@@ -7,34 +7,48 @@ import { STATE_LABELS, shownSeverity, shownState, worstFirst } from "../../../sh
 import { failuresOfBrokenSite, ownFindings } from "../../../shared/findings/status/entries.ts";
 import { MAX_LISTED_BUNDLES } from "../../../shared/findings/status/unusual-bundles.ts";
 import type { SiteVerb } from "../../../shared/run-verbs.ts";
-import { headText, SITE_VERB, versionName } from "../../../shared/texts/labels.ts";
-import { SiteFinding } from "../parts/cards.tsx";
-import { TimeAgo } from "../parts/clock.tsx";
+import { CONNECTION, headText, SITE_VERB, versionName } from "../../../shared/texts/labels.ts";
+import { KnownButton, SiteFinding } from "../parts/cards.tsx";
+import { Time, TimeAgo } from "../parts/clock.tsx";
 import { EventList } from "../parts/event-list.tsx";
 import { Fold } from "../parts/fold.tsx";
 import { Badge, Icon } from "../parts/icon.tsx";
 import { sitesHref } from "../parts/links.ts";
 import { PageTitle } from "../parts/page-title.tsx";
-import { SiteConnection } from "../parts/site-connection.tsx";
-import { Notice } from "../parts/states.tsx";
+import { Properties, Section } from "../parts/section.tsx";
+import { Loading, Notice } from "../parts/states.tsx";
+import { chosenTab, Tabs } from "../parts/tabs.tsx";
 import { openSiteVerb } from "../parts/verb-dialog.tsx";
 import { useHub } from "../state/hub-answer.ts";
-import { fleetView, siteById } from "../state/hub-stream.ts";
+import { fleetStatus } from "../state/hub-stream.ts";
 import { isLimitedFor, mayUse } from "../state/person.ts";
 import { ConnectionStrip } from "./connection-strip.tsx";
 import { SiteBundle } from "./site-bundle.tsx";
+import { SiteComparison } from "./site-comparison.tsx";
+import { SiteDay } from "./site-day.tsx";
 import { SiteChanges } from "./site-history.tsx";
 import { SiteMachines } from "./site-machines.tsx";
 import { SiteNetwork } from "./site-network.tsx";
 
 const EVENTS = 30;
+const LAST_CHANGES = 3;
 
-/** The page shows what is wrong first, then what has changed last, and then what runs. */
-export function SitePage({ id }: { id: string }) {
-  const site = siteById.value.get(id);
-  const { data } = useHub<Events>(site === undefined ? null : `/api/v1/events?site=${id}&limit=${EVENTS}`, site?.event);
-  const details = useHub<SiteDetails>(site === undefined ? null : `/api/v1/sites/${id}`, site).data;
-  if (site === undefined) {
+const TABS = {
+  label: "Parts of the site",
+  parameter: "tab",
+  choices: { overview: "Overview", history: "History", machines: "Machines", compare: "Compare" },
+};
+
+interface Props {
+  site: SiteView;
+  /** This is null until the hub has responded. */
+  details: SiteDetails | null;
+}
+
+export function SitePage({ id, site }: { id: string; site: SiteView | null }) {
+  const details = useHub<SiteDetails>(site && `/api/v1/sites/${id}`, site).data;
+  const tab = chosenTab(TABS);
+  if (site === null) {
     return (
       <>
         <PageTitle title={id} above={<a href="/sites">Sites</a>} />
@@ -45,40 +59,73 @@ export function SitePage({ id }: { id: string }) {
   return (
     <>
       <PageTitle
-        title={site.displayName === undefined ? id : `${id}: ${site.displayName}`}
-        above={<a href="/sites">Sites</a>}
+        title={site.displayName ?? id}
+        above={
+          <>
+            <a href="/sites">Sites</a> / {id}
+          </>
+        }
+        actions={<SiteActions id={id} verbs={details?.verbs ?? []} />}
       >
         <Badge sign={STATE_LABELS[shownState(site)]} />
-        <Facts site={site} record={details?.record} />
       </PageTitle>
-      <SiteActions id={id} verbs={details?.verbs ?? []} />
-      <Findings site={site} />
-      <SiteChanges changes={details?.changes} completeSince={details?.completeSince} />
-      <section aria-labelledby="bundles">
-        <h2 id="bundles">Bundles</h2>
-        {site.bundles.length === 0 && <p class="empty-state">This site runs no bundle, and should run none.</p>}
-        {troubledFirst(site).map((bundle) => (
-          <BundleFold key={`${id} ${bundle.bundle}`} site={site} bundle={bundle}>
-            <SiteBundle
-              site={site}
-              bundle={bundle}
-              details={details?.bundles.find((other) => other.bundle === bundle.bundle) ?? null}
-              now={details?.now ?? ""}
-            />
-          </BundleFold>
-        ))}
-      </section>
-      {site.facts !== undefined && <SiteMachines facts={site.facts} />}
-      <SiteNetwork site={site} />
-      {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}
-      <section aria-labelledby="events">
-        <div class="section-head">
-          <h2 id="events">Events</h2>
-          <a href={`/events?site=${id}`}>All events</a>
-        </div>
-        {data?.events.length === 0 && <p class="quiet">None yet.</p>}
+      <Tabs look="tabs" {...TABS} />
+      {tab === "overview" && <Overview site={site} details={details} />}
+      {tab === "history" && <History site={site} details={details} />}
+      {tab === "machines" && (
+        <>
+          <SiteMachines facts={site.facts} />
+          <SiteNetwork site={site} />
+        </>
+      )}
+      {tab === "compare" && (details === null ? <Loading what="the site" /> : <SiteComparison site={details} />)}
+    </>
+  );
+}
+
+/** Shows what is wrong first, then what has changed last, and then what runs. */
+function Overview({ site, details }: Props) {
+  return (
+    <div class="columns">
+      <div>
+        <Findings site={site} />
+        <SiteChanges title="Last changes" changes={details?.changes?.slice(0, LAST_CHANGES)} />
+        <Section id="bundles" title="Bundles">
+          {site.bundles.length === 0 && <p class="empty-state">This site runs no bundle, and should run none.</p>}
+          <div class="panel rows">
+            {troubledFirst(site).map((bundle) => (
+              <BundleFold key={`${site.id} ${bundle.bundle}`} site={site} bundle={bundle}>
+                <SiteBundle
+                  site={site}
+                  bundle={bundle}
+                  details={details?.bundles.find((other) => other.bundle === bundle.bundle) ?? null}
+                  now={details?.now ?? ""}
+                />
+              </BundleFold>
+            ))}
+          </div>
+        </Section>
+      </div>
+      <div>
+        <Section id="details" title="Details">
+          <Facts site={site} record={details?.record} />
+        </Section>
+        {details !== null && <ConnectionStrip connections={details.connections} now={details.now} />}
+      </div>
+    </div>
+  );
+}
+
+function History({ site: { id, event }, details }: Props) {
+  const { data } = useHub<Events>(`/api/v1/events?site=${id}&limit=${EVENTS}`, event);
+  return (
+    <>
+      <SiteDay id={id} />
+      <SiteChanges title="Changes" changes={details?.changes} completeSince={details?.completeSince} />
+      <Section id="events" title="Events" tools={<a href={`/events?site=${id}`}>All events</a>}>
+        {data?.events.length === 0 && <p class="empty-state">None yet.</p>}
         <EventList events={data?.events ?? []} ofSite />
-      </section>
+      </Section>
     </>
   );
 }
@@ -93,7 +140,7 @@ function BundleFold({ site, bundle, children }: { site: SiteView; bundle: Bundle
   const { wanted, digest } = bundle;
   const summary = (
     <>
-      <span class="bundle-name">{bundle.bundle}</span> <code>{versionName(bundle)}</code>{" "}
+      <span class="bundle-name">{bundle.bundle}</span> <span class="version">{versionName(bundle)}</span>{" "}
       {wanted !== null && wanted.digest !== digest && <span class="quiet">instead of {versionName(wanted)} </span>}
       {state !== undefined && <Badge sign={STATE_LABELS[state]} />}
     </>
@@ -111,36 +158,37 @@ function troubledFirst({ bundles, findings = [] }: SiteView): SiteView["bundles"
 }
 
 function Facts({ site, record }: { site: SiteView; record: SiteDetails["record"] | undefined }) {
-  const place = [
-    site.address,
-    record?.hostname && `machine ${record.hostname}`,
-    record?.serial && `serial number ${record.serial}`,
-  ].filter(Boolean);
-  const { labels, lastHeard, agent } = site;
-  const head = site.withheld === null ? headText(site) : null;
-  return (
-    <>
-      <p class="facts">
-        <SiteConnection site={site} />
-        {lastHeard !== null && (
+  const { labels, lastHeard, offlineSince } = site;
+  const rows = {
+    Connection: (
+      <>
+        {CONNECTION[site.connection]}
+        {offlineSince != null && (
           <>
-            , last message <TimeAgo at={lastHeard} />
+            {" "}
+            since <Time at={offlineSince} />
           </>
         )}
         {site.unproven === true && ", connects without proof of its identity"}
-        {agent !== null && `, agent ${agent}`}
-        {head !== null && `, ${head}`}
-      </p>
-      {place.length > 0 && <p class="facts">{place.join("; ")}</p>}
-      <p class="facts labels">
+      </>
+    ),
+    "Last message": lastHeard !== null && <TimeAgo at={lastHeard} />,
+    Address: site.address,
+    Machine: record?.hostname,
+    "Serial number": record?.serial,
+    Agent: site.agent,
+    Sources: site.withheld === null && headText(site),
+    Labels: Object.keys(labels).length > 0 && (
+      <span class="tags">
         {Object.entries(labels).map(([key, value]) => (
           <a key={key} href={sitesHref({ find: `${key}=${value}` })}>
             {key}={value}
           </a>
         ))}
-      </p>
-    </>
-  );
+      </span>
+    ),
+  };
+  return <Properties rows={rows} />;
 }
 
 function Findings({ site }: { site: SiteView }) {
@@ -154,7 +202,7 @@ function Findings({ site }: { site: SiteView }) {
           ? "What is wrong here"
           : "Good to know"}
       </h2>
-      <ul class="cards">
+      <ul class="cards panel rows">
         {broken.length > 0 && (
           <li class="card tone-bad">
             <Icon name="cross" />
@@ -169,6 +217,9 @@ function Findings({ site }: { site: SiteView }) {
               {broken.slice(0, MAX_LISTED_BUNDLES).map(({ bundle, words }) => (
                 <p key={bundle}>{words ?? bundle}</p>
               ))}
+            </div>
+            <div class="card-steps">
+              <KnownButton trouble={{ sites: [site.id], cause: "unhealthy", isKnown: false }} />
             </div>
           </li>
         )}
@@ -185,18 +236,15 @@ function Findings({ site }: { site: SiteView }) {
 /** `verbs` are those that the hub would accept now. */
 function SiteActions({ id, verbs: possible }: { id: string; verbs: readonly SiteVerb[] }) {
   const isStopped = (verb: SiteVerb) =>
-    (verb === "retry" || verb === "redeploy") && fleetView.value?.paused != null && isLimitedFor(verb);
+    (verb === "retry" || verb === "redeploy") && fleetStatus.value?.paused != null && isLimitedFor(verb);
   const verbs = possible.filter((verb) => mayUse(verb) && !isStopped(verb));
   return (
-    <div class="verbs site-verbs">
+    <>
       {verbs.map((verb) => (
-        <button key={verb} type="button" class="verb" onClick={() => openSiteVerb(id, verb)}>
+        <button key={verb} type="button" class="verb small" onClick={() => openSiteVerb(id, verb)}>
           {SITE_VERB[verb].title}
         </button>
       ))}
-      <span class="quiet">
-        People there can hold updates, too: <code>skerry-agent hold</code>
-      </span>
-    </div>
+    </>
   );
 }

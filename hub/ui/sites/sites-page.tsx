@@ -1,57 +1,45 @@
-import { computed } from "@preact/signals";
-import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
-import { STATE_LABELS, shownState } from "../../../shared/findings/site-state.ts";
+import type { SiteTable } from "../../../shared/api/pages.ts";
+import { SITE_ROWS } from "../../../shared/findings/causes.ts";
+import { STATE_LABELS } from "../../../shared/findings/site-state.ts";
 import { formatCount } from "../../../shared/texts/labels.ts";
 import { SiteMap } from "../fleet/site-map.tsx";
+import { mapSites } from "../fleet/site-overview.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { PageTitle } from "../parts/page-title.tsx";
 import { NoSites } from "../parts/states.tsx";
-import { fleetView } from "../state/hub-stream.ts";
-import { hrefWith, queryValue } from "../state/router.ts";
-import {
-  causeChoices,
-  causeLabel,
-  chosenCauses,
-  chosenState,
-  FILTER_PARAMETERS,
-  matchingSites,
-  OFFLINE_FOR,
-  setFilter,
-} from "./filter.ts";
-import { bundleNames, LISTED_STATES, sitesCsv, sortedSites } from "./site-rows.ts";
-import { SiteTable } from "./site-table.tsx";
+import { SITE_FILTERS, selection } from "../state/hub-stream.ts";
+import { hrefWith, queryValue, setQuery } from "../state/router.ts";
+import { SiteRows } from "./site-table.tsx";
 
-/** These values depend on all sites, so they are not computed again when the filter changes. */
-const allSites = computed(() => fleetView.value?.sites ?? []);
-const bundles = computed(() => bundleNames(allSites.value));
-const causes = computed(() => causeChoices(allSites.value));
+/** The keys are the values of the parameter `offline`. */
+const OFFLINE_FOR = {
+  "1h": "more than an hour",
+  "1d": "more than a day",
+  "7d": "more than a week",
+  "30d": "more than 30 days",
+};
 
-/** Lists the sites that match the filter, with one line for each site. */
-export function SitesPage({ fleet }: { fleet: FleetView }) {
-  const matching = matchingSites(fleet);
-  const byState = Map.groupBy(matching, shownState);
-  const state = chosenState();
-  const shown = sortedSites(state === undefined ? matching : (byState.get(state) ?? []), queryValue("sort"));
-  const isFiltered = FILTER_PARAMETERS.some((name) => queryValue(name) !== null);
+/** Lists the sites that match the filter. The filter is in the URL, and the hub applies it. */
+export function SitesPage({ table }: { table: SiteTable }) {
+  const state = queryValue("is");
+  const isFiltered = SITE_FILTERS.some((name) => queryValue(name) !== null);
+  const csv = (
+    <a class="verb small" href={`/api/ui/sites.csv?${selection.value}`} download>
+      Export as CSV
+    </a>
+  );
   return (
     <div class="sites">
-      <PageTitle title="Sites">
+      <PageTitle title="Sites" actions={table.total > 0 && csv}>
         <span class="quiet" role="status">
-          {isFiltered && `${shown.length.toLocaleString("en")} of `}
-          {formatCount(fleet.sites.length, "site")}
+          {isFiltered && `${table.total.toLocaleString("en")} of `}
+          {formatCount(table.of, "site")}
         </span>
         {isFiltered && <a href="/sites">Show all</a>}
-        {shown.length > 0 && (
-          <button type="button" class="verb export" onClick={() => download(fleet, shown)}>
-            Export as CSV
-          </button>
-        )}
       </PageTitle>
-      <Filters />
+      <Filters present={table.causes} />
       <div class="conditions" role="group" aria-label="Filter by state">
-        {LISTED_STATES.map((name) => {
-          const count = byState.get(name)?.length ?? 0;
-          if (count === 0 && state !== name) return null;
+        {table.states.map(({ state: name, count }) => {
           const { tone, icon, text } = STATE_LABELS[name];
           return (
             <button
@@ -67,20 +55,32 @@ export function SitesPage({ fleet }: { fleet: FleetView }) {
           );
         })}
       </div>
-      {queryValue("area") !== null && shown.length > 0 && (
-        <SiteMap sites={shown} maxHeight={280} hrefOfArea={(area) => hrefWith({ area, from: null })} />
+      {mapSites.value.length > 0 && (
+        <SiteMap sites={mapSites.value} maxHeight={280} hrefOfArea={(area) => hrefWith({ area, from: null })} />
       )}
-      {shown.length > 0 && <SiteTable sites={shown} bundles={bundles.value} />}
-      {shown.length === 0 &&
-        (fleet.sites.length === 0 ? <NoSites /> : <p class="empty-state">No site matches the filter.</p>)}
+      {table.total > 0 && <SiteRows table={table} />}
+      {table.total === 0 && (table.of === 0 ? <NoSites /> : <p class="empty-state">No site matches the filter.</p>)}
     </div>
   );
 }
 
-function Filters() {
+/** A new filter shows the first page of the list. */
+function setFilter(change: Readonly<Record<string, string | null>>, how: "push" | "replace" = "push"): void {
+  setQuery({ from: null, ...change }, how);
+}
+
+function causeLabel(cause: string): string {
+  return SITE_ROWS.get(cause)?.label ?? cause;
+}
+
+function Filters({ present }: { present: readonly string[] }) {
+  // Causes with the same label share an entry.
+  const causes = [...Map.groupBy(present, causeLabel)]
+    .map(([label, same]) => ({ label, value: same.join(",") }))
+    .toSorted((a, b) => a.label.localeCompare(b.label));
   const [cause, bundle] = [queryValue("cause"), queryValue("bundle")];
   // A card links to its cause in one bundle, and a cause can end while it is chosen.
-  const isOther = cause !== null && (bundle !== null || !causes.value.some(({ value }) => value === cause));
+  const isOther = cause !== null && (bundle !== null || !causes.some(({ value }) => value === cause));
   return (
     <div class="tools">
       <label>
@@ -101,11 +101,11 @@ function Filters() {
           <option value="">any</option>
           {isOther && (
             <option value="other">
-              {causeLabel(chosenCauses()?.[0] ?? "")}
+              {causeLabel(cause.split(",")[0] ?? "")}
               {bundle !== null && ` (${bundle})`}
             </option>
           )}
-          {causes.value.map(({ value, label }) => (
+          {causes.map(({ value, label }) => (
             <option key={value} value={value}>
               {label}
             </option>
@@ -119,7 +119,7 @@ function Filters() {
           onChange={({ currentTarget: { value } }) => setFilter({ offline: value || null })}
         >
           <option value="">no filter</option>
-          {Array.from(OFFLINE_FOR, ([value, { title }]) => (
+          {Object.entries(OFFLINE_FOR).map(([value, title]) => (
             <option key={value} value={value}>
               {title}
             </option>
@@ -128,15 +128,4 @@ function Filters() {
       </label>
     </div>
   );
-}
-
-/** The page already has all sites, so an export costs the hub nothing. */
-function download({ fleet, now }: FleetView, sites: readonly SiteView[]): void {
-  // Without the byte order mark, Excel does not read the file as UTF-8.
-  const file = new Blob(["\uFEFF", sitesCsv(sites, Date.parse(now))], { type: "text/csv" });
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(file);
-  link.download = `${fleet}-sites-${now.slice(0, 10)}.csv`;
-  link.click();
-  URL.revokeObjectURL(link.href);
 }

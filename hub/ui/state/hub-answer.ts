@@ -7,10 +7,13 @@ export type Refusal = Pick<Problem, "detail" | "fix"> & { status: number };
 export interface Answer<T> {
   data: T | null;
   refusal: Refusal | null;
+  /** The hub sends no data to a request with this tag while the answer stays the same. */
+  tag?: string | null;
 }
 
 /** An open page repeats its request at most this often. */
 const GAP_MS = 2_000;
+const TYPING_MS = 150;
 
 /** Loads `path` from the hub, and loads it again whenever `changed` gets a new value. */
 export function useHub<T>(path: string | null, changed: unknown): Answer<T> {
@@ -18,9 +21,11 @@ export function useHub<T>(path: string | null, changed: unknown): Answer<T> {
   const loading = useRef<Repeated | null>(null);
   useEffect(() => {
     if (path === null) return;
+    let tag: Answer<T>["tag"];
     const current = new Repeated(async () => {
-      const next = await askHub<T>(path);
-      if (loading.current !== current) return;
+      const next = await askHub<T>(path, { headers: tag ? { "if-none-match": tag } : {} });
+      if (loading.current !== current || next.refusal?.status === 304) return;
+      tag = next.tag;
       setAnswer((last) => ({
         path,
         refusal: next.refusal,
@@ -34,10 +39,20 @@ export function useHub<T>(path: string | null, changed: unknown): Answer<T> {
   return answer.path === path ? answer : { data: null, refusal: null };
 }
 
+/** Returns the text once a person has stopped typing, so that not every key costs a request. */
+export function useSettled(text: string): string {
+  const [settled, setSettled] = useState(text);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled;
+}
+
 export async function askHub<T>(path: string, request?: RequestInit): Promise<Answer<T>> {
   try {
     const response = await fetch(path, request);
-    if (response.ok) return { data: (await response.json()) as T, refusal: null };
+    if (response.ok) return { data: (await response.json()) as T, refusal: null, tag: response.headers.get("etag") };
     return { data: null, refusal: await refusalOf(response) };
   } catch {
     return { data: null, refusal: { status: 0, detail: "The hub does not answer." } };

@@ -1,9 +1,10 @@
-import { batch, computed, type Signal, signal } from "@preact/signals";
-import type { FleetView, SiteView } from "../../../shared/api/fleet.ts";
-import type { MapSite, StatusChange, StatusView, StatusWithMap } from "../../../shared/api/status.ts";
-import { statusOf } from "../../../shared/findings/status/fleet-status.ts";
+import { batch, computed, effect, signal } from "@preact/signals";
+import type { Patch } from "../../../shared/api/page-patch.ts";
+import { applyPatch } from "../../../shared/api/page-patch.ts";
+import type { PageView } from "../../../shared/api/pages.ts";
 import { setHubTime } from "../parts/clock.tsx";
-import { applyChange, changedSites } from "./apply-change.ts";
+import { path, queryValue } from "./router.ts";
+import { learnNames } from "./site-names.ts";
 
 export type ConnectionState =
   | { kind: "connecting" }
@@ -12,87 +13,81 @@ export type ConnectionState =
   /** The hub has responded with this HTTP status instead of the stream. */
   | { kind: "refused"; status: number };
 
-export const connection = signal<ConnectionState>({ kind: "connecting" });
-/** This is null until a page has called `loadWholeFleet`, and the hub has sent it. */
-export const fleetView = signal<FleetView | null>(null);
-const statusWithMap = signal<StatusWithMap | null>(null);
-const lastHubTime = signal("");
-
-/** The status comes from the hub until the page has the whole fleet, which makes it redundant. */
-export const fleetStatus = computed<StatusView | null>(() => {
-  const [fleet, sent, now] = [fleetView.value, statusWithMap.value, lastHubTime.value];
-  return fleet === null ? sent && { ...sent.status, now } : statusOf({ ...fleet, now });
-});
-export const mapSites = computed<readonly MapSite[]>(() => (fleetView.value ?? statusWithMap.value)?.sites ?? []);
-/**
- * Counts the hub's messages. Pages reload their data after each one, because it may have changed.
- */
-export const hubMessages = signal(0);
-
-export const siteById = computed<ReadonlyMap<string, SiteView>>(
-  () => new Map(fleetView.value?.sites.map((site) => [site.id, site])),
-);
-
-/**
- * The hub sends a heartbeat every 10 s. After two missed heartbeats, the connection counts as lost.
- */
+const STREAM = "/api/ui/changes";
+/** The hub sends a heartbeat every 10 s. After two missed ones, the connection counts as lost. */
 const SILENT_MS = 25_000;
 const RETRY_MS = 2_000;
 
-let needsWholeFleet = false;
+export const SITE_FILTERS = ["find", "is", "cause", "bundle", "offline", "area"] as const;
+
+/** Names what the open page shows besides the status. */
+const subject = computed(() => String(new URLSearchParams(partFor(path.value))));
+/** Says which rows of its list the open page shows. */
+export const selection = computed(() => {
+  const names = path.value.join() === "sites" ? [...SITE_FILTERS, "sort", "from"] : ["from"];
+  return String(new URLSearchParams(names.map((name) => [name, queryValue(name) ?? ""]).filter(([, value]) => value)));
+});
+
+const received = signal<{ subject: string; view: PageView } | null>(null);
+
+export const connection = signal<ConnectionState>({ kind: "connecting" });
+export const fleetStatus = computed(() => received.value?.view.status ?? null);
+/** This is null while a page is loading. A list keeps its old rows until the new ones arrive. */
+export const pageView = computed(() => (received.value?.subject === subject.value ? received.value.view : null));
+/** Counts the hub's messages. Pages check their other data after each one. */
+export const hubMessages = signal(0);
+
 let source: EventSource | null = null;
+/** The last page's stream stays open until the next one works, so that the hub keeps its view. */
+let working: EventSource | null = null;
 let watchdog: ReturnType<typeof setTimeout> | undefined;
 let retry: ReturnType<typeof setTimeout> | undefined;
 
-/** The whole fleet can have many megabytes, so the first page does without it. */
-export function loadWholeFleet(): void {
-  if (needsWholeFleet) return;
-  needsWholeFleet = true;
-  if (source !== null) connect();
+function partFor([page, name, run]: readonly string[]): Record<string, string> {
+  if (page === undefined) return { part: "map" };
+  if (page === "sites") return name === undefined ? { part: "sites" } : { part: "site", name };
+  if (page === "applications") return { part: page };
+  if (page === "bundles" && name !== undefined) return { part: "bundle", name };
+  return page === "rollouts" && name !== undefined ? { part: "rollout", name, ...(run && { run }) } : {};
 }
 
-/** Opens the stream, and reopens it whenever it fails. */
-export function connect(): void {
+/** Opens a stream for each page and filter, and reopens it whenever it fails. */
+export function followHub(): void {
+  effect(connect);
+}
+
+function connect(): void {
   clearTimeout(retry);
-  source?.close();
-  source = needsWholeFleet
-    ? follow("/api/v1/changes", fleetView, applyChange)
-    : follow("/api/v1/status/changes", statusWithMap, ({ sites }, { removed, ...change }: StatusChange) => ({
-        ...change,
-        sites: changedSites(sites, change.sites, removed),
-      }));
-  source.addEventListener("beat", ({ data }: MessageEvent<string>) =>
-    onHubTime((JSON.parse(data) as { now: string }).now),
-  );
+  if (source !== working) source?.close();
+  const asked = subject.value;
+  const stream = new EventSource(`${STREAM}?${asked}&${selection.value}`);
+  source = stream;
+  let view: PageView;
+  const onEvent = ({ type, data }: MessageEvent<string>): void => {
+    if (source !== stream) return;
+    if (working !== stream) working?.close();
+    working = stream;
+    const message = JSON.parse(data) as { now: string; patch?: Patch };
+    view = (type === "page" ? message : applyPatch(view, message.patch)) as PageView;
+    show(asked, view, message.now);
+  };
+  for (const type of ["page", "change", "beat"]) stream.addEventListener(type, onEvent);
   // The browser reconnects by itself, except after a response that is not a stream.
-  source.addEventListener("error", () => onLost(source?.readyState === EventSource.CLOSED));
+  stream.addEventListener("error", () =>
+    source === stream ? onLost(stream.readyState === EventSource.CLOSED) : stream.close(),
+  );
   restartWatchdog();
 }
 
-function follow<View extends { now: string }, Change>(
-  path: string,
-  view: Signal<View | null>,
-  apply: (before: View, change: Change) => View,
-): EventSource {
-  const stream = new EventSource(path);
-  const show = (next: View): void =>
-    batch(() => {
-      view.value = next;
-      onHubTime(next.now);
-    });
-  stream.addEventListener("fleet", ({ data }: MessageEvent<string>) => show(JSON.parse(data) as View));
-  stream.addEventListener("change", ({ data }: MessageEvent<string>) => {
-    if (view.value !== null) show(apply(view.value, JSON.parse(data) as Change));
+function show(asked: string, view: PageView, now: string): void {
+  batch(() => {
+    setHubTime(now);
+    learnNames(view.names);
+    received.value = { subject: asked, view: { ...view, now, status: { ...view.status, now } } };
+    if (connection.value.kind !== "live") connection.value = { kind: "live" };
+    hubMessages.value += 1;
   });
-  return stream;
-}
-
-function onHubTime(hubTime: string): void {
-  setHubTime(hubTime);
-  lastHubTime.value = hubTime;
-  if (connection.value.kind !== "live") connection.value = { kind: "live" };
   restartWatchdog();
-  hubMessages.value += 1;
 }
 
 function onLost(reopen: boolean): void {
@@ -100,6 +95,7 @@ function onLost(reopen: boolean): void {
     connection.value = { kind: "lost", since: Date.now() };
   clearTimeout(retry);
   if (!reopen) return;
+  working?.close();
   retry = setTimeout(connect, RETRY_MS * (0.5 + Math.random()));
   void findRefusal();
 }
@@ -107,7 +103,7 @@ function onLost(reopen: boolean): void {
 /** An `EventSource` does not say why it failed, so a separate request finds out the HTTP status. */
 async function findRefusal(): Promise<void> {
   try {
-    const { ok, status } = await fetch("/api/v1/changes", { method: "HEAD" });
+    const { ok, status } = await fetch(STREAM, { method: "HEAD" });
     // A 5xx status usually comes from a proxy in front of a hub that is down.
     if (!ok && status < 500 && connection.value.kind !== "live") connection.value = { kind: "refused", status };
   } catch {

@@ -8,7 +8,10 @@ export const path = computed(() => place.value.pathname.split("/").filter(Boolea
 const query = computed(() => new URLSearchParams(place.value.search));
 
 /** The web UI handles paths that begin with these segments. The hub serves all other paths. */
-const OWN = new Set(["", "rollouts", "sites", "bundles", "events", "audit"]);
+const OWN = new Set(["", "applications", "commits", "rollouts", "sites", "bundles", "events", "audit"]);
+
+/** Names the section that a link has led to, or is empty for the top of a page. */
+let destination: string | null = location.hash.slice(1) || null;
 
 export function queryValue(name: string): string | null {
   return query.value.get(name);
@@ -52,21 +55,27 @@ export function navigate(href: string): void {
   const isSamePage = to.pathname === location.pathname;
   history.pushState(null, "", to);
   place.value = readLocation();
-  if (!isSamePage || to.hash !== "") requestAnimationFrame(() => arriveAt(to.hash.slice(1)));
+  if (!isSamePage || to.hash !== "") destination = to.hash.slice(1);
 }
 
-/** Moves the focus, so that a screen reader announces the new page or section. */
-function arriveAt(id: string): void {
+/** Moves the focus once the page has loaded, so that a screen reader announces where it is. */
+export function arrive(): void {
+  const id = destination;
+  if (id === null) return;
+  destination = null;
   const target = id === "" ? document.querySelector<HTMLElement>("h1") : document.getElementById(id);
   if (id === "") scrollTo(0, 0);
   else target?.scrollIntoView();
-  target?.focus({ preventScroll: true });
+  // A person may have begun the next search while the page was loading.
+  if (!(document.activeElement instanceof HTMLInputElement)) target?.focus({ preventScroll: true });
 }
 
 function readLocation(): { pathname: string; search: string } {
   // Before 0.8.0 the start page had the list of sites, and people have saved links to its filters.
   if (location.pathname === "/" && /[?&](find|is|area)=/.test(location.search))
     history.replaceState(null, "", `/sites${location.search}`);
+  // Before 0.10.0 rollouts and bundles had lists of their own.
+  if (/^\/(?:rollouts|bundles)\/?$/.test(location.pathname)) history.replaceState(null, "", "/applications");
   return { pathname: location.pathname, search: location.search };
 }
 

@@ -17,7 +17,7 @@ export interface FoundSite extends SiteFindings, Pick<FleetMember, "id" | "label
   bundles: readonly ReportItem[];
 }
 
-/** Holds the fleet at one moment for all open pages. Each part is computed when it is first read. */
+/** Holds the fleet at one moment for all open pages. Each part is computed on first use. */
 export class FleetMoment {
   readonly now: string;
   readonly snapshot: Snapshot;

@@ -18,7 +18,7 @@ export function pageView(moment: FleetMoment, query: PageQuery): PageView {
   return { ...view, names: moment.namesIn(JSON.stringify(view)), ...mapOf(moment, query) };
 }
 
-/** Returns a function that gives the next event of one page, or null if only the time has changed. */
+/** The returned function gives a page's next event, or null if only the time has changed. */
 export function pageEvents(query: PageQuery): (moment: FleetMoment) => { event: string; data: object } | null {
   let sent: PageView | undefined;
   return (moment) => {

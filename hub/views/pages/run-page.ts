@@ -33,7 +33,7 @@ const NOT_DONE: readonly SiteOutcome[] = [
   "ahead",
   "skipped",
 ];
-const MAX_LEFT_OUT = 100;
+const MAX_LISTED = 100;
 const MAX_GROUPS = 10;
 const MAX_NAMES = 4;
 
@@ -75,11 +75,15 @@ export function fleetVerbPreview(moment: FleetMoment): FleetVerbPreview {
   };
 }
 
-function withoutSites({ suspended: _, ...view }: RunView): RunView {
+function withoutSites({ suspended: _suspended, ...view }: RunView): RunView {
   return {
     ...view,
     waves: view.waves.map((wave) => ({ ...wave, sites: [] })),
-    left: view.left.slice(0, MAX_LEFT_OUT),
+    // A pause can list thousands of sites, and the page reads only the numbers of a gate.
+    because: JSON.parse(
+      JSON.stringify(view.because, (_key, value) => (Array.isArray(value) ? value.slice(0, MAX_LISTED) : value)),
+    ),
+    left: view.left.slice(0, MAX_LISTED),
     ...(view.olderValues && { olderValues: view.olderValues.slice(0, MAX_NAMES) }),
   };
 }

@@ -1,5 +1,5 @@
 /** With many bundles, a list of sites shows only what differs from the rest of the fleet. */
-import type { BundleView, SiteView } from "../../api/fleet.ts";
+import type { BundleView } from "../../api/fleet.ts";
 
 /** Up to this many bundles, a list has room for all versions of each site. */
 export const MAX_LISTED_BUNDLES = 3;
@@ -15,13 +15,4 @@ export function unusualBundles<Bundle extends BundleView>(
   return bundles.filter(
     ({ bundle, digest, wanted }) => digest !== usual.get(bundle) || (wanted !== null && wanted.digest !== digest),
   );
-}
-
-export function usualVersions(sites: readonly SiteView[]): UsualVersions {
-  const running = sites.flatMap(({ state, bundles }) =>
-    state === "retired" ? [] : bundles.filter(({ digest }) => digest !== null),
-  );
-  // The largest group of a bundle comes last, and so replaces the others in the map.
-  const groups = [...Map.groupBy(running, ({ digest }) => digest).values()].toSorted((a, b) => a.length - b.length);
-  return new Map(groups.map(([first]) => [first?.bundle ?? "", first?.digest]));
 }

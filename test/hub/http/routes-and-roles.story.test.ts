@@ -54,6 +54,7 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /sites/*": { path: "/sites/s-2", answers: 200 },
   "GET /bundles/*": { path: "/bundles/pos", answers: 200 },
   "GET /applications": { answers: 200 },
+  "GET /commits/*": { path: "/commits/2f81c04", answers: 200 },
   "GET /events": { answers: 200 },
   "GET /audit": { answers: 200 },
   "GET /icon.svg": { answers: 200 },
@@ -288,6 +289,24 @@ it.each(cases)("$route: $path", async ({ route, path, body, answers }) => {
   }
   const expected = CALLERS.map((caller, index) => [caller, typeof answers === "number" ? answers : answers[index]]);
   expect(statuses).toEqual(expected);
+});
+
+it("the routes of the web UI name only the sites that a limited role may see", async () => {
+  const api = await apiServer(hubOptions());
+  const headers = { authorization: `Bearer ${tokenOf("north")}` };
+  try {
+    for (const path of ["sites", "sites.csv", "names?ids=s-1,s-2", "changes?part=map", "changes?part=sites"]) {
+      const response = await fetch(`${api.url}/api/ui/${path}`, { headers });
+      let text = "";
+      for await (const piece of response.body ?? []) {
+        text += Buffer.from(piece);
+        if (text.includes("\n\n")) break;
+      }
+      expect(new Set(text.match(/\bs-\d/g)), path).toEqual(new Set(["s-1"]));
+    }
+  } finally {
+    await api.stop();
+  }
 });
 
 it("every command tells the audit log how its sender proved who they are, and from where", async () => {

@@ -1,5 +1,4 @@
 import { expect, it } from "vitest";
-import { applyChange } from "../../../hub/ui/state/apply-change.ts";
 import { fleetChange } from "../../../hub/views/fleet/fleet-change.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { SiteViews } from "../../../hub/views/sites/site-views.ts";
@@ -8,6 +7,7 @@ import { fleetChange as schema } from "../../../shared/api/change.ts";
 import type { FleetView } from "../../../shared/api/fleet.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { fc } from "../../support/property.ts";
+import { applyChange } from "./apply-change.ts";
 import { NOW, runOf, seen, siteOf, snapshotOf } from "./sample.ts";
 
 const OUTCOMES: readonly SiteOutcome[] = ["pending", "notified", "applying", "succeeded", "failed", "offline"];

@@ -1,7 +1,7 @@
 import type { FleetChange, RunChange } from "../../../shared/api/change.ts";
 import type { FleetView, RunView } from "../../../shared/api/fleet.ts";
 
-/** Returns the view with the change applied. Unchanged parts keep their object identity. */
+/** Applies a `change` event of `GET /api/v1/changes`, as a client of the API does. */
 export function applyChange(fleet: FleetView, { sites, removed, runs, ...fields }: FleetChange): FleetView {
   return {
     ...withFields(fleet, fields),
@@ -17,7 +17,7 @@ function withFields<View extends object>(
   return Object.fromEntries(Object.entries({ ...before, ...fields }).filter(([key]) => !unset.includes(key))) as View;
 }
 
-export function changedSites<Site extends { id: string }>(
+function changedSites<Site extends { id: string }>(
   before: Site[],
   changes: FleetChange["sites"],
   removed: readonly string[],

@@ -1,25 +1,17 @@
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { BundleList } from "../../../shared/api/bundle.ts";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Badge } from "../parts/icon.tsx";
-import { useHub } from "../state/hub-answer.ts";
-import { fleetView, loadWholeFleet } from "../state/hub-stream.ts";
 import { navigate } from "../state/router.ts";
-import { searchResults } from "./search-results.ts";
+import { useSearchResults } from "./search-results.ts";
 
-/** Finds sites, bundles and rollouts. The key `/` moves the focus to it on every page. */
+/** Finds sites, bundles, rollouts and commits. The key `/` moves the focus to it on every page. */
 export function SearchBox() {
   const input = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
   const [hasFocus, setHasFocus] = useState(false);
   const [chosen, setChosen] = useState(0);
-  const fleet = fleetView.value;
-  // Only the hub knows a bundle that runs nowhere, and it is asked only while somebody searches.
-  const list = useHub<BundleList>(hasFocus && fleet !== null ? "/api/v1/bundles" : null, null).data;
-  const results = useMemo(
-    () =>
-      fleet === null || !hasFocus ? [] : searchResults(fleet, list?.bundles.map(({ bundle }) => bundle) ?? [], text),
-    [fleet, hasFocus, list, text],
-  );
+  const [hasEntered, setHasEntered] = useState(false);
+  const found = useSearchResults(hasFocus ? text.trim() : "");
+  const results = found ?? [];
   const active = Math.min(chosen, results.length - 1);
   useEffect(() => {
     const focusOnSlash = (event: KeyboardEvent): void => {
@@ -36,10 +28,16 @@ export function SearchBox() {
     input.current?.blur();
     if (href !== undefined) navigate(href);
   };
+  // A quick person presses Enter before the results have arrived.
+  useEffect(() => {
+    if (!hasEntered || found === null) return;
+    setHasEntered(false);
+    if (found.length > 0) leave(found[active]?.href);
+  });
   const onKeyDown = (event: KeyboardEvent): void => {
     const move = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (move !== undefined && results.length > 0) setChosen((active + move + results.length) % results.length);
-    else if (event.key === "Enter" && results.length > 0) leave(results[active]?.href);
+    else if (event.key === "Enter") setHasEntered(true);
     else if (event.key === "Escape") leave();
     else return;
     event.preventDefault();
@@ -49,7 +47,7 @@ export function SearchBox() {
       <input
         ref={input}
         role="combobox"
-        aria-label="Search sites, bundles and rollouts"
+        aria-label="Search sites, bundles and commits"
         aria-keyshortcuts="/"
         aria-autocomplete="list"
         aria-controls="search-results"
@@ -58,12 +56,12 @@ export function SearchBox() {
         autocomplete="off"
         autocapitalize="off"
         spellcheck={false}
-        placeholder="Search sites, bundles, rollouts"
+        placeholder="Search sites, bundles, commits"
         value={text}
         onInput={({ currentTarget }) => {
           setText(currentTarget.value);
           setChosen(0);
-          loadWholeFleet();
+          setHasEntered(false);
         }}
         onFocus={() => setHasFocus(true)}
         onBlur={() => setHasFocus(false)}
@@ -92,7 +90,7 @@ export function SearchBox() {
       <div role="status">
         {hasFocus && text.trim() !== "" && results.length === 0 && (
           <p class="search-results search-nothing">
-            {fleet === null ? "Loading the sites…" : "No site, bundle or rollout matches."}
+            {found === null ? "Searching…" : "No site, bundle, rollout or commit matches."}
           </p>
         )}
       </div>

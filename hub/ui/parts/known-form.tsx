@@ -1,0 +1,75 @@
+import type { SiteTable } from "../../../shared/api/pages.ts";
+import type { StatusEntry } from "../../../shared/api/status.ts";
+import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { needsPerson } from "../../../shared/findings/cause.ts";
+import { causeName } from "../../../shared/findings/compare-sites.ts";
+import { BROKEN_SITES } from "../../../shared/findings/status/entries.ts";
+import { LAST_SEEN_UNHEALTHY } from "../../../shared/findings/status/silence.ts";
+import { formatCount } from "../../../shared/texts/labels.ts";
+import { useHub } from "../state/hub-answer.ts";
+import { siteName } from "../state/site-names.ts";
+import { hubNow } from "./clock.tsx";
+import { VerbForm } from "./verb-form.tsx";
+
+/** Without `sites`, this selects all sites that have the cause and the label in `selector`. */
+export interface Trouble {
+  cause: string;
+  bundle?: string | undefined;
+  sites?: readonly string[];
+  selector?: string | undefined;
+  isKnown: boolean;
+}
+
+const DAY_MS = 86_400_000;
+const DAYS = [1, 7, 30, 90];
+
+/** Returns null if a mark cannot select the trouble of this card. */
+export function knownOfCard(card: StatusEntry): Trouble | null {
+  const { key, cause, bundle, sites, label, known } = card;
+  const isKnown = known !== undefined;
+  if (sites.count === 0 || !(isKnown || needsPerson(card))) return null;
+  if (sites.count === sites.first.length) return { cause, bundle, isKnown, sites: sites.first };
+  return key === BROKEN_SITES || key === LAST_SEEN_UNHEALTHY ? null : { cause, bundle, isKnown, selector: label };
+}
+
+export function KnownForm({ trouble: { isKnown, ...selected }, close }: { trouble: Trouble; close(): void }) {
+  const { cause, bundle, selector, sites } = selected;
+  // More sites than those of the card can have its cause, so the hub counts them.
+  const query = new URLSearchParams({ cause, ...(bundle && { bundle }), ...(selector && { find: selector }) });
+  const { data } = useHub<SiteTable>(sites === undefined ? `/api/ui/sites?${query}` : null, null);
+  const where =
+    sites?.map(siteName).join(", ") ??
+    `all ${data === null ? "sites" : formatCount(data.total, "site")}${selector ? ` with ${selector}` : ""} that have it now`;
+  const request = (field: (name: string) => string) => ({
+    path: "/api/v1/known",
+    body: { ...selected, until: isKnown ? null : formatTimestamp(hubNow() + Number(field("days")) * DAY_MS) },
+  });
+  return (
+    <VerbForm
+      showsResult
+      {...{ close, request }}
+      verb="site"
+      title={isKnown ? "Remove the mark" : "Mark as known"}
+      submitLabel={isKnown ? "Remove" : "Mark"}
+    >
+      <p>
+        The trouble <b>{causeName(selected)}</b> at <b>{where}</b>{" "}
+        {isKnown
+          ? "can be in the headline and send alerts again."
+          : "leaves the headline, and sends no new alert. It stays in the counts, and other trouble there is still news."}
+      </p>
+      {!isKnown && (
+        <label>
+          For how long
+          <select name="days">
+            {DAYS.map((days) => (
+              <option key={days} value={days}>
+                {formatCount(days, "day")}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+    </VerbForm>
+  );
+}

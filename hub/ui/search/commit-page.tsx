@@ -1,0 +1,63 @@
+import type { CommitList } from "../../../shared/api/commits.ts";
+import { commitSentence, commitStageText } from "../../../shared/texts/commit-text.ts";
+import { Bar } from "../parts/bar.tsx";
+import { rolloutHref, runHref } from "../parts/links.ts";
+import { ListTable } from "../parts/list-table.tsx";
+import { PageTitle } from "../parts/page-title.tsx";
+import { Loading, Notice, Refused } from "../parts/states.tsx";
+import { Headline } from "../parts/summary.tsx";
+import { useHub } from "../state/hub-answer.ts";
+import { hubMessages } from "../state/hub-stream.ts";
+
+/** Says how far a commit has come, and when it can be everywhere. */
+export function CommitPage({ id }: { id: string }) {
+  const { data, refusal } = useHub<CommitList>(`/api/v1/commits?search=${encodeURIComponent(id)}`, hubMessages.value);
+  const [commit] = data?.commits ?? [];
+  const now = Date.parse(data?.now ?? "");
+  const isDone = commit?.stages.length !== 0 && commit?.stages.every(({ state }) => state === "done");
+  return (
+    <>
+      <PageTitle title={commit?.subject ?? "Commit"} above={<a href="/applications">Applications</a>}>
+        <p class="facts">
+          Commit <code>{(commit?.id ?? id).slice(0, 10)}</code>
+          {commit && ` by ${commit.author}`}
+        </p>
+      </PageTitle>
+      {refusal === null ? data === null && <Loading what="the commit" /> : <Refused refusal={refusal} />}
+      {data !== null && commit === undefined && (
+        <Notice title="The hub does not know this commit">
+          It is not on <code>main</code> of the fleet repository, or you may not see it.
+        </Notice>
+      )}
+      {commit && (
+        <Headline
+          sign={{
+            text: commitSentence(commit, now),
+            tone: isDone ? "good" : "moving",
+            icon: isDone ? "check" : "clock",
+          }}
+        />
+      )}
+      {commit && commit.stages.length > 0 && (
+        <ListTable columns={["Rollout", "Progress", "State"]}>
+          {commit.stages.map((stage) => (
+            <tr key={stage.rollout}>
+              <th scope="row">
+                <a href={stage.run === undefined ? rolloutHref(stage.rollout) : runHref({ ...stage, id: stage.run })}>
+                  {stage.rollout}
+                </a>
+              </th>
+              <td class="progress">
+                <Bar
+                  total={stage.of}
+                  parts={[{ tone: stage.state === "stopped" ? "warn" : "good", count: stage.sites }]}
+                />
+              </td>
+              <td>{commitStageText(stage, now)}</td>
+            </tr>
+          ))}
+        </ListTable>
+      )}
+    </>
+  );
+}

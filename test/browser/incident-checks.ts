@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import type { Site } from "../../hub/fleet/site.ts";
+import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
+import type { Snapshot } from "../../hub/views/snapshot.ts";
+import type { RunStatus } from "../../shared/api/run-status.ts";
+import { ALL_COUNTED, sampleOf, targetOf } from "../hub/rollout/samples.ts";
+import { seen } from "../hub/views/sample.ts";
+import type { Check } from "./check.ts";
+import { counts } from "./check.ts";
+import { calm, memberFor, runFor, SHOPS, soaking } from "./scenes.ts";
+
+/** All shops get names, and the regions lie far apart on the map. */
+function named(scene: Snapshot): Snapshot {
+  const members = scene.members.map((member, index) => ({
+    ...member,
+    description: { displayName: `Kiel ${index + 1}` },
+    labels: { ...member.labels, lat: `${54 - 3 * (index % 3)}`, lon: "10" },
+  }));
+  return { ...scene, members };
+}
+
+function waitingFor(status: RunStatus): Snapshot {
+  const scene = soaking(Date.now());
+  return { ...scene, runs: scene.runs.map((each) => (each.run.rollout === "pos" ? seen(each.run, status) : each)) };
+}
+
+function withFirstSite(scene: Snapshot, change: Partial<Site>): Snapshot {
+  return {
+    ...scene,
+    members: scene.members.map((each, index) => (index === 0 ? { ...each, site: { ...each.site, ...change } } : each)),
+  };
+}
+
+function reverting(): Snapshot {
+  const [now, why] = [Date.now(), { kind: "person", who: "ada", reason: "the link drops" } as const];
+  const run = runFor({ "s-0001": "offline" }, { kind: "reverting", because: why, since: now }, now);
+  run.sites = ProgressMap.of(
+    [...run.sites].map(([id, site]) => [id, id === "s-0001" ? { ...site, rollbackTo: targetOf(1) } : site]),
+  );
+  const status: RunStatus = {
+    kind: "reverting",
+    why,
+    back: 0,
+    of: 1,
+    behind: sampleOf("offline", "s-0001"),
+    left: [],
+    jobs: [],
+  };
+  const members = SHOPS.map((shop, index) => memberFor(shop, index === 0 ? "runs2" : undefined, now));
+  return { ...calm(now), members, runs: [seen(run, status)] };
+}
+
+const QUORUM = {
+  kind: "quorum",
+  counted: 0,
+  of: 2,
+  needed: 1,
+  ...ALL_COUNTED,
+  offline: sampleOf("offline", "s-0001", "s-0002"),
+} as const;
+const HARM = {
+  kind: "moving",
+  wave: "canary",
+  healthy: 4,
+  of: 7,
+  needed: 7,
+  broken: true,
+  harm: { bundle: "base", others: { unhealthy: 0, of: 18 } },
+  waitingFor: sampleOf("succeeded", "s-0001", "s-0003", "s-0004"),
+  ...ALL_COUNTED,
+} as const;
+
+const CARDS: readonly [name: string, title: RegExp, buttons: string[], scene: () => Snapshot][] = [
+  ["harm", /may harm another bundle/, ["Revert", "Pause"], () => waitingFor(HARM)],
+  ["silence", /has fallen silent/, ["Revert", "Promote"], () => waitingFor({ ...QUORUM, wave: "lab", silent: true })],
+  ["quorum", /waits for offline or held sites/, [], () => waitingFor({ ...QUORUM, wave: "canary" })],
+  [
+    "restarts",
+    /restart/,
+    ["Mark as known"],
+    () => withFirstSite(calm(Date.now()), { restarts: [4, 3, 2, 1].map((ago) => Date.now() - ago * 60_000) }),
+  ],
+  [
+    "unreachable",
+    /offline.*reverted/,
+    ["Mark as known"],
+    () => withFirstSite(reverting(), { presence: "offline", heardAt: Date.now() - 3_600_000 }),
+  ],
+];
+
+export const INCIDENT_CHECKS: readonly Check[] = [
+  ...CARDS.map(
+    ([name, title, buttons, scene]): Check => ({
+      what: `the card for ${name} has the names of its shops, and its next steps`,
+      run: async (stage) => {
+        stage.hub.show(named(scene()));
+        const page = await stage.open();
+        const card = page.locator(".card", { hasText: title });
+        assert.match(await card.innerText(), /Kiel 1\b/);
+        assert.doesNotMatch(await card.locator(".card-details").innerText(), /s-00/);
+        assert.deepEqual(await card.getByRole("button").allInnerTexts(), buttons);
+        await stage.shot(page, `card-${name}`, false);
+      },
+    }),
+  ),
+  {
+    what: "a lost region stands out on the map, unless the hub has just started",
+    run: async (stage) => {
+      const now = Date.now();
+      const members = SHOPS.map((shop) =>
+        memberFor(shop, shop.labels["region"] === "north" ? "offline" : undefined, now),
+      );
+      stage.hub.show(named({ ...calm(now), members }));
+      const page = await stage.open();
+      assert.equal(await page.locator(".map-lost").getAttribute("aria-label"), "9 sites: 9 offline");
+      const trouble = { at: now, startedAt: now + 1, causes: {}, silences: {}, offlineMs: 86_400_000 };
+      try {
+        stage.hub.show({ ...named(calm(now)), trouble, connected: new Set() });
+        await page.locator(".health", { hasText: "The hub has just started" }).waitFor();
+        await counts(page.locator(".map-lost"), 0);
+        await stage.shot(page, "just-started", false);
+      } finally {
+        stage.hub.show({ trouble: undefined, connected: undefined } as object);
+      }
+    },
+  },
+];
