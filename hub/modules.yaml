@@ -32,6 +32,7 @@ fleet:
   - pause-entry.ts
   - reconnects.ts
   - requests.ts
+  - share-parts.ts
   - site.ts
   - trouble-times.ts
   - unhealthy-object.ts

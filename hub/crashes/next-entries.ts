@@ -1,5 +1,7 @@
+import type { ReportItem } from "../../shared/messages/report.ts";
 import { versionKey } from "../fleet/commits.ts";
 import { type BundleFacts, contentOf } from "../rollout/facts/bundle-facts.ts";
+import { itemOf } from "../rollout/facts/evidence.ts";
 import { blameOf } from "./blame.ts";
 import {
   type CountingSite,
@@ -20,6 +22,8 @@ const MINUTE_MS = 60_000;
 /** Returns the entries of a bundle for what its sites have reported. It reads all sites. */
 export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): CrashEntry[] {
   const { bundle, hub, now } = facts;
+  // Only a crash can open the first entry.
+  if (stored.length === 0 && !hub.members.values().some(({ site }) => hasCrashed(itemOf(site, bundle)))) return [];
   const versions = sitesByVersion(hub.members.values(), bundle, now);
   const entries = stored.map((entry) => withoutFutureTimes(entry, now));
   const all = { versions, entries, facts };
@@ -40,6 +44,10 @@ export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): 
       return isListed(entry) ? entry : [];
     }),
   ];
+}
+
+function hasCrashed(item: ReportItem | undefined): boolean {
+  return (item?.crashes?.last ?? item?.crashes?.further?.last) !== undefined;
 }
 
 interface Bundle {

@@ -7,6 +7,7 @@ import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
 import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
+import { hasNewFailure } from "../fleet/requests.ts";
 import type { Site } from "../fleet/site.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
@@ -56,6 +57,13 @@ import { WakeTimer } from "./wake-timer.ts";
 /** After a task that changed something or failed, the next decision follows within this time. */
 const FOLLOW_UP_MS = 1_000;
 /**
+ * Each decision passes the gates of all runs, however few sites have reported, and some gates read
+ * the whole fleet. So in a large fleet, stored messages wait for this multiple of the time that the
+ * last decision took, and one decision covers all of them.
+ */
+const REST = 20;
+const RESTS_FROM_SITES = 200;
+/**
  * `skerry` waits 30 s for an answer. A command that `skerry` reports as failed must not run later.
  */
 const COMMAND_WAIT_MS = 20_000;
@@ -89,6 +97,8 @@ export class Engine implements HubPort, BusEvents {
   private readonly queue = new SerialQueue();
   private readonly heardBeforeStartAt: number;
   private isDecisionQueued = false;
+  /** Until this monotonic time, only a message about a failure leads to a decision at once. */
+  private restsUntil = Number.NEGATIVE_INFINITY;
   /**
    * No stored time is later than this. It starts at infinity, so the first task checks all times.
    */
@@ -379,6 +389,9 @@ export class Engine implements HubPort, BusEvents {
       const { clock } = this.options;
       const received = processMessages(messages, this.state, clock.now(), clock.monotonic() - this.startedAt);
       const reported = received.sites.filter(({ id, report }) => report !== this.state.site(id).report);
+      const hasFailure = reported.some(
+        ({ id, report }) => report !== null && hasNewFailure(report.body, this.state.site(id).report?.body),
+      );
       await this.storeReceived(received);
       for (const site of reported) this.clockWatch.noteReport(site);
       await this.commit("preview", this.diffCollector.verifyAnswers(received.answers));
@@ -389,7 +402,7 @@ export class Engine implements HubPort, BusEvents {
       // Only a report shows the site's time, which the hub needs before it opens a window.
       for (const { id } of reported) this.reconnectWait.siteReturned(id, clock.monotonic());
       if (received.presences.length > 0) this.wakeTimer.wakeWithin(FOLLOW_UP_MS);
-      if (received.sites.length > 0) this.queueDecision();
+      if (received.sites.length > 0) this.decideWithin(hasFailure ? 0 : this.restsUntil - clock.monotonic());
       else if (received.presences.length > 0) this.notifySubscribers();
     } catch (error) {
       reject(error);
@@ -420,6 +433,11 @@ export class Engine implements HubPort, BusEvents {
     const notices = [...(batch.notices ?? []), notice(this.options.clock.now(), "refused", message)];
     await this.decide({}, { ...batch, notices, meta: { ...this.state.meta, term, restored: cause } });
     this.options.log.error({ term }, message);
+  }
+
+  private decideWithin(ms: number): void {
+    if (ms > 0) this.wakeTimer.wakeWithin(ms);
+    else this.queueDecision();
   }
 
   private queueDecision(): void {
@@ -454,7 +472,10 @@ export class Engine implements HubPort, BusEvents {
         returning,
       };
       const [now, since] = [clock.now(), state.takeChanges()];
+      const beganAt = clock.monotonic();
       const decision = decide(fleetState, input, now, since);
+      const restMs = state.members.size < RESTS_FROM_SITES ? 0 : REST * (clock.monotonic() - beganAt);
+      this.restsUntil = clock.monotonic() + Math.min(FOLLOW_UP_MS, restMs);
       const { runs, archive, rollouts, crashes, audit } = decision;
       const assignments = await signAssignments(this.signer, decision.sets);
       const notices = [...(more.notices ?? []), ...decision.notices];

@@ -18,6 +18,7 @@ import {
   type TopicKind,
 } from "../../shared/messages/protocol.ts";
 import { type Report, report, reportDelta } from "../../shared/messages/report.ts";
+import { sharingParts } from "../fleet/share-parts.ts";
 
 /**
  * Every view of the fleet shows a report's entries, so a single report must not make views slow.
@@ -28,6 +29,8 @@ const MAX_REPORT_ENTRIES = 1_000;
  * compiled for its first message, which a standby and the admin commands never get.
  */
 const COMPILED = { report: lazy(() => compile(report)), eventBatch: lazy(() => compile(eventBatch)) };
+/** The first report of a connection has no crash counts, so it would be a poor model for others. */
+const SHARE = { withCrashes: sharingParts(), others: sharingParts() };
 
 /** A message as it came from the broker, before verification. */
 export interface IncomingMessage {
@@ -102,7 +105,7 @@ function parseBody(kind: TopicKind, json: unknown, topic: string) {
     case "up/hello":
       return { kind: "hello", body: validate(hello, json, topic) };
     case "up/report":
-      return { kind: "report", body: parseReport(json, topic) };
+      return { kind: "report", body: withSharedParts(parseReport(json, topic)) };
     case "up/event":
       return { kind: "event", body: validate(COMPILED.eventBatch, json, topic) };
     case "up/answer":
@@ -122,6 +125,10 @@ function parseReport(json: unknown, topic: string): Report {
     where: `${topic} /base`,
     fix: "send the whole report",
   });
+}
+
+function withSharedParts(body: Report): Report {
+  return SHARE[body.items.some(({ crashes }) => crashes !== undefined) ? "withCrashes" : "others"](body);
 }
 
 function limited(body: Report, topic: string): Report {

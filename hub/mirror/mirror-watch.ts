@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
 import { imagePath } from "../../shared/images/image-layout.ts";
@@ -37,6 +37,8 @@ export class MirrorWatch {
   readonly #options: WatchOptions;
   readonly #checks = new SerialQueue();
   #digests = "";
+  /** Holds, by digest, the files that the last check has read of each complete version. */
+  #complete = new Map<string, SeenFiles>();
 
   constructor(options: WatchOptions) {
     this.#options = options;
@@ -46,16 +48,58 @@ export class MirrorWatch {
     return this.#checks.run(async () => {
       const { folder, wanted, onChange } = this.#options;
       const lacks = new Map<WantedVersion, string>();
-      for (const version of new Map(wanted().map((each) => [each.digest, each])).values()) {
-        const lack = await findLack(folder, version).catch(() => nameOf(version));
-        if (lack !== null) lacks.set(version, lack);
+      const complete = new Map<string, SeenFiles>();
+      for (const [digest, version] of new Map(wanted().map((each) => [each.digest, each]))) {
+        const known = this.#complete.get(digest);
+        const files = known?.areUnchanged() ? known : new SeenFiles(folder);
+        const lack = files === known ? null : await findLack(files, version).catch(() => nameOf(version));
+        if (lack === null) complete.set(digest, files);
+        else lacks.set(version, lack);
       }
+      this.#complete = complete;
       this.facts = { lacks: [...lacks.values()], free: freeSpaceOf(folder) };
       const digests = [...lacks.keys()].map(({ digest }) => digest).join();
       if (digests !== this.#digests) onChange([...lacks.keys()]);
       this.#digests = digests;
     });
   }
+}
+
+/**
+ * Notes the state of each file before it is read, so that a hub at rest need not read it again.
+ * Damage that leaves no such trace is found by `MirrorGuard`, which deletes the file.
+ */
+class SeenFiles extends MirrorFolder {
+  readonly #folder: string;
+  readonly #states = new Map<string, string | null>();
+
+  constructor(folder: string) {
+    super(folder, noJournal);
+    this.#folder = folder;
+  }
+
+  has(path: string): boolean {
+    const file = join(this.#folder, path);
+    if (!this.#states.has(file)) this.#states.set(file, stateOf(file));
+    return this.#states.get(file) !== null;
+  }
+
+  override async read(path: string): Promise<Buffer | null> {
+    return this.has(path) ? super.read(path) : null;
+  }
+
+  areUnchanged(): boolean {
+    try {
+      return this.#states.entries().every(([file, state]) => stateOf(file) === state);
+    } catch {
+      return false;
+    }
+  }
+}
+
+function stateOf(file: string): string | null {
+  const found = statSync(file, { throwIfNoEntry: false });
+  return found === undefined ? null : `${found.ino} ${found.size} ${found.ctimeMs}`;
 }
 
 /** The folder of a new mirror does not exist yet. */
@@ -66,16 +110,14 @@ export function freeSpaceOf(folder: string): MirrorFacts["free"] {
 }
 
 /** Describes the missing part of the version, or returns null if the version is complete. */
-async function findLack(folder: string, wanted: WantedVersion): Promise<string | null> {
+async function findLack(mirror: SeenFiles, wanted: WantedVersion): Promise<string | null> {
   const { bundle, version } = wanted;
-  const mirror = new MirrorFolder(folder, noJournal);
-  const has = (path: string): boolean => existsSync(join(folder, path));
   const manifest = (await isListed(mirror, wanted)) ? await findManifest(mirror, bundle, wanted) : null;
-  if (manifest === null || !has(mirrorPath.allFiles(bundle, version))) return nameOf(wanted);
+  if (manifest === null || !mirror.has(mirrorPath.allFiles(bundle, version))) return nameOf(wanted);
   // Sites pull an image from its registry if the mirror has nothing of it, but fail on half of it.
   for (const image of manifest.images) {
     const { blobs } = await imageParts([image.digest], (part) => readImageDocument(mirror, part));
-    if (![...blobs].map(imagePath.blob).every(has))
+    if (![...blobs].every((blob) => mirror.has(imagePath.blob(blob))))
       return `the image ${image.ref} of ${nameOf(wanted)} (upload it with \`skerry release --all\`)`;
   }
   return null;

@@ -30,7 +30,8 @@ interface TroubleWatchOptions {
 
 /** Looks at all sites once a minute, and stores when their trouble began and ended. */
 export class TroubleWatch {
-  readonly #options: TroubleWatchOptions;
+  readonly #options: Omit<TroubleWatchOptions, "members">;
+  readonly #sitesAtStart: number;
   #times: TroubleTimes;
   #stored: TroubleTimes;
   readonly #startedAt: number;
@@ -41,17 +42,19 @@ export class TroubleWatch {
   #isStoring = false;
   #cancel = (): void => {};
 
-  constructor(options: TroubleWatchOptions) {
+  /** `members` is not kept, because it would hold the state of all sites at the start in memory. */
+  constructor({ members, ...options }: TroubleWatchOptions) {
     this.#options = options;
-    this.#times = timesAtStart(options.stored, options.members, options.clock.now());
+    this.#sitesAtStart = members.length;
+    this.#times = timesAtStart(options.stored, members, options.clock.now());
     this.#stored = options.stored ?? { at: 0, causes: {}, silences: {}, absences: {} };
     this.#startedAt = this.#times.at;
   }
 
   /** Call this before `start`. A damaged history must not keep the hub from starting. */
   async load(store: Pick<Store, "faults">): Promise<void> {
-    const [{ members, log }, until] = [this.#options, this.#startedAt];
-    const since = incidentsBeganAt(currentFaults(this.#times), until - RECENT_MS, members.length);
+    const [{ log }, until] = [this.#options, this.#startedAt];
+    const since = incidentsBeganAt(currentFaults(this.#times), until - RECENT_MS, this.#sitesAtStart);
     const ended = await store.faults({ since, until, withUsual: true, limit: MAX_LOADED_FAULTS }).catch((error) => {
       log.warn({}, `the hub cannot read past faults, so it may misjudge incidents: ${formatError(error)}`);
       return [];

@@ -6,6 +6,7 @@ import type { SignedDocument } from "../../shared/ports.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import type { FleetPause, Freeze } from "../fleet/pause-entry.ts";
 import type { PastRequest } from "../fleet/requests.ts";
+import { sharingParts } from "../fleet/share-parts.ts";
 import type { Site } from "../fleet/site.ts";
 import type { TroubleTimes } from "../fleet/trouble-times.ts";
 import type { JoinBatch, StoredJoinRequest } from "../joins/join-batch.ts";
@@ -44,6 +45,8 @@ interface Body {
   body: string;
 }
 
+const ROWS_PER_PAGE = 100;
+
 /** These three queries read the fields of `Stored`. */
 export const LAST_NOTICE = "SELECT max(number) AS number FROM events WHERE site = ''";
 export const LAST_AUDIT = "SELECT number, hash FROM audit ORDER BY number DESC LIMIT 1";
@@ -57,7 +60,7 @@ export function readsOver(all: Query): Reads {
   return {
     load: async () => ({
       meta: await loadMeta(all),
-      sites: (await documents<Site>("SELECT body FROM sites ORDER BY id")).map(withStoredBlockCodes),
+      sites: await loadSites(all),
       runs: await loadLiveRuns(all),
       archive: (await documents("SELECT body FROM archive ORDER BY rowid")).map(runFromRow<ArchivedRun>),
       assignments: await loadAssignments(all),
@@ -157,6 +160,23 @@ async function loadMeta(all: Query): Promise<Meta> {
   };
 }
 
+function loadSites(all: Query): Promise<Site[]> {
+  const share = sharingParts();
+  return inPages(all, "id", "body FROM sites", ({ body }: Body) => withStoredBlockCodes(share(parseRow(body) as Site)));
+}
+
+/** The text of all rows at once would take several times the memory of what the hub keeps. */
+async function inPages<Row, T>(all: Query, key: string, columnsFrom: string, convert: (row: Row) => T): Promise<T[]> {
+  const sql = `SELECT ${key}, ${columnsFrom} WHERE ${key} > ? ORDER BY ${key} LIMIT ${ROWS_PER_PAGE}`;
+  const converted: T[] = [];
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const rows: (Row & Record<string, string>)[] = await all(sql, after);
+    converted.push(...rows.map(convert));
+    after = rows[ROWS_PER_PAGE - 1]?.[key];
+  }
+  return converted;
+}
+
 async function loadLiveRuns(all: Query): Promise<StoredRun[]> {
   const live = await all<{ id: string }>("SELECT id FROM runs WHERE id NOT IN (SELECT id FROM archive) ORDER BY rowid");
   const runs: (StoredRun | null)[] = [];
@@ -168,23 +188,24 @@ async function loadRun(all: Query, id: string): Promise<StoredRun | null> {
   const [row] = await all<Body & { plan: string }>("SELECT plan, body FROM runs WHERE id = ?", id);
   if (row === undefined) return null;
   const sites = await all<Body & { site: string }>("SELECT site, body FROM run_sites WHERE run = ? ORDER BY rowid", id);
+  const share = sharingParts();
   return {
     run: {
       ...runFromRow<Omit<StoredRun["run"], "plan">>(parseRow(row.body)),
       plan: parseRow(row.plan) as Run["plan"],
     },
-    sites: sites.map(({ site, body }) => [site, progressFromRow(parseRow(body) as SiteProgress)] as const),
+    sites: sites.map(({ site, body }) => [site, progressFromRow(share(parseRow(body) as SiteProgress))] as const),
   };
 }
 
-async function loadAssignments(all: Query): Promise<SiteAssignment[]> {
+function loadAssignments(all: Query): Promise<SiteAssignment[]> {
   type Row = Body & { site: string; assigned: string; frame: Buffer };
-  const rows = await all<Row>("SELECT site, body, assigned, frame FROM assignments ORDER BY site");
-  return rows.map(({ site, body, assigned, frame }) => ({
+  const [shareSet, shareAssigned] = [sharingParts(), sharingParts()];
+  return inPages(all, "site", "body, assigned, frame FROM assignments", ({ site, body, assigned, frame }: Row) => ({
     site,
-    set: parseRow(body) as SiteAssignment["set"],
+    set: shareSet(parseRow(body) as SiteAssignment["set"]),
     frame: bytesOf(frame),
-    assigned: assignedFromRow(parseRow(assigned) as SiteAssignment["assigned"]),
+    assigned: assignedFromRow(shareAssigned(parseRow(assigned) as SiteAssignment["assigned"])),
   }));
 }
 

@@ -1,3 +1,4 @@
+import { isSettled } from "../../../shared/messages/report.ts";
 import { brokenRequirement, type CommittedVersion, unmetRequirement } from "../../../shared/verify/requirements.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { commitsOf } from "../../fleet/commits.ts";
@@ -17,6 +18,7 @@ export interface UnmetRequirement {
  * site repeats this check, including for versions that the hub does not know.
  */
 export function unmetRequirementAt(member: FleetMember, target: Target, hub: HubFacts): UnmetRequirement | null {
+  if (!target.requires?.length && !mayBeRequired(target.bundle, member, hub)) return null;
   const { site, assigned } = member;
   const others = (site.report?.body.items ?? []).filter(({ bundle }) => bundle !== target.bundle);
   const commits = others.flatMap(({ bundle }) => {
@@ -45,6 +47,17 @@ export function unmetRequirementAt(member: FleetMember, target: Target, hub: Hub
     return { why, neededBy: broken.by };
   }
   return null;
+}
+
+/** Most bundles have nothing to do with each other, and this finds that out much sooner. */
+function mayBeRequired(bundle: string, { site, assigned }: FleetMember, hub: HubFacts): boolean {
+  const requiresIt = ({ digest }: { digest: string }): boolean =>
+    contentOf(digest, hub)?.requires?.some((each) => each.bundle === bundle) === true;
+  const items = site.report?.body.items ?? [];
+  return (
+    items.some((item) => requiresIt(item) || (!isSettled(item) && commitsOf(site, item.bundle).some(requiresIt))) ||
+    Object.values(assigned).some(requiresIt)
+  );
 }
 
 function byBundle(contents: readonly (Target | undefined)[]): Map<string, CommittedVersion> {

@@ -73,6 +73,13 @@ export function storeContract(
       expect(await store.events({ limit: 10 })).toEqual([]);
     });
 
+    it.each([200, 201])("loads all of %i sites, which are more than it reads at once", async (length) => {
+      const ids = Array.from({ length }, (_, index) => `s${1000 + index}`);
+      const batch = { sites: ids.map((id) => site(id)), assignments: ids.map((id) => assignment(id)) };
+      await writer.commit("first", batch);
+      expect(await store.load()).toMatchObject(batch);
+    });
+
     it("says from when it has all events of the sites that have lost their first ones", async () => {
       const row = (id: string, number: number, at: number) => ({
         site: id,
