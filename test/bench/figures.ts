@@ -17,6 +17,7 @@ export interface Figure {
     | "elements"
     | "for each site"
     | "processes"
+    | "times"
     | "a second"
     | "us";
   median: number;

@@ -25,6 +25,7 @@ import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
 import { planWaves } from "./plan-waves.ts";
 import { RETAILER_HELP, retailerBench } from "./retailer/bench.ts";
+import { LARGE_RETAILER_HELP, largeRetailer } from "./retailer/large-bench.ts";
 import { retention } from "./retention.ts";
 import { rolloutStep } from "./rollout-step.ts";
 import { scrape } from "./scrape.ts";
@@ -68,6 +69,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   scrape,
   fleet,
   retailer: retailerBench,
+  "large-retailer": largeRetailer,
   history,
   retention,
   "image-update": imageUpdate,
@@ -80,6 +82,7 @@ const HELP: Readonly<Record<string, string>> = {
   fleet: FLEET_HELP,
   idle: IDLE_HELP,
   retailer: RETAILER_HELP,
+  "large-retailer": LARGE_RETAILER_HELP,
   shop: SHOP_HELP,
   transports: TRANSPORTS_HELP,
 };

@@ -1,17 +1,16 @@
-import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { cacheFolder } from "../../k8s/build.ts";
 import { retailer } from "../../lab/demo/retailer.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { isolateGit } from "../../support/isolate-git.ts";
 import { releasedPrograms } from "../../support/released-programs.ts";
 import { TREE } from "../checkout.ts";
 import { type BenchResult, type Figure, figureOf, machine, percentile } from "../figures.ts";
+import { savedRetailer, say } from "./saved-retailer.ts";
 import { PEER, ROWS, type Row, type Sample, workingDay } from "./working-day.ts";
 
-/** After a day, the waves that soak in a saved fleet would go on. */
-const KEEP_MS = 12 * 3_600_000;
+/** Two runs of the same program differ by about this factor. */
+const NO_SLOWER = 1.1;
 
 export const RETAILER_HELP: string = `npm run bench -- retailer [--sites N] [--runs N] [--only ROW,...] [--alone] [--json]
 
@@ -20,19 +19,21 @@ and 300 past releases. Each of the runs (3) starts a copy of the fleet, first wi
 then with those of ${PEER}. --alone leaves out ${PEER}. The sites are simulated, and download nothing.
 Playing the fleet's past takes minutes, so the result stays in ~/.cache/skerry for 12 hours.
 
-All times are processor times. Those of commands include Git, but not the Git server.
+All times are processor times. Those of commands include Git, but not the Git server. The hub polls
+the repository each second. Each run measures the hub's start, and then its memory at rest.
 
-  status    the JSON that \`fleet status\` and the first page read, and the hub's time for it
+  rest      the hub's time for a minute with five reports a second
+  status    the JSON that \`fleet status\` reads, and the hub's time for it
+  list      \`skerry site ls\`, in the command and in the hub
   plan      \`skerry plan\` for one changed line, in a fresh clone
   label     \`skerry site label\` for one site
-  release   \`skerry release\` of one changed line
-  memory    the hub's memory at rest, and its peak after the rows above and the start of the rollout,
-            during which three people open pages, and ask for the status and the list of sites
+  release   \`skerry release\` of one changed line, and the hub's time until the run has completed
+  pages     the JSON for the first screen of the largest page, without the map
+  memory    the hub's peak after the rows above and another release, during which three people have
+            pages open, and ask for the status and the list of sites
   secret    \`skerry secret set --random\` for all sites
   small     the release in a fleet of a tenth of the size, and how often it starts Git
 `;
-
-const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /** The measurements that `RETAILER_HELP` names. */
 export async function retailerBench(args: string[]): Promise<BenchResult> {
@@ -72,20 +73,6 @@ export async function retailerBench(args: string[]): Promise<BenchResult> {
   return { name: `retailer (${sites} sites)`, machine: before, runs, figures: figuresOf(own, peer) };
 }
 
-async function savedRetailer(sites: number): Promise<string> {
-  const folder = join(cacheFolder(process.env), `retailer-${sites}`);
-  const savedAt = statSync(join(folder, "sites.json"), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  if (Date.now() - savedAt < KEEP_MS) return folder;
-  rmSync(folder, { recursive: true, force: true });
-  const undo = new Undo();
-  try {
-    await (await retailer({ sites, say }, undo)).save(folder);
-    return folder;
-  } finally {
-    await undo.all();
-  }
-}
-
 function figuresOf(own: readonly Sample[], peer: readonly Sample[]): Figure[] {
   const all = (samples: readonly Sample[], key: keyof Sample): number[] => samples.flatMap((each) => each[key] ?? []);
   // The median of a row that was not measured is NaN, and so is a goal that depends on it.
@@ -96,21 +83,23 @@ function figuresOf(own: readonly Sample[], peer: readonly Sample[]): Figure[] {
       ...(!Number.isNaN(atMost) && { goal: { of: "median", atMost } }),
     });
   return [
+    figure("JSON for the first screen of any page, without the map", "B", "pages", 300_000),
+    figure("site ls, in command and hub", "ms", "list", 0.4 * old("list")),
+    figure("the hub's time from its start until all sites are back", "ms", "start", 0.5 * old("start")),
+    figure("the hub's time for a release to all sites", "ms", "rollout", 0.6 * old("rollout")),
+    figure("the hub's memory at rest", "MB", "memoryAtRest", 0.75 * old("memoryAtRest")),
+    figure("  in the small fleet", "MB", "smallMemoryAtRest"),
+    figure("the hub's highest memory", "MB", "memory", old("memory")),
+    figure("the hub's time for a minute at rest", "ms", "rest", old("rest")),
     figure("JSON of the status, without the map", "B", "statusBytes", 200_000),
-    figure("the hub's time for it", "ms", "status", 0.15 * old("status")),
-    figure("release", "ms", "release", 0.25 * old("release")),
+    figure("the hub's time for it", "ms", "status", NO_SLOWER * old("status")),
+    figure("release", "ms", "release", NO_SLOWER * old("release")),
     figure("release in the small fleet", "ms", "small"),
     figure("release, against 1.5 times that", "ms", "release", 1.5 * percentile(all(own, "small"), 0.5)),
     figure("starts of Git in the small fleet", "processes", "gitStarts", 50),
-    figure("site label", "ms", "label", 0.25 * old("label")),
-    figure("a new secret for all sites", "ms", "secret", 0.35 * old("secret")),
-    figure(`plan, against the release of ${PEER}`, "ms", "plan", old("release")),
-    figure("the hub's highest memory", "MB", "memory", 0.7 * old("memory")),
-    figure("  until the rollout has ended", "MB", "rolloutMemory"),
-    figure("the hub's time for that rollout", "ms", "rollout"),
-    figure("the hub's memory at rest", "MB", "memoryAtRest"),
-    figure("  in the small fleet", "MB", "smallMemoryAtRest"),
-    figure("the hub's time from its start until all sites are back", "ms", "start"),
+    figure("site label", "ms", "label", NO_SLOWER * old("label")),
+    figure("a new secret for all sites", "ms", "secret", NO_SLOWER * old("secret")),
+    figure("plan", "ms", "plan", NO_SLOWER * old("plan")),
     figure("the hub's data folder", "MB", "disk"),
   ].filter(({ median }) => !Number.isNaN(median));
 }

@@ -66,6 +66,7 @@ interface RetailerOptions {
    * the kinds of trouble are the same.
    */
   isBrief?: boolean;
+  countsCrashes?: boolean;
   say?(text: string): void;
   /** Is called when the hub has started for the last time, before the youngest stores join. */
   onToday?(fleet: SimulatedFleet): void;
@@ -73,10 +74,11 @@ interface RetailerOptions {
 
 /** Plays the past with clocks that are set back, and returns the fleet on a quiet day. */
 export async function retailer(
-  { sites: count, isBrief = false, say = () => {}, onToday }: RetailerOptions,
+  { sites: count, isBrief = false, countsCrashes = false, say = () => {}, onToday }: RetailerOptions,
   undo: Undo,
 ): Promise<SimulatedFleet> {
   const fleet = await simulatedFleet(count, undo);
+  for (const site of fleet.sites) site.countsCrashes = countsCrashes;
   const online = new Set<SimulatedSite>();
   const hits = (index: number, [step, first]: readonly [number, number]): boolean => index % step === first;
   const having = (trouble: keyof typeof TROUBLE): SimulatedSite[] =>

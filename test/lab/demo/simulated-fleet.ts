@@ -133,8 +133,9 @@ async function fleetIn(dir: string, count: number, programs: string, undo: Undo)
     connect,
     restart: async (ms, online) => {
       await stop();
+      const isLater = program !== undefined && ms !== agoMs;
       agoMs = ms;
-      if (program !== undefined) skipTime(join(dir, "hub/hub.db"), clock.now(), online);
+      if (isLater) skipTime(join(dir, "hub/hub.db"), clock.now(), online);
       const env = { SKERRY_TEST_CLOCK: `${clock.now()} ${Date.now()}` };
       const node = [process.execPath, ...(ms > 0 ? [PAST_CLOCK] : [])];
       const args = ["run", "--config", configFile];

@@ -4,7 +4,7 @@ import { connectPassword } from "../../../shared/crypto/connect-password.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { NewEvent } from "../../../shared/messages/event.ts";
 import type { SiteFacts } from "../../../shared/messages/facts.ts";
-import { parseTopic, type TopicKind, topicOf } from "../../../shared/messages/protocol.ts";
+import { type Answer, type Ask, parseTopic, type TopicKind, topicOf } from "../../../shared/messages/protocol.ts";
 import type { Report, ReportItem } from "../../../shared/messages/report.ts";
 import type { SiteObjects } from "../../../shared/messages/site-objects.ts";
 import type { Clock } from "../../../shared/ports.ts";
@@ -33,6 +33,7 @@ export interface SavedSite {
   unhealthy: [string, string][];
   diskFree: number;
   reported: readonly ReportItem[];
+  countsCrashes: boolean;
   reports: number;
   events: number;
 }
@@ -46,6 +47,11 @@ export class SimulatedSite extends FakeSite {
   diskFree = 50;
   /** An update takes no time, so that months can be played in seconds. */
   isInstant = false;
+  /** The counts are all zero, and make a report as large as that of an agent. */
+  countsCrashes = false;
+  /** Counts the passwords and messages that the site has signed. */
+  signed = 0;
+  #knowsHub = false;
   readonly #options: Options & Pick<SiteOptions, "key">;
   readonly #connection: { link: Link | null };
   #timer: NodeJS.Timeout | undefined;
@@ -65,12 +71,7 @@ export class SimulatedSite extends FakeSite {
     });
     this.#options = { ...options, key };
     this.#connection = connection;
-    this.answerTo = (ask) => ({
-      id: ask.id,
-      boot: this.boot,
-      ...(ask.what === "objects" && { objects: this.#objects() }),
-      ...(ask.what === "logs" && { logs: simulatedLogs(this, this.#reported, ask.query) }),
-    });
+    this.answerTo = (ask) => this.#answer(ask);
   }
 
   get isOnline(): boolean {
@@ -84,12 +85,14 @@ export class SimulatedSite extends FakeSite {
       unhealthy: [...this.unhealthy],
       diskFree: this.diskFree,
       reported: this.#reported,
+      countsCrashes: this.countsCrashes,
       reports: this.number,
       events: this.#events,
     };
   }
 
-  restore({ assignments, sick, unhealthy, diskFree, reported, reports, events }: SavedSite): void {
+  restore({ assignments, sick, unhealthy, diskFree, reported, countsCrashes, reports, events }: SavedSite): void {
+    [this.countsCrashes, this.#assignments] = [countsCrashes, assignments];
     for (const version of sick) this.sick.add(version);
     for (const [bundle, reason] of unhealthy) this.unhealthy.set(bundle, reason);
     for (const frame of assignments) this.hear(topicOf(FLEET, this.id, "down/assign"), Buffer.from(frame, "base64"));
@@ -110,7 +113,12 @@ export class SimulatedSite extends FakeSite {
         clock: this.#options.clock,
         random: Math.random,
         will: this.frame("presence", { online: false, boot }),
-        password: (number) => connectPassword({ fleet: FLEET, site: id, hub, boot, number }, this.#options.key),
+        // The boot nonce never changes, so the hub would refuse the numbers of earlier links.
+        lastNumber: Date.now(),
+        password: (number) => {
+          this.signed += 1;
+          return connectPassword({ fleet: FLEET, site: id, hub, boot, number }, this.#options.key);
+        },
         keepaliveSeconds: 60,
         backoff: { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 },
       },
@@ -135,8 +143,13 @@ export class SimulatedSite extends FakeSite {
   }
 
   override async say(kind: TopicKind, body: object): Promise<void> {
+    this.signed += 1;
     if (kind !== "up/report") return super.say(kind, body);
-    const { items } = body as Report;
+    // A restored site has started its versions anew, which its reports must not show.
+    const items = (body as Report).items.map((item) => {
+      const last = this.#reported.find(({ digest, state }) => digest === item.digest && state === item.state);
+      return last?.record === item.record ? { ...item, since: last.since, previous: last.previous } : item;
+    });
     const at = formatTimestamp(this.#options.clock.now());
     const events = items
       .flatMap((item) =>
@@ -148,17 +161,37 @@ export class SimulatedSite extends FakeSite {
       .map((event) => ({ ...event, at, number: (this.#events += 1) }));
     this.#reported = items;
     if (events.length > 0) await this.event(...events);
-    await super.say(kind, { ...body, facts: this.#facts() });
+    const now = this.#options.clock.now();
+    const sent = this.countsCrashes && this.#knowsHub ? items.map((item) => withNoCrashes(item, now)) : items;
+    await super.say(kind, { ...body, items: sent, facts: this.#facts() });
+  }
+
+  #answer(ask: Ask): Answer | null {
+    if (ask.what === "announce") {
+      this.#knowsHub = true;
+      if (this.countsCrashes) void this.report();
+      return null;
+    }
+    return {
+      id: ask.id,
+      boot: this.boot,
+      ...(ask.what === "objects" && { objects: this.#objects() }),
+      ...(ask.what === "logs" && { logs: simulatedLogs(this, this.#reported, ask.query) }),
+    };
   }
 
   async #greet(): Promise<void> {
+    this.#knowsHub = false;
     await this.say("presence", { online: true, boot: this.boot });
-    await this.hello();
+    const greeted = this.hello();
     this.#step();
+    await greeted;
   }
 
   #receive(topic: string, frame: Uint8Array): void {
     const isAssignment = topic.endsWith("/down/assign");
+    // The broker sends the last set again after each connect, which is no news to an agent.
+    if (isAssignment && Buffer.from(frame).toString("base64") === this.#assignments.at(-1)) return;
     if (isAssignment && !this.isInstant) [this.applies, this.verifies] = [true, true];
     this.hear(topic, frame);
     if (!isAssignment) return;
@@ -195,6 +228,13 @@ export class SimulatedSite extends FakeSite {
     const system = { os: "Debian GNU/Linux 12 (bookworm)", kernel: "6.1.0-40-amd64", architecture: "amd64" };
     return { nodes: [{ name: `${id}-node`, kubernetes: "v1.34.3+k3s1", ...system, diskFree }] };
   }
+}
+
+function withNoCrashes(item: ReportItem, now: number): ReportItem {
+  const age = Math.max(0, Math.floor((now - Date.parse(item.since)) / 1000));
+  const quiet = (watched: number) => ({ crashes: 0, hours: 0, watched });
+  const counts = { age, total: 0, watched: age, day: quiet(Math.min(age, 86_400)), before: quiet(7 * 86_400) };
+  return { ...item, crashes: { ...counts, further: counts } };
 }
 
 /** Returns the events that an agent writes between two reports of a bundle. */

@@ -1,0 +1,62 @@
+/** Each of these steps gives the hub work, and resolves when the hub is at rest again. */
+import { setTimeout } from "node:timers/promises";
+import type { BundleList } from "../../../shared/api/bundle.ts";
+import type { RunningFleet } from "../../lab/demo/simulated-fleet.ts";
+import type { SimulatedSite } from "../../lab/demo/simulated-site.ts";
+import { waitUntil } from "../../support/wait.ts";
+import { cpuOf } from "../processor-time.ts";
+import { BUNDLE, type Desk } from "./desk.ts";
+
+/** A hub that uses less processor time than this in two seconds only stores the regular reports. */
+const REST_MS = 200;
+export const SLOWLY = { everyMs: 1_000, withinMs: 1_800_000 };
+
+export async function restart(fleet: RunningFleet, online: readonly SimulatedSite[]): Promise<void> {
+  await fleet.restart(0, online);
+  for (const site of online) site.isInstant = true;
+  // A hub that waits for Git also seems to rest.
+  const hasRead = async (): Promise<boolean> => {
+    await atRest(fleet);
+    const { bundles } = (await (await get(fleet, "/api/v1/bundles")).json()) as BundleList;
+    return bundles.every(({ versions }) => versions > 0);
+  };
+  await waitUntil(hasRead, "the hub has read the repository", SLOWLY);
+  await atRest(fleet);
+}
+
+/** Releases what has changed at the desk. Returns the processor time of the command. */
+export async function releaseToAll(fleet: RunningFleet, desk: Desk): Promise<number> {
+  const online = fleet.sites.filter(({ isOnline }) => isOnline);
+  const before = online[0]?.version(BUNDLE);
+  const ms = await desk.skerry(`release ${BUNDLE}`, /published/);
+  // When the run completes, each site gets a second set, which ends its frequent reports.
+  const isDone = ({ set }: SimulatedSite): boolean =>
+    set?.items.some((item) => item.bundle === BUNDLE && item.version !== before && !item.reportEvery) === true;
+  await waitUntil(() => online.filter(isDone).length >= 0.95 * online.length, "the run has completed", SLOWLY);
+  await atRest(fleet);
+  return ms;
+}
+
+/** A third of the sites lose their connections at once, and then all of them return. */
+export async function outage(fleet: RunningFleet): Promise<void> {
+  const lost = fleet.sites.filter(({ isOnline }, index) => isOnline && index % 3 === 1);
+  await Promise.all(lost.map((site) => site.disconnect()));
+  await atRest(fleet);
+  await fleet.connect(lost);
+  await atRest(fleet);
+}
+
+export async function atRest({ hub }: RunningFleet): Promise<void> {
+  const rests = async (): Promise<boolean> => {
+    const before = cpuOf(hub.pid());
+    await setTimeout(2_000);
+    return cpuOf(hub.pid()) - before < REST_MS;
+  };
+  await waitUntil(rests, "the hub is at rest", SLOWLY);
+}
+
+export async function get({ hub }: RunningFleet, path: string, signal: AbortSignal | null = null): Promise<Response> {
+  const response = await fetch(hub.url + path, { signal, headers: { connection: "close" } });
+  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+  return response;
+}
