@@ -1,4 +1,4 @@
-import { type SiteRow, siteList } from "../../shared/api/site.ts";
+import { type SiteList, type SiteRow, siteList } from "../../shared/api/site.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../shared/documents/parse-selector.ts";
 import { AppError } from "../../shared/errors.ts";
@@ -49,7 +49,23 @@ function lacksCrashes(hub: HubClient): Promise<boolean> {
   );
 }
 
+type Listed = Pick<SiteList, "sites" | "usual">;
+
+/** Asks only for what the table of `site ls` shows. Returns null if the hub is older than 0.10.0. */
+export async function briefSites(hub: HubClient, query: SiteQuery): Promise<Listed | null> {
+  try {
+    return await readPages(hub, query, "true");
+  } catch (error) {
+    if (error instanceof AppError && (error.code === "usage" || error.code === "unsupported")) return null;
+    throw error;
+  }
+}
+
 async function listSites(hub: HubClient, query: SiteQuery): Promise<SiteRow[]> {
+  return (await readPages(hub, query)).sites;
+}
+
+async function readPages(hub: HubClient, query: SiteQuery, brief?: "true"): Promise<Listed> {
   const { selector, states, causes, offlineFor, bundle, version, image, after } = query;
   const { atMost = Number.POSITIVE_INFINITY } = query;
   const filter = {
@@ -64,9 +80,9 @@ async function listSites(hub: HubClient, query: SiteQuery): Promise<SiteRow[]> {
   };
   const rows: SiteRow[] = [];
   for (let cursor = after; ; ) {
-    const { sites, next } = await hub.get(siteList, "/api/v1/sites", { ...filter, cursor });
+    const { sites, next, usual } = await hub.get(siteList, "/api/v1/sites", { ...filter, brief, cursor });
     rows.push(...sites.map(withFindings));
-    if (next === null || rows.length >= atMost) return rows;
+    if (next === null || rows.length >= atMost) return { sites: rows, usual };
     cursor = next;
   }
 }

@@ -38,6 +38,8 @@ export const siteList = z.object({
    * sites without the label.
    */
   groups: z.optional(z.array(z.object({ value: z.nullable(z.string()), total: count, conditions: conditionCounts }))),
+  /** With `?brief=true`, this has for each bundle the short digest that most sites run. */
+  usual: z.optional(z.record(z.string(), z.string())),
 });
 
 /** Describes a version that ran at the site, according to the site's events. */

@@ -11,7 +11,7 @@ import { type OutputOption, outputOption } from "../../../shared/output/option.t
 import { parseBundleVersion } from "../../bundle-version.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient, type HubOptions } from "../../hub-client.ts";
-import { querySites } from "../../inspect/site-query.ts";
+import { briefSites, querySites } from "../../inspect/site-query.ts";
 import { printSites } from "../../inspect/site-table.ts";
 import { withHubAddress } from "../options.ts";
 
@@ -44,9 +44,13 @@ export function siteLsCommand(context: CliContext): Command {
         return printWaiting(context, await hub.joins(), options);
       }
       const { bundle, version } = options.version === undefined ? {} : parseBundleVersion(options.version);
-      const sites = await querySites(hub, { selector, states, causes, offlineFor, bundle, version, image });
-      const isCrowded =
-        (options.output ?? "table") === "table" && sites.some(({ bundles }) => bundles.length > MAX_LISTED_BUNDLES);
+      const query = { selector, states, causes, offlineFor, bundle, version, image };
+      const isTable = (options.output ?? "table") === "table";
+      const brief = isTable ? await briefSites(hub, query) : null;
+      if (brief !== null)
+        return printSites(context, brief.sites, "table", brief.usual && new Map(Object.entries(brief.usual)));
+      const sites = await querySites(hub, query);
+      const isCrowded = isTable && sites.some(({ bundles }) => bundles.length > MAX_LISTED_BUNDLES);
       printSites(context, sites, options.output, isCrowded ? await usualAtHub(hub) : undefined);
     });
 }

@@ -29,6 +29,8 @@ import { problemResponse } from "../problem-response.ts";
 
 /** More events would take long to read, and would show versions from years ago. */
 const MAX_EVENTS = 1000;
+/** Each page counts the whole fleet, so short rows come in few pages. */
+const BRIEF_PAGE = 10_000;
 
 const selector = z.pipe(
   z.string().check(z.maxLength(2000)),
@@ -74,6 +76,11 @@ const LIST = {
     waiting: z.optional(z.enum(["true", "false"])),
     /** Names a label. The answer then also counts the sites for each value of the label. */
     by: z.optional(labelKey),
+    /**
+     * With `true`, a page has 10,000 sites. If sites have more than three bundles, the answer has
+     * `usual`, and may leave out the bundles that run their usual version.
+     */
+    brief: z.optional(z.enum(["true", "false"])),
     limit: z._default(positiveNumber(1000), 100),
     /** This is `next` from the previous page. */
     cursor: z.optional(siteId),
@@ -108,6 +115,8 @@ export function addSiteRoutes(app: Hono): void {
       causes: query.cause,
       offlineFor: query.offlineFor === undefined ? undefined : durationMs(query.offlineFor) / 1000,
       waiting: query.waiting === "true",
+      brief: query.brief === "true",
+      limit: query.brief === "true" ? BRIEF_PAGE : query.limit,
     }),
   );
   addReadRoute(app, DETAILS, async ({ seen: { hub, connections }, parameters: { id = "" } }) => {

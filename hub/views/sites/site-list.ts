@@ -4,12 +4,14 @@ import type { BehindView } from "../../../shared/api/standing.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import { hasName, matchesFilter, type SiteFilter } from "../../../shared/findings/site-filter.ts";
+import { MAX_LISTED_BUNDLES, type UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { versionsWithImage } from "../../../shared/image-search.ts";
 import { reasonByAssignment } from "../../../shared/texts/site-reason.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { releasedCauses } from "../../old-releases/released-fields.ts";
 import type { BehindReason } from "../../rollout/status/standing.ts";
+import { bundleList } from "../bundles/bundle-details.ts";
 import type { KnownVersions } from "../bundles/known-versions.ts";
 import { digestsWith, getsOtherValuesOnResume, outdatedReason } from "../bundles/version-traits.ts";
 import { fleetContext } from "../findings/detector.ts";
@@ -18,7 +20,7 @@ import type { Snapshot } from "../snapshot.ts";
 import { leftBehindReasons } from "./left-behind.ts";
 import { runningImages } from "./running-images.ts";
 import { revertedReasons, siteReasons } from "./site-reasons.ts";
-import { siteContext, siteView } from "./site-view.ts";
+import { bundleNames, siteContext, siteView } from "./site-view.ts";
 
 export interface SiteQuery extends SiteFilter {
   selector: LabelSelector;
@@ -33,6 +35,8 @@ export interface SiteQuery extends SiteFilter {
   waiting: boolean;
   /** The counts are grouped by this label. */
   by?: string | undefined;
+  /** Leaves out the usual bundles of sites that have many. */
+  brief?: boolean;
   limit: number;
   /** The page starts after the site with this id. */
   cursor?: string | undefined;
@@ -60,14 +64,25 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
       ({ member, findings }) =>
         !waiting || releasedCauses(findings).some(isBehind) || rowOf(member).bundles.some(({ why }) => why !== null),
     );
-  const following = found.map(({ member }) => member).filter(({ id }) => id > cursor);
-  const page = following.toSorted((a, b) => (a.id < b.id ? -1 : 1)).slice(0, limit);
+  const following = found.filter(({ member }) => member.id > cursor);
+  const page = following.toSorted((a, b) => (a.member.id < b.member.id ? -1 : 1)).slice(0, limit);
+  const isCrowded = query.brief && found.some(({ member }) => bundleNames(member, context).length > MAX_LISTED_BUNDLES);
+  const usual = isCrowded ? usualVersionsOf(snapshot) : undefined;
   return {
-    sites: page.map(rowOf),
-    next: following.length > limit ? (page.at(-1)?.id ?? null) : null,
+    // Whether most bundles of a site are unhealthy can only be told from all of them.
+    sites: page.map(({ member, findings }) =>
+      rowOf(member, findings.some(({ cause }) => cause === "unhealthy") ? undefined : usual),
+    ),
+    next: following.length > limit ? (page.at(-1)?.member.id ?? null) : null,
     ...countConditions(found),
     ...(by !== undefined && { groups: groupByLabel(found, by) }),
+    ...(usual && { usual: Object.fromEntries(usual) }),
   };
+}
+
+function usualVersionsOf(snapshot: Snapshot): Map<string, string> {
+  const { bundles } = bundleList(snapshot);
+  return new Map(bundles.flatMap(({ bundle, running: [most] }) => (most ? [[bundle, most.digest]] : [])));
 }
 
 /** The cause is checked too, because a missing bundle has no row that could have a `why`. */
@@ -76,14 +91,17 @@ function isBehind({ code }: { code: SiteCause }): boolean {
 }
 
 /** Returns a function that builds the row of a site. */
-export function siteRows(snapshot: Snapshot, connections: Connections): (member: FleetMember) => SiteRow {
+export function siteRows(
+  snapshot: Snapshot,
+  connections: Connections,
+): (member: FleetMember, usual?: UsualVersions) => SiteRow {
   const context = siteContext(snapshot, connections);
   const readsLabels = digestsWith("readsLabels", snapshot);
   const reasonOf = siteReasons(context);
   const reverted = revertedReasons(snapshot);
   const leftBehind = leftBehindReasons(snapshot);
-  return (member) => {
-    const view = siteView(member, context);
+  return (member, usual) => {
+    const view = siteView(member, context, usual);
     return {
       ...view,
       bundles: view.bundles.map((bundle) => {

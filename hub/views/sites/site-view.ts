@@ -2,6 +2,7 @@ import type { BundleView, SiteView } from "../../../shared/api/fleet.ts";
 import { delegationFor } from "../../../shared/documents/root.ts";
 import { formatTimestamp, shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Finding } from "../../../shared/findings/causes.ts";
+import type { UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
 import { reconnectSeconds } from "../../fleet/reconnects.ts";
@@ -15,7 +16,7 @@ import { type FleetContext, fleetContext } from "../findings/detector.ts";
 import { siteFindings } from "../findings/site-findings.ts";
 import { offlineSince, visitedAt } from "../findings/state-detectors.ts";
 import { withEarlierTrouble } from "../runs/gate-advice.ts";
-import { type Snapshot } from "../snapshot.ts";
+import type { Snapshot } from "../snapshot.ts";
 import { assignedBundles, behindViews } from "./behind.ts";
 import { settingsView } from "./network-settings.ts";
 import { siteCrashesView } from "./site-crashes.ts";
@@ -35,7 +36,8 @@ export function siteContext(snapshot: Snapshot, connections: SiteContext["connec
   return { ...fleetContext(snapshot), connections, wanted: new Map() };
 }
 
-export function siteView(member: FleetMember, context: SiteContext): SiteView {
+/** With `usual`, the view leaves out the bundles that run this version, and should run no other. */
+export function siteView(member: FleetMember, context: SiteContext, usual?: UsualVersions): SiteView {
   const { site } = member;
   const { findings, state, condition, connection, isStale } = siteFindings(member, context);
   const causes = causeViews(findings);
@@ -85,13 +87,16 @@ export function siteView(member: FleetMember, context: SiteContext): SiteView {
     ...(networkSettings && { networkSettings }),
     ...(reconnects !== null && { reconnectSeconds: reconnects }),
     ...(facts && { facts }),
-    bundles: bundlesOf(member, context, findings),
+    bundles: bundleNames(member, context)
+      .filter((bundle) => usual === undefined || !isUsual(bundle, member, usual))
+      .toSorted()
+      .map((bundle) => bundleView(bundle, member, context, findings)),
     ...(body?.kept !== undefined && { kept: body.kept }),
     behind: behindViews(member, context.lagging),
   };
 }
 
-function bundlesOf(member: FleetMember, context: SiteContext, findings: readonly Finding[]): BundleView[] {
+export function bundleNames(member: FleetMember, { removals }: FleetContext): string[] {
   const body = member.site.report?.body;
   const names = [
     ...(body?.items ?? []).map((item) => item.bundle),
@@ -99,8 +104,13 @@ function bundlesOf(member: FleetMember, context: SiteContext, findings: readonly
     ...(body?.images ?? []).map((entry) => entry.bundle),
     ...assignedBundles(member),
   ];
-  const present = [...new Set(names)].filter((bundle) => !hasRemoved(member, bundle, context.removals));
-  return present.toSorted().map((bundle) => bundleView(bundle, member, context, findings));
+  return [...new Set(names)].filter((bundle) => !hasRemoved(member, bundle, removals));
+}
+
+function isUsual(bundle: string, { site, assigned }: FleetMember, usual: UsualVersions): boolean {
+  const digest = itemOf(site, bundle)?.digest;
+  if (digest === undefined || digest !== usual.get(bundle)) return false;
+  return ownValue(assigned, bundle)?.digest.startsWith(digest) ?? true;
 }
 
 function bundleView(
