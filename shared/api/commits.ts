@@ -10,8 +10,8 @@ export const authoredCommit = z.object({ id: z.string(), subject: z.string(), au
 export type CommitState =
   | "done" // a run with the commit has completed; sites that have missed it catch up
   | "rolling" // a run with the commit is under way, waits or is paused
-  | "stopped" // the run was reverted or aborted, or the rollout has left the commit again
-  | "absent"; // no run of the rollout has had the commit
+  | "stopped" // the run was reverted or aborted
+  | "absent"; // the rollout's version lacks the commit
 
 const commitStage = z.object({
   bundle: dnsLabel,

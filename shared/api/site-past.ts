@@ -43,5 +43,4 @@ export const sitePast = z.object({
 });
 
 export type RanVersion = z.infer<typeof ranVersion>;
-export type PastFault = z.infer<typeof pastFault>;
 export type SitePast = z.infer<typeof sitePast>;

@@ -38,7 +38,7 @@ function countText({ sites, of }: Pick<CommitStage, "sites" | "of">): string {
 }
 
 function stateText({ state, end, waitsFor }: CommitStage, now: number): string {
-  if (state === "absent") return "has no run with the commit";
+  if (state === "absent") return "has a version without the commit";
   if (state === "stopped") return "was reverted or aborted";
   if (end === null) return waitsFor === undefined ? "is under way" : waitText(waitsFor);
   if (state === "done") return `completed ${atTime(end, now)}`;

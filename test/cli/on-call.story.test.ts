@@ -113,6 +113,13 @@ test("one command answers each question of the guide, as the guide shows it", as
 
   await lab.ask("revert", "pos-2");
   expect(await skerry("rollout ls --commit 7d2e5b4")).toMatch(/It runs at 0 of 10 sites. .* pos was reverted/);
+
+  // A hotfix is built later, but from a folder that lacks the merge.
+  lab.publish(3, undefined, { source: { repo: "", commit: ROLLED_OUT, path: "bundles/pos-hotfix", inputs: {} } });
+  lab.repository.changed.clear();
+  await lab.push({ pos: { version: "1.2.0", sites: { region: "north" } } });
+  expect(lab.site("s-1").version("pos")).toBe("1.2.0");
+  expect(await skerry("rollout ls --commit 7d2e5b4")).toContain("It runs at 0 of");
 });
 
 test("commands take a site's name, and lead with its fault", async () => {

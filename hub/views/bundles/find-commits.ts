@@ -38,7 +38,7 @@ export function findCommits(search: string, snapshot: Snapshot, isLimited: boole
     scheduleOf: runSchedules(snapshot),
   };
   const [changed, started] = [
-    changedBundles(facts),
+    changedFolders(facts),
     new Set(facts.rollouts.flatMap(({ runs }) => runs.map(({ commit }) => commit))),
   ];
   const commits = snapshot.mainCommits
@@ -55,30 +55,42 @@ function matches({ id, version, author, links }: MainCommit, search: string): bo
   return search.split(/\s+/).every((word) => text.includes(word));
 }
 
-/** Gives for each commit the bundles whose content it has changed. */
-function changedBundles({ snapshot, rollouts }: Facts): Map<string, Set<string>> {
-  const changed = new Map<string, Set<string>>();
-  const add = (commit: string, bundle: string) =>
-    changed.set(commit, (changed.get(commit) ?? new Set<string>()).add(bundle));
-  for (const {
-    last: { run },
-  } of rollouts) {
-    const { bundle } = run.target;
-    for (const commit of snapshot.mainCommits) for (const cause of causesIn(commit, run.rollout)) add(cause, bundle);
-    for (const { commit } of sourcesOf(bundle, snapshot)) add(commit, bundle);
+/** Has for each bundle the folders that a commit has changed. A hotfix has a folder of its own. */
+type Folders = Map<string, Set<string>>;
+
+function changedFolders({ snapshot, rollouts, indexOf }: Facts): Map<string, Folders> {
+  const changed = new Map<string, Folders>();
+  const add = (commit: string, bundle: string, path: string): void => {
+    const folders: Folders = changed.get(commit) ?? new Map();
+    changed.set(commit, folders.set(bundle, (folders.get(bundle) ?? new Set<string>()).add(path)));
+  };
+  for (const [bundle, own] of Map.groupBy(rollouts, ({ last }) => last.run.target.bundle)) {
+    const sources = sourcesOf(bundle, snapshot);
+    for (const { last, runs } of own) {
+      for (const [index, commit] of snapshot.mainCommits.entries()) {
+        const causes = causesIn(commit, last.run.rollout);
+        if (causes.length === 0) continue;
+        // If two releases came between two polls of the hub, the first one has no run.
+        const run = runs.find((each) => each.commit === commit.id);
+        const source = sources.findLast((each) =>
+          run ? run.target.digest.startsWith(each.digest) : indexOf(each.commit) >= index,
+        );
+        for (const cause of causes) add(cause, bundle, source?.path ?? "");
+      }
+    }
+    // A version of another folder may have been built from the same commit by chance.
+    for (const { commit, path } of sources) if (!changed.get(commit)?.has(bundle)) add(commit, bundle, path);
   }
   return changed;
 }
 
-function sourcesOf(bundle: string, { bundles }: Snapshot): { digest: string; commit: string }[] {
+function sourcesOf(bundle: string, { bundles }: Snapshot): { digest: string; commit: string; path: string }[] {
   return [...(bundles.get(bundle)?.values() ?? [])].flatMap((version) =>
-    version.kind === "accepted"
-      ? { digest: shortenDigest(version.digest), commit: version.publication.source.commit }
-      : [],
+    version.kind === "accepted" ? { digest: shortenDigest(version.digest), ...version.publication.source } : [],
   );
 }
 
-function stagesOf(commit: string, bundles: ReadonlySet<string> | undefined, facts: Facts): CommitStage[] {
+function stagesOf(commit: string, folders: Folders | undefined, facts: Facts): CommitStage[] {
   const { snapshot, rollouts, indexOf } = facts;
   const follows = (other: string): boolean => indexOf(other) <= indexOf(commit);
   const isOwn = (run: AnyRun): boolean =>
@@ -88,9 +100,12 @@ function stagesOf(commit: string, bundles: ReadonlySet<string> | undefined, fact
       rollout,
       target: { bundle },
     } = last.run;
-    const isOfContent = bundles?.has(bundle) === true;
+    const paths = folders?.get(bundle);
+    const isOfContent = paths !== undefined;
     if (!isOfContent && !runs.some(isOwn)) return [];
-    const built = new Set(sourcesOf(bundle, snapshot).flatMap((each) => (follows(each.commit) ? each.digest : [])));
+    const built = new Set(
+      sourcesOf(bundle, snapshot).flatMap((each) => (follows(each.commit) && paths?.has(each.path) ? each.digest : [])),
+    );
     // A change of the rollout file is in all later runs, unless one of them is a rollback.
     const hasCommit = (run: AnyRun): boolean =>
       isOwn(run) || (isOfContent ? built.has(shortenDigest(run.target.digest)) : follows(run.commit) && !isReturn(run));
@@ -119,9 +134,9 @@ function progressOf(
 ): Pick<CommitStage, "run" | "version" | "end" | "waitsFor"> & { state: CommitState } {
   const unbroken = runs.slice(runs.findLastIndex((run) => !hasCommit(run)) + 1);
   const run = unbroken.find((each) => each.stage.kind === "completed" && !isStopped(each)) ?? runs.findLast(hasCommit);
-  if (run === undefined) return { state: "absent", end: null };
+  if (run === undefined || (unbroken.length === 0 && !isStopped(run))) return { state: "absent", end: null };
   const named = { run: run.id, version: run.target.version };
-  if (unbroken.length === 0 || isStopped(run)) return { state: "stopped", ...named, end: null };
+  if (isStopped(run)) return { state: "stopped", ...named, end: null };
   if (run.stage.kind === "completed") return { state: "done", ...named, end: formatTimestamp(run.stage.at) };
   const seen = snapshot.runs.find((each) => each.run === run);
   const { end = null, waitsFor } = (seen && scheduleOf(seen)) ?? {};

@@ -130,15 +130,18 @@ test("`site retire` signs only what was signed, and pushes main only with --push
 test("commands without a hub take a site's signed name, and a release names its author's commit", async () => {
   const fleet = await releaseFleet();
   await addSites(fleet, SITES);
-  await fleet.write("sites/s-1.yaml", `${fleet.read("sites/s-1.yaml")}values: { skerry-site: { NAME: Kiel 1 } }\n`);
+  await fleet.write("sites/s-1.yaml", `${fleet.read("sites/s-1.yaml")}values: { skerry-site: { NAME: Kiel } }\n`);
   await fleet.ok("site", "sign", "sites/s-1.yaml", ...ADA);
   await fleet.write("sites/s-2.json", fleet.read("sites/s-1.json").replace("s-1", "s-2"));
   await fleet.write("bundles/pos/manifests/till.yaml", TILL_YAML.replace("yes", "maybe"));
   fleet.commit("Name a shop");
   const change = fleet.git("rev-parse", "HEAD").trim();
-  expect(await fleet.ok("site", "label", "kiel 1", "region=east", ...ADA)).toContain("sign s-1: region: south -> east");
+  // This may be the id of a site that has no record yet.
+  const { err } = await fleet.skerry("network", "set", "kiel", "--keepalive", "20s", ...ADA);
+  expect(err.join()).toContain("there is no site kiel");
+  expect(await fleet.ok("site", "label", "KIEL", "region=east", ...ADA)).toContain("sign s-1: region: south -> east");
   await fleet.ok("release", "pos", ...ADA);
   expect(fleet.git("log", "-1", "--format=%B", "rollouts")).toContain(`Skerry-Cause: pos ${change}`);
-  await fleet.ok("bundle", "render", "pos@1.4.2", "--site", "Kiel 1");
-  expect(await fleet.ok("site", "retire", "Kiel 1", "--reason", "closed", ...ADA)).toContain("retire s-1");
+  await fleet.ok("bundle", "render", "pos@1.4.2", "--site", "Kiel");
+  expect(await fleet.ok("site", "retire", "Kiel", "--reason", "closed", ...ADA)).toContain("retire s-1");
 });
