@@ -64,7 +64,7 @@ keys:
   owner.approve: If `true`, nothing new starts until somebody at the site has run `skerry-agent approve`.
   owner.windows[].cron: When the window opens, as a cron line with five fields.
   owner.windows[].for: How long the window stays open.
-  owner.windows[].zone: The time zone of `cron`, such as `Europe/Berlin`.
+  owner.windows[].zone: As `zone` in a [rollout file](rollout.md), but `site` is not allowed.
   page: "`none`: no site page and no metrics over HTTP."
   page.listen: The address and port of the site page and of `/metrics`.
   reconnect.within: After a lost connection, the agent waits a random time up to this long before it tries again.

@@ -43,6 +43,9 @@ function parametersOf({ query }: ApiRoute): string {
 
 function rolesOf({ verbs = [] }: ApiRoute): string {
   return verbs
-    .map((verb) => `\`${verb}\`: ${USER_ROLES.filter((role) => isPermitted([role], verb)).join(", ")}`)
+    .map((verb) => {
+      const roles = USER_ROLES.filter((role) => isPermitted([role], verb)).join(", ");
+      return roles === "operator, admin" ? `\`${verb}\`` : `\`${verb}\`: ${roles}`;
+    })
     .join("<br>");
 }

@@ -16,5 +16,5 @@ read: |
   Viewing needs a token on the port with `tls`. With `login.required`, it also needs one on the port
   without TLS.
 write: |
-  These need a token with one of the roles. Send the reason as `{"reason": "..."}`; with the hub's shared
-  token also your name as `who`.
+  These need the role `operator` or `admin`, unless the table lists roles. Send the reason as
+  `{"reason": "..."}`; with the hub's shared token also your name as `who`.

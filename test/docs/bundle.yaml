@@ -117,13 +117,6 @@ examples:
           issuer: https://token.actions.githubusercontent.com
       rollouts: [pos-staging, pos]
       imageMirror: { platforms: [linux/amd64, linux/arm64], hub: true }
-  - title: Kustomize
-    text: |
-      kind: BundleSource/v1
-      name: pos
-      version: 1.4.2
-      content: { kustomize: overlays/store }
-      scope: [{ sites: {} }]
   - title: A kustomization in the application's repository
     text: |
       kind: BundleSource/v1

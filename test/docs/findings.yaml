@@ -31,10 +31,10 @@ intro: |
 
   ## Incidents
 
-  An **incident** is one cause that begins within ten minutes at a tenth of the sites that you may
-  see, and at least at three. It is news after five minutes, for at most a week, and ends when nine
-  tenths of its sites have recovered. The [timeline](../operate/on-call.md) lists past incidents, and
-  past outages of one label.
+  If 40 of 300 shops go offline together, that is an **incident**: one cause that begins within ten
+  minutes at a tenth of the sites that you may see, and at least at three. It is news after five
+  minutes, for at most a week, and ends when nine tenths of its sites have recovered. The
+  [timeline](../operate/on-call.md) lists past incidents, and past outages of one label.
 
   - A site that was also silent at this hour yesterday does not count, and neither does a restart of
     the hub. Shops that close early once a week do count.

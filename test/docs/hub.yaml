@@ -35,7 +35,7 @@ examples:
       lease: 15s
       assignmentsExpire: 30d
       log: info
-  - title: A hub where people sign in with their company's identity provider
+  - title: A hub with an identity provider and alerts
     text: |
       fleet: shops
       dataDir: /var/lib/skerry-hub
@@ -56,15 +56,6 @@ examples:
         groups:
           - { group: platform, roles: [admin] }
           - { group: pos-north, roles: [operator], bundles: ["pos*"], sites: { team: north } }
-  - title: A hub that tells people of problems
-    text: |
-      fleet: shops
-      dataDir: /var/lib/skerry-hub
-      root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
-      repository: { git: "https://git.example.com/shops/fleet.git" }
-      assignKey: assign
-      mqtt: { port: 1883 }
-      http: { port: 8080 }
       alerts:
         page: "https://hub.example.com"
         offline: 1h
@@ -82,7 +73,7 @@ examples:
           caFile: ca.pem
           from: skerry@example.com
           to: [operations@example.com]
-  - title: A hub that stores its fleet in PostgreSQL
+  - title: A hub with PostgreSQL, which reads the repository over SSH
     text: |
       fleet: shops
       dataDir: /var/lib/skerry-hub
@@ -94,15 +85,6 @@ examples:
       monitoring: { host: 10.0.0.5, port: 9090 }
       leaderUrl: "https://hub.internal:8443"
       retention: 90d
-      root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
-      repository: { git: "https://git.example.com/shops/fleet.git", tokenFile: git-token }
-      assignKey: assign
-      mqtt: { port: 1883 }
-      http: { port: 8080 }
-  - title: A hub that reads the repository over SSH
-    text: |
-      fleet: shops
-      dataDir: /var/lib/skerry-hub
       root: { digest: 9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0 }
       repository:
         git: "git@git.example.com:shops/fleet.git"

@@ -134,12 +134,13 @@ function defaultCell({ requiredIn, defaultText }: Row): string {
   return defaultText ?? (requiredIn === undefined ? "optional" : `required with \`${requiredIn}\``);
 }
 
+/** A key that is described as another key has the rules of that key. */
 function meaningCell({ rules, text = "" }: Row): string {
-  return [text, ...rules.map(sentence)].join(" ");
+  return text.startsWith("As `") ? text : [text, ...rules.map(sentence)].join(" ");
 }
 
 export function markdown(parts: readonly string[]): string {
-  const note = "<!-- Written by `npm run docs` from the schemas and from test/docs/*.yaml: edit those. -->";
+  const note = "<!-- Written by `npm run docs`. Edit test/docs/ instead. -->";
   const all = [note, ...parts].filter((part) => part !== "");
   return `${all.map((part) => part.trimEnd()).join("\n\n")}\n`;
 }
