@@ -24,6 +24,11 @@ export function compareSites(first: Site, second: Site): Difference[] {
   });
 }
 
+/** The API names a site's own variables, but never shows their values. */
+export function uncomparedText(first: Site, second: Site): string {
+  return `The sites' own values are not compared. See them with \`diff sites/${first.id}.yaml sites/${second.id}.yaml\`.`;
+}
+
 /** Names a cause in a few words, such as `unhealthy objects (pos)`. */
 export function causeName(found: { cause: string; bundle?: string | undefined }): string {
   return `${siteRowOf(found).label}${found.bundle === undefined ? "" : ` (${found.bundle})`}`;

@@ -14,7 +14,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { cardOf } from "../../../shared/findings/cards.ts";
 import { needsPerson, type Severity } from "../../../shared/findings/cause.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
-import { compareSites } from "../../../shared/findings/compare-sites.ts";
+import { compareSites, uncomparedText } from "../../../shared/findings/compare-sites.ts";
 import { shownSeverity, worstFirst } from "../../../shared/findings/site-state.ts";
 import { ownFindings } from "../../../shared/findings/status/entries.ts";
 import { MAX_LISTED_BUNDLES } from "../../../shared/findings/status/unusual-bundles.ts";
@@ -114,12 +114,13 @@ export function siteShowCommand(context: CliContext): Command {
 function printDifferences(context: CliContext, first: Site, second: Site, { output }: OutputOption): void {
   const differences = compareSites(first, second);
   if (wantsData(output)) return context.printData(differences);
-  if (differences.length === 0)
-    return context.print("the two sites have the same versions, labels and kind of machine");
-  context.printTable([
-    ["", ...[first, second].map(({ id, displayName = id }) => displayName)],
-    ...differences.map((each) => [each.what, each.first ?? "-", each.second ?? "-"]),
-  ]);
+  if (differences.length === 0) context.print("The two sites have the same versions, labels and kind of machine.");
+  else
+    context.printTable([
+      ["", ...[first, second].map(({ id, displayName = id }) => displayName)],
+      ...differences.map((each) => [each.what, each.first ?? "-", each.second ?? "-"]),
+    ]);
+  context.print(uncomparedText(first, second));
 }
 
 function isWell({ bundle, state, images }: Bundle, site: Site, objects: SiteObjectList | null): boolean {
