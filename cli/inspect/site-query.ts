@@ -51,7 +51,7 @@ function lacksCrashes(hub: HubClient): Promise<boolean> {
 
 type Listed = Pick<SiteList, "sites" | "usual">;
 
-/** Asks only for what the table of `site ls` shows. Returns null if the hub is older than 0.10.0. */
+/** Asks only for what the table of `site ls` shows. Returns null for a hub before 0.10.0. */
 export async function briefSites(hub: HubClient, query: SiteQuery): Promise<Listed | null> {
   try {
     return await readPages(hub, query, "true");

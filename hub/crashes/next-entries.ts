@@ -23,7 +23,7 @@ const MINUTE_MS = 60_000;
 export function nextEntries(stored: readonly CrashEntry[], facts: BundleFacts): CrashEntry[] {
   const { bundle, hub, now } = facts;
   // Only a crash can open the first entry.
-  if (stored.length === 0 && !hub.members.values().some(({ site }) => hasCrashed(itemOf(site, bundle)))) return [];
+  if (stored.length === 0 && ![...hub.members.values()].some(({ site }) => hasCrashed(itemOf(site, bundle)))) return [];
   const versions = sitesByVersion(hub.members.values(), bundle, now);
   const entries = stored.map((entry) => withoutFutureTimes(entry, now));
   const all = { versions, entries, facts };

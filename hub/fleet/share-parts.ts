@@ -4,8 +4,8 @@
  */
 
 /**
- * Returns a function for a series of freshly parsed JSON values. It replaces each part of a value by
- * the equal part at the same place in the value before, so nobody may change these values later.
+ * Returns a function for a series of freshly parsed JSON values. It replaces each part of a value
+ * by the equal part at the same place in the value before, so nobody may change them later.
  */
 export function sharingParts(): <T>(value: T) => T {
   let last: unknown;

@@ -90,7 +90,7 @@ class SeenFiles extends MirrorFolder {
 
   areUnchanged(): boolean {
     try {
-      return this.#states.entries().every(([file, state]) => stateOf(file) === state);
+      return [...this.#states].every(([file, state]) => stateOf(file) === state);
     } catch {
       return false;
     }

@@ -188,10 +188,7 @@ export class RepositoryReader {
 
   /** A root that removes a key invalidates the records that this key signed. */
   private async recheckRecords(newest: AcceptedRoot): Promise<void> {
-    const all = this.records
-      .entries()
-      .filter(([, record]) => !isAcceptedBy(newest, record))
-      .toArray();
+    const all = [...this.records].filter(([, record]) => !isAcceptedBy(newest, record));
     const checked = await verifyEach(all, ([site, accepted]) => recheckRecord(site, accepted, newest));
     for (const [index, [site, accepted]] of all.entries()) {
       const record = checked[index]!;

@@ -13,7 +13,7 @@ const SICK = { healthyFor: 0, waitingOn: "it crashes", objects: { total: 1, heal
 
 /** The first `sick` of the further bundles are unhealthy. */
 function withOthers(member: FleetMember, sick = 0): FleetMember {
-  const [item] = siteOf(member.id).site.report?.body.items as [ReportItem];
+  const item = siteOf(member.id).site.report?.body.items[0] as ReportItem;
   member.site.report?.body.items.push(
     ...OTHERS.map((bundle, index) => ({ ...item, bundle, ...(index < sick && SICK) })),
   );

@@ -48,7 +48,7 @@ export function siteLsCommand(context: CliContext): Command {
       const isTable = (options.output ?? "table") === "table";
       const brief = isTable ? await briefSites(hub, query) : null;
       if (brief !== null)
-        return printSites(context, brief.sites, "table", brief.usual && new Map(Object.entries(brief.usual)));
+        return printSites(context, brief.sites, options.output, brief.usual && new Map(Object.entries(brief.usual)));
       const sites = await querySites(hub, query);
       const isCrowded = isTable && sites.some(({ bundles }) => bundles.length > MAX_LISTED_BUNDLES);
       printSites(context, sites, options.output, isCrowded ? await usualAtHub(hub) : undefined);

@@ -68,10 +68,11 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   const page = following.toSorted((a, b) => (a.member.id < b.member.id ? -1 : 1)).slice(0, limit);
   const isCrowded = query.brief && found.some(({ member }) => bundleNames(member, context).length > MAX_LISTED_BUNDLES);
   const usual = isCrowded ? usualVersionsOf(snapshot) : undefined;
+  const briefRowOf = usual ? siteRows(snapshot, connections, usual) : rowOf;
   return {
     // Whether most bundles of a site are unhealthy can only be told from all of them.
     sites: page.map(({ member, findings }) =>
-      rowOf(member, findings.some(({ cause }) => cause === "unhealthy") ? undefined : usual),
+      findings.some(({ cause }) => cause === "unhealthy") ? rowOf(member) : briefRowOf(member),
     ),
     next: following.length > limit ? (page.at(-1)?.member.id ?? null) : null,
     ...countConditions(found),
@@ -94,13 +95,14 @@ function isBehind({ code }: { code: SiteCause }): boolean {
 export function siteRows(
   snapshot: Snapshot,
   connections: Connections,
-): (member: FleetMember, usual?: UsualVersions) => SiteRow {
+  usual?: UsualVersions,
+): (member: FleetMember) => SiteRow {
   const context = siteContext(snapshot, connections);
   const readsLabels = digestsWith("readsLabels", snapshot);
   const reasonOf = siteReasons(context);
   const reverted = revertedReasons(snapshot);
   const leftBehind = leftBehindReasons(snapshot);
-  return (member, usual) => {
+  return (member) => {
     const view = siteView(member, context, usual);
     return {
       ...view,

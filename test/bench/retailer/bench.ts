@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { retailer } from "../../lab/demo/retailer.ts";
 import { Undo } from "../../lab/demo/undo.ts";
 import { isolateGit } from "../../support/isolate-git.ts";
 import { releasedPrograms } from "../../support/released-programs.ts";
