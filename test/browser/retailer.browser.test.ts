@@ -86,8 +86,9 @@ test("on a quiet day, the status fits 30 lines of 100 columns, and tells each tr
 });
 
 test("the lists of sites show what differs from the fleet, and why", async () => {
-  const [, row] = await skerry("site", "ls", "--state", "rolled-back");
-  expect(row).toMatch(/rolled back +warehouse-inventory.* has rolled back/);
+  const [, row, reason] = await skerry("site", "ls", "--state", "rolled-back");
+  expect(row).toMatch(/rolled back +warehouse-inventory-sync 5\.19\.0/);
+  expect(reason).toContain("has rolled back");
   const page = await open("/sites");
   const cells = page.locator("#site-de-berlin-supermarket-0029 td");
   await expectOnFirstScreen(cells.last());

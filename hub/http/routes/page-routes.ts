@@ -6,7 +6,7 @@ import { json } from "../api-route.ts";
 import { seenBy } from "../auth/auth.ts";
 import { problemResponse } from "../problem-response.ts";
 
-/** The web UI asks these routes once, for example for a dialog. Its stream brings everything else. */
+/** The web UI asks these routes once, for example for a dialog. Its stream brings the rest. */
 export function addPageRoutes(app: Hono): void {
   const momentOf = (context: Context): FleetMoment => new FleetMoment(seenBy(context));
   app.get("/api/ui/names", (context) => json(context, momentOf(context).namesIn(context.req.query("ids") ?? "")));

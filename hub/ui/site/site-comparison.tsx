@@ -1,8 +1,9 @@
 import type { SiteTable } from "../../../shared/api/pages.ts";
 import type { SiteDetails } from "../../../shared/api/site.ts";
-import { compareSites } from "../../../shared/findings/compare-sites.ts";
+import { compareSites, uncomparedText } from "../../../shared/findings/compare-sites.ts";
 import { ListTable } from "../parts/list-table.tsx";
 import { Refused } from "../parts/states.tsx";
+import { Prose } from "../parts/summary.tsx";
 import { useHub, useSettled } from "../state/hub-answer.ts";
 import { hrefWith, queryValue, setQuery } from "../state/router.ts";
 
@@ -67,7 +68,9 @@ function Differences({ sites }: { sites: [SiteDetails, SiteDetails] }) {
           ))}
         </ListTable>
       )}
-      <p class="in-common quiet">Names, places and the values of variables are not compared.</p>
+      <p class="in-common quiet">
+        <Prose text={uncomparedText(...sites) ?? ""} />
+      </p>
     </>
   );
 }

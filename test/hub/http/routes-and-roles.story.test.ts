@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { SiteLogin } from "../../../hub/http/auth/site-login.ts";
 import { FleetAccess } from "../../../hub/http/fleet-access.ts";
 import type { ApiOptions } from "../../../hub/http/options.ts";
 import { apiRoutes } from "../../../hub/http/routes.ts";
@@ -289,6 +290,22 @@ it.each(cases)("$route: $path", async ({ route, path, body, answers }) => {
   }
   const expected = CALLERS.map((caller, index) => [caller, typeof answers === "number" ? answers : answers[index]]);
   expect(statuses).toEqual(expected);
+});
+
+it("the routes of the web UI need a login wherever the API does", async () => {
+  const siteLogin = new SiteLogin({
+    fleet: "shops",
+    keysOf: () => undefined,
+    mayRead: () => false,
+    clock: systemClock,
+  });
+  const api = await apiServer({ ...hubOptions(), siteLogin });
+  try {
+    for (const { path } of cases.filter(({ route }) => route.includes("/api/ui/")))
+      expect((await fetch(api.url + path)).status, path).toBe(401);
+  } finally {
+    await api.stop();
+  }
 });
 
 it("the routes of the web UI name only the sites that a limited role may see", async () => {
