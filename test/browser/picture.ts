@@ -19,7 +19,7 @@ try {
   await page.locator(".map-land").waitFor();
   // The picture ends below the rollouts.
   const { y = 0, height = 0 } = (await page.locator(".bundle-rows").boundingBox()) ?? {};
-  const clip = { x: 0, y: 0, width: 1280, height: y + height + 20 };
+  const clip = { x: 0, y: 0, width: 1280, height: y + height + 4 };
   await page.screenshot({ path: README_PICTURE, animations: "disabled", fullPage: true, clip });
 } finally {
   await undo.all();

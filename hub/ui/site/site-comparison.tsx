@@ -69,7 +69,7 @@ function Differences({ sites }: { sites: [SiteDetails, SiteDetails] }) {
         </ListTable>
       )}
       <p class="in-common quiet">
-        <Prose text={uncomparedText(...sites) ?? ""} />
+        <Prose text={uncomparedText(...sites)} />
       </p>
     </>
   );
