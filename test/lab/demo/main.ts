@@ -13,7 +13,7 @@ import { closeWith } from "../../support/run-vitest.ts";
 import { labClusters, realClusters } from "./clusters.ts";
 import { startControls } from "./controls.ts";
 import { leak } from "./leak.ts";
-import { retailer } from "./retailer.ts";
+import { closedStores, retailer } from "./retailer.ts";
 import { shopAt } from "./shops.ts";
 import type { SimulatedFleet } from "./simulated-fleet.ts";
 import { setStage, until } from "./stage.ts";
@@ -89,6 +89,15 @@ async function showSimulatedSites(): Promise<void> {
   const onToday = ({ dir, hub }: SimulatedFleet): void => admitted.resolve(invite(dir, hub));
   const fleet = await retailer({ sites: siteCount, isBrief: true, say, onToday }, undo);
   const visitor = await admitted.promise;
+  await visitor.show([
+    "site",
+    "mark-known",
+    ...closedStores(fleet),
+    "--until",
+    "30d",
+    "--reason",
+    "closed for rebuilding",
+  ]);
   await play(values.exit ? [badVersion, followGuide(visitor)] : [badVersion], fleet, visitor);
   handOver(TROUBLE_GUIDE, `${visitor.shellLine}; cd ${await fleet.clone()}`);
 }

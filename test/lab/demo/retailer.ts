@@ -148,14 +148,20 @@ export async function retailer(
   await startUpdates(fleet);
   say("two days ago, more stores went offline, and then two updates began");
   await goTo(0);
-  backUp(fleet.dir, fleet.hub);
   onToday?.(fleet);
+  backUp(fleet.dir, fleet.hub);
   if (young.length > 0) {
     say(`today, ${young.length} more stores join`);
     await setUp(young);
     for (const site of young) site.isInstant = false;
   }
   return fleet;
+}
+
+/** Returns the ids of the stores that have been offline for the longest time. */
+export function closedStores({ sites }: SimulatedFleet): string[] {
+  const [step, first] = TROUBLE.goneFirst;
+  return sites.filter((_, index) => index % step === first).map(({ id }) => id);
 }
 
 /** Each bundle has a major version of its own, because a simulated site fails by version. */
