@@ -8,10 +8,12 @@ import { Loading, Refused } from "../parts/states.tsx";
 import { useHub } from "../state/hub-answer.ts";
 import { hubMessages } from "../state/hub-stream.ts";
 import { hrefWith, queryValue } from "../state/router.ts";
+import { siteName } from "../state/site-names.ts";
 
 type Entry = AuditList["entries"][number];
 
 const PAGE_ROWS = 50;
+const MAX_OPEN_CHANGES = 3;
 const PROOF: Readonly<Record<Entry["by"], string>> = {
   token: "own token",
   session: "signed in",
@@ -57,6 +59,13 @@ function Row({ entry }: { entry: Entry }) {
   const from = [address, claimedAddress === null ? null : `for ${claimedAddress}`].filter((part) => part !== null);
   const [, site] = /^site (.+)$/.exec(target ?? "") ?? [];
   const changes = auditChanges(entry).filter((line) => line.replace(": ", " ") !== target);
+  const list = (
+    <div class="audit-changes">
+      {changes.map((line) => (
+        <div key={line}>{line}</div>
+      ))}
+    </div>
+  );
   return (
     <tr>
       <th scope="row">
@@ -76,16 +85,18 @@ function Row({ entry }: { entry: Entry }) {
         ) : (
           <>
             site <SiteLink id={site} />
+            {siteName(site) !== site && <span class="detail">{site}</span>}
           </>
         )}
       </td>
       <td class="reason">
-        {changes.length > 0 && (
-          <div class="audit-changes">
-            {changes.map((line) => (
-              <div key={line}>{line}</div>
-            ))}
-          </div>
+        {changes.length > MAX_OPEN_CHANGES ? (
+          <details>
+            <summary>{changes.length} fields</summary>
+            {list}
+          </details>
+        ) : (
+          changes.length > 0 && list
         )}
       </td>
       <td class="reason">{reason}</td>
