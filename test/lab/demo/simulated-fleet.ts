@@ -181,15 +181,16 @@ tls:
 
 /**
  * The hub is meant to have run all the time, and is only restarted to move its clock. So it must
- * neither take the gap for its own outage, nor wait a minute for the sites that are gone.
+ * not take the gap for an outage, of itself or of the sites that are online. Nor must it wait a
+ * minute for the sites that are gone.
  */
 function skipTime(file: string, now: number, online: readonly SimulatedSite[]): void {
   const database = new Sqlite(file);
   database.prepare("UPDATE trouble SET body = json_set(body, '$.at', ?)").run(now);
+  const [ids, listed] = [JSON.stringify(online.map(({ id }) => id)), "(SELECT value FROM json_each(?))"];
+  database.prepare(`UPDATE sites SET body = json_set(body, '$.heardAt', ?) WHERE id IN ${listed}`).run(now, ids);
   database
-    .prepare(
-      "UPDATE sites SET body = json_set(body, '$.presence', 'offline') WHERE id NOT IN (SELECT value FROM json_each(?))",
-    )
-    .run(JSON.stringify(online.map(({ id }) => id)));
+    .prepare(`UPDATE sites SET body = json_set(body, '$.presence', 'offline') WHERE id NOT IN ${listed}`)
+    .run(ids);
   database.close();
 }
