@@ -13,7 +13,7 @@ import { siteName } from "../state/site-names.ts";
 type Entry = AuditList["entries"][number];
 
 const PAGE_ROWS = 50;
-const MAX_OPEN_CHANGES = 3;
+const MAX_OPEN_CHANGES = 5;
 const PROOF: Readonly<Record<Entry["by"], string>> = {
   token: "own token",
   session: "signed in",
@@ -40,7 +40,7 @@ export function AuditPage() {
       {data === null && refusal === null && <Loading what="the audit log" />}
       {data?.entries.length === 0 && <p class="empty-state">Nothing was changed yet.</p>}
       {data !== null && data.entries.length > 0 && (
-        <ListTable columns={["Who", "When", "What", "Change", "Why"]}>
+        <ListTable class="audit" columns={["Who", "When", "What", "Change", "Why"]}>
           {data.entries.map((entry) => (
             <Row key={entry.number} entry={entry} />
           ))}
