@@ -17,9 +17,9 @@ try {
   undo.add(() => browser.close());
   const page = await openPage(browser, fleet.hub.url, { complaints: [], viewport: { width: 1280, height: 900 } });
   await page.locator(".map-land").waitFor();
-  // The picture ends below the rollouts.
-  const { y = 0, height = 0 } = (await page.locator(".bundle-rows").boundingBox()) ?? {};
-  const clip = { x: 0, y: 0, width: 1280, height: y + height + 4 };
+  // The picture ends below the old trouble.
+  const { y = 0, height = 0 } = (await page.locator(".older").boundingBox()) ?? {};
+  const clip = { x: 0, y: 0, width: 1280, height: y + height + 12 };
   await page.screenshot({ path: README_PICTURE, animations: "disabled", fullPage: true, clip });
 } finally {
   await undo.all();
