@@ -6,6 +6,7 @@ export type ForecastWait =
   | "approval" // people must approve `wave`, or the run itself if there is no `wave`
   | "person" // the run is paused, or a freeze without an end begins first
   | "rollout" // another rollout must complete first
+  | "sites" // updated sites have fallen silent, or another bundle has turned unhealthy there
   | "mirror" // the hub's mirror lacks the version
   | "window"; // too few sites of `wave` have a window that ever opens
 

@@ -7,6 +7,7 @@ const WAITS: Readonly<Record<ForecastWait, (wave: string | undefined) => string>
   approval: (wave) => (wave === undefined ? "needs an approval" : `needs an approval of wave "${wave}"`),
   person: () => "needs a person",
   rollout: () => "has to wait for another rollout",
+  sites: () => "has to wait for its updated sites to recover",
   mirror: () => "has to wait for the hub's mirror",
   window: (wave) => `has too few sites in wave "${wave}" whose window ever opens`,
 };

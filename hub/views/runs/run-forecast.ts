@@ -91,6 +91,7 @@ export function completions(snapshot: Pick<Snapshot, "runs" | "archive">) {
 function goesOnAt(seen: RunSnapshot, completed: readonly Completion[], now: number): Course["from"] {
   const { run, status, blockers = [] } = seen;
   if (status.kind !== "approval" && judgeRun(seen).needsPerson) return "person";
+  if ("harm" in status || "silent" in status) return "sites";
   if (run.stage.kind === "planned" && missingApproval(run, 0) !== null) return "approval";
   let time = now;
   for (const blocker of blockers) {

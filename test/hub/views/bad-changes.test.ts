@@ -31,6 +31,8 @@ test("harm is in the status at once, outlasts a restart, and sends an alert with
     { title: "pos 1.1.0 may harm another bundle", explains: [{ title: "pos-scale is unhealthy at 1 site" }] },
   ]);
   expect(lab.alerts().paused.size).toBe(0);
+  expect(lab.view("pos-2")?.forecast).toMatchObject({ nextWave: { at: null }, end: null, waitsFor: { kind: "sites" } });
+  expect(statusAtHub(lab.hub.read()).bundles[0]?.stages).toMatchObject([[{ state: "waiting", nextAt: undefined }]]);
   await lab.kill();
   await lab.start();
   await lab.pass(22);
