@@ -104,6 +104,23 @@ export const INCIDENT_CHECKS: readonly Check[] = [
     }),
   ),
   {
+    what: "a mark for the card of dead shops leaves out a shop whose link has only just dropped",
+    run: async (stage) => {
+      const scene = calm(Date.now());
+      const members = SHOPS.map((shop, index) => {
+        const member = memberFor(shop, undefined, scene.now);
+        const heardAt = scene.now - (index < 6 ? 40 * 86_400_000 : 60_000);
+        return index > 6 ? member : { ...member, site: { ...member.site, presence: "offline" as const, heardAt } };
+      });
+      stage.hub.show({ ...scene, members });
+      const page = await stage.open();
+      const row = page.locator(".older li", { hasText: "6 sites are offline" });
+      await row.locator("summary").first().click();
+      await row.getByRole("button", { name: "Mark as known" }).click();
+      await page.getByRole("dialog").getByText("all 6 sites that have been offline").waitFor();
+    },
+  },
+  {
     what: "a lost region stands out on the map, unless the hub has just started",
     run: async (stage) => {
       const now = Date.now();

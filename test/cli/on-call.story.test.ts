@@ -155,6 +155,8 @@ test("commands take a site's name, and lead with its fault", async () => {
     ["s-2 --until 2020-01-01", "must end within a year"],
     ["s-2 --until 1d --cause sad", "not a cause"],
     ["s-1 --until 1d", "no selected site has such trouble"],
+    ["--until 1d --offline-for 7d", "no selected site has such trouble"],
+    ["--until 1d --offline-for long", "must be a duration"],
     ["--until 1d", "does not say which trouble"],
     ["s-2 --remove", "no longer known"],
   ])

@@ -12,6 +12,7 @@ interface KnownOptions extends VerbOptions {
   selector?: string;
   cause?: string;
   bundle?: string;
+  offlineFor?: string;
   until?: string;
   remove?: true;
 }
@@ -23,10 +24,11 @@ export function siteMarkKnownCommand(context: CliContext): Command {
     .option("-l, --selector <labels>", "only sites with these labels, as for kubectl")
     .option("--cause <cause>", "only this finding, such as offline or unhealthy")
     .option("--bundle <name>", "only the trouble of this bundle")
+    .option("--offline-for <duration>", "only sites that have been offline for more than this: 7d")
     .option("--until <time>", "end of the marks: 30d from now, 2026-12-24 (midnight UTC) or 2026-12-24T18:00+01:00")
     .addOption(new Option("--remove", "end the marks now").conflicts("until"));
   return withVerbOptions(command).action(async (names: string[], options: KnownOptions) => {
-    const { selector, cause, bundle, reason, who } = options;
+    const { selector, cause, bundle, offlineFor, reason, who } = options;
     if (options.until === undefined && !options.remove)
       throw new AppError("usage", "a mark needs an end", { fix: "add --until, as in --until 30d" });
     const until = options.until === undefined ? null : freezeTime("--until", options.until, context.now);
@@ -38,6 +40,7 @@ export function siteMarkKnownCommand(context: CliContext): Command {
       selector,
       cause,
       bundle,
+      offlineFor,
       until,
       reason,
       who,

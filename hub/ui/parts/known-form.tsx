@@ -17,6 +17,7 @@ export interface Trouble {
   bundle?: string | undefined;
   sites?: readonly string[];
   selector?: string | undefined;
+  offlineFor?: string | undefined;
   isKnown: boolean;
 }
 
@@ -25,21 +26,35 @@ const DAYS = [1, 7, 30, 90];
 
 /** Returns null if a mark cannot select the trouble of this card. */
 export function knownOfCard(card: StatusEntry): Trouble | null {
-  const { key, cause, bundle, sites, label, known } = card;
+  const { key, cause, bundle, sites, label, known, began } = card;
   const isKnown = known !== undefined;
   if (sites.count === 0 || !(isKnown || needsPerson(card))) return null;
   if (sites.count === sites.first.length) return { cause, bundle, isKnown, sites: sites.first };
-  return key === BROKEN_SITES || key === LAST_SEEN_UNHEALTHY ? null : { cause, bundle, isKnown, selector: label };
+  if (key === BROKEN_SITES || key === LAST_SEEN_UNHEALTHY) return null;
+  // A mark for dead shops must not cover a shop whose link has only just dropped.
+  const offlineFor = cause === "offline" && !isKnown && began ? ageOf(began.last) : undefined;
+  return { cause, bundle, isKnown, selector: label, offlineFor };
+}
+
+/** The result is rounded down, so that the site with this time is older. */
+function ageOf(since: string): string {
+  const minutes = Math.max(0, Math.floor((hubNow() - Date.parse(since)) / 60_000) - 1);
+  return `${Math.floor(minutes / 60)}h${minutes % 60}m`;
 }
 
 export function KnownForm({ trouble: { isKnown, ...selected }, close }: { trouble: Trouble; close(): void }) {
-  const { cause, bundle, selector, sites } = selected;
+  const { cause, bundle, selector, sites, offlineFor: offline } = selected;
   // More sites than those of the card can have its cause, so the hub counts them.
-  const query = new URLSearchParams({ cause, ...(bundle && { bundle }), ...(selector && { find: selector }) });
+  const query = new URLSearchParams({
+    cause,
+    ...(bundle && { bundle }),
+    ...(selector && { find: selector }),
+    ...(offline && { offline }),
+  });
   const { data } = useHub<SiteTable>(sites === undefined ? `/api/ui/sites?${query}` : null, null);
   const where =
     sites?.map(siteName).join(", ") ??
-    `all ${data === null ? "sites" : formatCount(data.total, "site")}${selector ? ` with ${selector}` : ""} that have it now`;
+    `all ${data === null ? "sites" : formatCount(data.total, "site")}${selector ? ` with ${selector}` : ""} that ${offline ? "have been offline for as long as these" : "have it now"}`;
   const request = (field: (name: string) => string) => ({
     path: "/api/v1/known",
     body: { ...selected, until: isKnown ? null : formatTimestamp(hubNow() + Number(field("days")) * DAY_MS) },

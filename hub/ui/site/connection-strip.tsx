@@ -20,7 +20,7 @@ export function ConnectionStrip({ connections, now }: Pick<SiteDetails, "connect
   const start = spans[0]?.from ?? earliest;
   const known = end - start;
   const cuts = spans.filter(({ state }) => state === "offline").length;
-  const percent = ((100 * (known - offlineMs)) / known).toFixed(1);
+  const percent = (Math.floor((1000 * (known - offlineMs)) / known) / 10).toFixed(1);
   return (
     <section aria-labelledby="connection">
       <h2 id="connection">Connection over {DAYS} days</h2>
@@ -31,7 +31,7 @@ export function ConnectionStrip({ connections, now }: Pick<SiteDetails, "connect
               key={from}
               class={`strip-${state}`}
               style={{
-                left: `${(100 * (from - start)) / (end - start)}%`,
+                left: `min(${(100 * (from - start)) / (end - start)}%, 100% - 2px)`,
                 width: `${(100 * (until - from)) / (end - start)}%`,
               }}
               title={`${state} from ${new Date(from).toISOString()} for ${formatDuration((until - from) / 1000)}`}

@@ -1,9 +1,11 @@
 import type { KnownRequest } from "../../../shared/api/known.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import { parseSelector } from "../../../shared/documents/parse-selector.ts";
+import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { SITE_ROWS, siteRowOf } from "../../../shared/findings/causes.ts";
+import { matchesFilter } from "../../../shared/findings/site-filter.ts";
 import { ownFindings } from "../../../shared/findings/status/entries.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import type { FleetMember } from "../../fleet/site.ts";
@@ -22,8 +24,8 @@ type Cause = Pick<KnownCommand["marks"][number], "cause" | "bundle">;
  * no request can hide trouble that nobody has seen yet. Throws `usage` or `not-found`.
  */
 export function selectMarks(request: KnownRequest, snapshot: Snapshot): KnownCommand["marks"] {
-  const { sites, selector, cause, bundle, until } = request;
-  if ((sites ?? selector ?? cause) === undefined)
+  const { sites, selector, cause, bundle, offlineFor, until } = request;
+  if ((sites ?? selector ?? cause ?? offlineFor) === undefined)
     throw new AppError("usage", "the request does not say which trouble is known", {
       fix: "name sites, labels or a cause",
     });
@@ -33,10 +35,12 @@ export function selectMarks(request: KnownRequest, snapshot: Snapshot): KnownCom
     });
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
   const [labels, context] = [parseSelector(selector ?? ""), fleetContext(snapshot)];
+  const filter = offlineFor && { offlineFor: durationMs(offlineFor) / 1000 };
   const marks = [...new Set(sites ?? members.keys())].toSorted().flatMap((site) => {
     const member = members.get(site);
     if (member === undefined) throw new AppError("not-found", `there is no site ${site}`);
     if (!matchesLabels(labels, member.labels)) return [];
+    if (filter && !matchesFilter(siteFindings(member, context), filter, snapshot.now)) return [];
     const all = until === null ? activeMarks(member.site, snapshot.now) : troubleAt(member, request, context);
     const wanted = all.filter(
       (each) => (cause ?? each.cause) === each.cause && (bundle ?? each.bundle) === each.bundle,

@@ -169,6 +169,16 @@ describe("known trouble", () => {
     expect(statusAtHub(lab.hub.read()).entries.filter(({ known }) => known)).toEqual([]);
   });
 
+  test("at dead shops leaves out a shop whose link has only just dropped", async () => {
+    const lab = await OnCallLab.withSites(8);
+    await lab.cut("s-1");
+    await lab.restart(8 * DAY);
+    await lab.cut("s-2");
+    expect(await lab.mark({ offlineFor: "7d" })).toMatch(/offline at s-1$/);
+    await lab.wait(80, 10);
+    expect(lab.alertsOf("offline")).toMatchObject([{ subjects: ["s-2"] }]);
+  });
+
   test("closes no alert, and another cause at the site gets its own", async () => {
     const lab = await OnCallLab.withSites(1);
     lab.repository.commit("bundles/pos-db", lab.bundleFiles(1, { name: "pos-db" }), "1.0.0");
