@@ -119,7 +119,10 @@ export class FleetStory {
 
   async expectStoredEventsAndAudit(): Promise<void> {
     const stored = JSON.parse(this.fleet.read("events.json")) as EventView[];
-    expect((await this.get<EventList>("events?limit=1000")).events.slice(-stored.length)).toMatchObject(stored);
+    // A hub that has just started answers before it knows the names of all versions.
+    await eventually(async () =>
+      expect((await this.get<EventList>("events?limit=1000")).events.slice(-stored.length)).toMatchObject(stored),
+    );
     expect(await this.run("skerry audit export")).toContain(this.fleet.read("audit.jsonl"));
   }
 
