@@ -108,7 +108,7 @@ export const INCIDENT_CHECKS: readonly Check[] = [
     run: async (stage) => {
       const scene = calm(Date.now());
       const members = SHOPS.map((shop, index) => {
-        const member = memberFor(shop, undefined, scene.now);
+        const member = { ...memberFor(shop, undefined, scene.now), labels: {} };
         const heardAt = scene.now - (index < 6 ? 40 * 86_400_000 : 60_000);
         return index > 6 ? member : { ...member, site: { ...member.site, presence: "offline" as const, heardAt } };
       });
