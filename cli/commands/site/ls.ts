@@ -5,7 +5,11 @@ import { closestMatch } from "../../../shared/closest-match.ts";
 import { duration, durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { CAUSE_WORDS, STATE_WORDS } from "../../../shared/findings/site-filter.ts";
-import { MAX_LISTED_BUNDLES, type UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
+import {
+  MAX_LISTED_BUNDLES,
+  type UsualVersions,
+  usualVersions,
+} from "../../../shared/findings/status/unusual-bundles.ts";
 import { IMAGE_PATTERN } from "../../../shared/image-search.ts";
 import { type OutputOption, outputOption } from "../../../shared/output/option.ts";
 import { parseBundleVersion } from "../../bundle-version.ts";
@@ -58,8 +62,7 @@ export function siteLsCommand(context: CliContext): Command {
 /** The listed sites may be only a few odd ones. A hub of version 0.1.0 cannot say what is usual. */
 async function usualAtHub(hub: HubClient): Promise<UsualVersions | undefined> {
   try {
-    const { bundles } = await hub.get(bundleList, "/api/v1/bundles");
-    return new Map(bundles.map(({ bundle, running }) => [bundle, running[0]?.digest]));
+    return usualVersions(await hub.get(bundleList, "/api/v1/bundles"));
   } catch (error) {
     if (error instanceof AppError && error.code === "unsupported") return undefined;
     throw error;

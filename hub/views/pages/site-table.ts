@@ -5,7 +5,7 @@ import { SITES_PER_PAGE } from "../../../shared/api/pages.ts";
 import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
 import { STATE_LABELS, worstFirst } from "../../../shared/findings/site-state.ts";
 import { failuresOfBrokenSite, ownFindings } from "../../../shared/findings/status/entries.ts";
-import { MAX_LISTED_BUNDLES, unusualBundles } from "../../../shared/findings/status/unusual-bundles.ts";
+import { MAX_LISTED_BUNDLES, unusualBundles, usualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
 import { formatCsv } from "../../../shared/format-csv.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { hasWantedFailed, versionName } from "../../../shared/texts/labels.ts";
@@ -22,7 +22,7 @@ const DAY_MS = 86_400_000;
 export function siteTable(moment: FleetMoment, query: SiteSelection): SiteTable {
   const { sites, states } = selectSites(moment, query);
   const { rows, ...page } = pageOf(sites, query.from, SITES_PER_PAGE);
-  const usual = new Map(bundleList(moment.snapshot).bundles.map(({ bundle, running }) => [bundle, running[0]?.digest]));
+  const usual = usualVersions(bundleList(moment.snapshot));
   const bundles = bundleNames(moment.sites, moment);
   return {
     ...page,

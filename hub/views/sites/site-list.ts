@@ -4,7 +4,11 @@ import type { BehindView } from "../../../shared/api/standing.ts";
 import { matchesLabels } from "../../../shared/documents/label-selector.ts";
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
 import { hasName, matchesFilter, type SiteFilter } from "../../../shared/findings/site-filter.ts";
-import { MAX_LISTED_BUNDLES, type UsualVersions } from "../../../shared/findings/status/unusual-bundles.ts";
+import {
+  MAX_LISTED_BUNDLES,
+  type UsualVersions,
+  usualVersions,
+} from "../../../shared/findings/status/unusual-bundles.ts";
 import { versionsWithImage } from "../../../shared/image-search.ts";
 import { reasonByAssignment } from "../../../shared/texts/site-reason.ts";
 import type { SiteConnection } from "../../broker/bus.ts";
@@ -67,7 +71,7 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
   const following = found.filter(({ member }) => member.id > cursor);
   const page = following.toSorted((a, b) => (a.member.id < b.member.id ? -1 : 1)).slice(0, limit);
   const isCrowded = query.brief && found.some(({ member }) => bundleNames(member, context).length > MAX_LISTED_BUNDLES);
-  const usual = isCrowded ? usualVersionsOf(snapshot) : undefined;
+  const usual = isCrowded ? usualVersions(bundleList(snapshot)) : undefined;
   const briefRowOf = usual ? siteRows(snapshot, connections, usual) : rowOf;
   return {
     // Whether most bundles of a site are unhealthy can only be told from all of them.
@@ -79,11 +83,6 @@ export function siteList(snapshot: Snapshot, connections: Connections, query: Si
     ...(by !== undefined && { groups: groupByLabel(found, by) }),
     ...(usual && { usual: Object.fromEntries(usual) }),
   };
-}
-
-function usualVersionsOf(snapshot: Snapshot): Map<string, string> {
-  const { bundles } = bundleList(snapshot);
-  return new Map(bundles.flatMap(({ bundle, running: [most] }) => (most ? [[bundle, most.digest]] : [])));
 }
 
 /** The cause is checked too, because a missing bundle has no row that could have a `why`. */

@@ -1,4 +1,5 @@
 /** With many bundles, a list of sites shows only what differs from the rest of the fleet. */
+import type { BundleList } from "../../api/bundle.ts";
 import type { BundleView } from "../../api/fleet.ts";
 
 /** Up to this many bundles, a list has room for all versions of each site. */
@@ -15,4 +16,9 @@ export function unusualBundles<Bundle extends BundleView>(
   return bundles.filter(
     ({ bundle, digest, wanted }) => digest !== usual.get(bundle) || (wanted !== null && wanted.digest !== digest),
   );
+}
+
+/** The hub lists the versions of each bundle with the most common one first. */
+export function usualVersions({ bundles }: Pick<BundleList, "bundles">): Map<string, string> {
+  return new Map(bundles.flatMap(({ bundle, running: [most] }) => (most ? [[bundle, most.digest]] : [])));
 }
