@@ -53,8 +53,6 @@ preview:
   - site-groups.ts
 
 rollout:
-  - desired/catch-up.ts
-  - desired/pin.ts
   - desired/revert-destination.ts
   - desired/steps.ts
   - desired/versions-for-drive.ts
@@ -64,10 +62,6 @@ rollout:
   - facts/history.ts
   - facts/lineage.ts
   - facts/passed-record.ts
-  - facts/stops.ts
-  - gates/reconnect-status.ts
-  - gates/run-next-check.ts
-  - gates/wave-gate.ts
   - model/archived-run.ts
   - model/progress-map.ts
   - model/purpose.ts
@@ -76,7 +70,6 @@ rollout:
   - model/seen-rollout.ts
   - model/site-progress.ts
   - model/stored-run.ts
-  - progress/settled-sites.ts
   - requests/apply-file.ts
   - requests/apply-verb.ts
   - requests/approvals.ts
@@ -92,8 +85,6 @@ rollout:
   - retention/runs-to-archive.ts
   - set-items.ts
   - status/api-status.ts
-  - status/connection.ts
-  - status/delivery.ts
   - status/notices.ts
   - status/pause-text.ts
   - status/phase.ts
@@ -179,6 +170,7 @@ assignments:
 views:
   - bundles/bundle-details.ts
   - bundles/bundle-history.ts
+  - bundles/delivery.ts
   - bundles/find-commits.ts
   - bundles/known-versions.ts
   - dependencies/dependency-states.ts
@@ -209,6 +201,7 @@ views:
   - runs/run-summary.ts
   - runs/standing-view.ts
   - sites/agent-list.ts
+  - sites/connection.ts
   - sites/site-details.ts
   - sites/site-list.ts
   - sites/site-objects.ts

@@ -3,19 +3,17 @@ import { ownValue } from "../../shared/own-value.ts";
 import { type ChangedSet, changedSets } from "../assignments/assignment-sets.ts";
 import type { BundleCrashes, CrashEntry } from "../crashes/crash-entry.ts";
 import { type CrashSchedule, followCrashes } from "../crashes/follow-crashes.ts";
+import type { ReconnectStatus } from "../fleet/reconnects.ts";
 import type { FleetMember } from "../fleet/site.ts";
 import type { HubFacts } from "../rollout/facts/bundle-facts.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
-import type { ReconnectStatus } from "../rollout/gates/reconnect-status.ts";
-import { nextRunCheck } from "../rollout/gates/run-next-check.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
-import { untouchedBundles } from "../rollout/progress/settled-sites.ts";
 import type { RolloutChange } from "../rollout/requests/apply-file.ts";
 import { runsToArchive } from "../rollout/retention/runs-to-archive.ts";
 import { noticesOf } from "../rollout/status/notices.ts";
-import { type PreviousStep, type RunState, type Step, step } from "../rollout/step.ts";
+import { nextChecks, previousSteps, type RunState, type Step, step } from "../rollout/step.ts";
 import { notice } from "../store/notice.ts";
 import type { Notice, SiteAssignment } from "../store/store.ts";
 import { applyChanges } from "./apply-changes.ts";
@@ -95,7 +93,7 @@ export function decide(stored: FleetState, input: DecisionInput, now: number, si
   const { hub: changed, rollouts, notices } = applyChanges(changes, { ...stored, runs: commanded }, fleet, now);
   const crashes = crashesAfter(stored, input, changed, now, since);
   const hub = { ...changed, runs: crashes.runs };
-  const previous = since && previousSteps(since, fleet);
+  const previous = since && previousSteps(since.cache.steps.values(), since.changed, fleet);
   const steps = [...Map.groupBy(hub.runs.values(), ({ target }) => target.bundle)].map(([bundle, runs]) =>
     step({ bundle, runs, hub, fleet, reconnecting, now }, previous?.get(bundle)),
   );
@@ -149,27 +147,6 @@ function crashesAfter(stored: FleetState, input: DecisionInput, hub: HubFacts, n
     notices: news.map((message) => notice(now, "run", message)),
     dueAt: Math.min(...Array.from(schedule.values(), ({ dueAt }) => dueAt)),
   };
-}
-
-/** Returns the last step of each bundle, with the changed sites that concern this bundle. */
-function previousSteps({ cache, changed }: SinceLastDecision, fleet: FleetState["members"]): Map<string, PreviousStep> {
-  const previous = [...cache.steps.values()].map((last) => ({ step: last, changed: new Set<string>() }));
-  for (const [id, before] of changed) {
-    let untouched: string[] | undefined;
-    for (const { step: last, changed: ofBundle } of previous) {
-      const isSettled = last.unsettled?.has(id) === false;
-      if (isSettled) untouched ??= untouchedBundles(before, fleet.get(id));
-      if (!isSettled || !untouched?.includes(last.facts.bundle)) ofBundle.add(id);
-    }
-  }
-  return new Map(previous.map((each) => [each.step.facts.bundle, each]));
-}
-
-function nextChecks({ runs, counts, facts }: Step, now: number): number[] {
-  return runs.flatMap(({ run }) => {
-    const ofRun = counts.get(run.id);
-    return ofRun === undefined ? [] : [nextRunCheck(run, ofRun, facts.history, now)];
-  });
 }
 
 /**

@@ -19,7 +19,6 @@ import type { RepositoryState } from "../repository/repository-state.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import { isFinal, type Run } from "../rollout/model/run.ts";
 import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
-import { connectionOf } from "../rollout/status/connection.ts";
 import { notice } from "../store/notice.ts";
 import {
   type Batch,
@@ -30,6 +29,7 @@ import {
   type Store,
   type Writer,
 } from "../store/store.ts";
+import { connectionOf } from "../views/sites/connection.ts";
 import type { HubPort, SitePreview, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, operationAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";

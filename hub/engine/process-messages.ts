@@ -10,7 +10,7 @@ import type { Site } from "../fleet/site.ts";
 import { openAckProof, requireAssignmentProof } from "../messages/hello-proof.ts";
 import type { ReceivedMessage, VerifiedMessage } from "../messages/open-message.ts";
 import type { TrustVersions } from "../messages/trust-frame.ts";
-import { withEndedPins } from "../rollout/desired/pin.ts";
+import { withEndedPins } from "../rollout/requests/site-requests.ts";
 import type { Batch } from "../store/store.ts";
 import { withOrigin } from "./change-origin.ts";
 import type { EngineState } from "./engine-state.ts";

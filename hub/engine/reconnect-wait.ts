@@ -1,5 +1,5 @@
+import type { ReconnectStatus } from "../fleet/reconnects.ts";
 import type { FleetMember } from "../fleet/site.ts";
-import type { ReconnectStatus } from "../rollout/gates/reconnect-status.ts";
 
 const FIRST_WAIT_MS = 60_000;
 /**

@@ -41,3 +41,13 @@ export function restartSeconds({ restarts = [], cloned }: Site, now: number): nu
   if (!isLoop || cloned !== undefined || Math.abs(now - last) >= CALM_MS) return null;
   return Math.ceil((last - first) / (RESTARTS - 1) / 1000);
 }
+
+/**
+ * Says how many of the sites that were connected before the hub started are back, and names the
+ * first few that are still missing.
+ */
+export interface ReconnectStatus {
+  reconnected: number;
+  of: number;
+  missing: readonly string[];
+}

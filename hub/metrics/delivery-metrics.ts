@@ -1,5 +1,5 @@
 import type { Sample } from "../../shared/prometheus-text.ts";
-import { DELIVERY_WINDOW_MS, type Delivery, deliveryOf } from "../rollout/status/delivery.ts";
+import { DELIVERY_WINDOW_MS, type Delivery, deliveryOf } from "../views/bundles/delivery.ts";
 import { allRuns, type Snapshot } from "../views/snapshot.ts";
 import { metric } from "./fleet-metrics.ts";
 

@@ -10,9 +10,8 @@ import {
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { SiteOutcome } from "../../shared/documents/rollout.ts";
 import { type Blocker, isPausing, isStop } from "../rollout/facts/blockers.ts";
-import { UNAVAILABLE } from "../rollout/gates/wave-gate.ts";
 import type { Run } from "../rollout/model/run.ts";
-import { FAILURES, NEVER_COUNTED, type SiteProgress } from "../rollout/model/site-progress.ts";
+import { FAILURES, NEVER_COUNTED, type SiteProgress, UNAVAILABLE } from "../rollout/model/site-progress.ts";
 import { apiReason } from "../rollout/status/api-status.ts";
 
 const SAMPLE_SIZE = 10;

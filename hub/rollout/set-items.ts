@@ -12,10 +12,9 @@ import type { BundleFacts } from "./facts/bundle-facts.ts";
 import { retryName } from "./facts/dry-run.ts";
 import { isSent, originOf, type SiteState, siteState } from "./facts/evidence.ts";
 import { mustStayAlive, signOfLifeSeconds } from "./gates/silent-waves.ts";
-import { soakOf } from "./gates/wave-gate.ts";
 import { isAboutRecords } from "./model/purpose.ts";
 import type { Revision } from "./model/revision.ts";
-import { isUnderWay, openWave, type Run, rulesOf } from "./model/run.ts";
+import { isUnderWay, openWave, type Run, rulesOf, soakOf } from "./model/run.ts";
 import { rolloutOf } from "./model/run-id.ts";
 import { preparation } from "./progress/readiness.ts";
 

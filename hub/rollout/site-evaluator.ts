@@ -1,4 +1,5 @@
 import { durationMs } from "../../shared/documents/schema-types.ts";
+import type { ReconnectStatus } from "../fleet/reconnects.ts";
 import type { Fleet } from "../fleet/site.ts";
 import { type Desired, desiredVersion } from "./desired/desired-version.ts";
 import { offeredVersion } from "./desired/offered-version.ts";
@@ -8,10 +9,8 @@ import { type BundleFacts, deletedRollouts, type RunFacts } from "./facts/bundle
 import { preparesFirst } from "./facts/dry-run.ts";
 import { isVisited, siteState } from "./facts/evidence.ts";
 import { SiteCounts } from "./facts/site-counts.ts";
-import type { ReconnectStatus } from "./gates/reconnect-status.ts";
-import { soakOf } from "./gates/wave-gate.ts";
 import { isReturn } from "./model/purpose.ts";
-import { isFinal, lastOpenedWave, type Run, rulesOf, servesOnlyLateSites } from "./model/run.ts";
+import { isFinal, lastOpenedWave, type Run, rulesOf, servesOnlyLateSites, soakOf } from "./model/run.ts";
 import { FAILURES, pendingProgress, type SiteProgress } from "./model/site-progress.ts";
 import { whyBehind } from "./progress/behind.ts";
 import { nextProgress } from "./progress/outcome.ts";

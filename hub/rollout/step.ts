@@ -1,5 +1,6 @@
 import type { RunStatus } from "../../shared/api/run-status.ts";
-import type { Fleet } from "../fleet/site.ts";
+import type { ReconnectStatus } from "../fleet/reconnects.ts";
+import type { Fleet, FleetMember } from "../fleet/site.ts";
 import { followFile, followSteps, judgeLateSites, rolloutWithStable } from "./desired/catch-up.ts";
 import type { Desired } from "./desired/desired-version.ts";
 import { type Blocker, restorePause, withoutEndedPasses } from "./facts/blockers.ts";
@@ -7,12 +8,13 @@ import { type BundleFacts, bundleFacts, type HubFacts, type RunFacts } from "./f
 import { siteState, valuesSince } from "./facts/evidence.ts";
 import type { SiteCounts } from "./facts/site-counts.ts";
 import { begin, type GateContext, passGate, type Transition } from "./gates/pass-gates.ts";
-import type { ReconnectStatus } from "./gates/reconnect-status.ts";
+import { nextRunCheck } from "./gates/run-next-check.ts";
 import { withChangedRun, withoutEndedFailures } from "./gates/shared-failures.ts";
 import { withoutProof } from "./model/purpose.ts";
 import { hasPause, isFinal, openWave, type Run, servesOnlyLateSites, withPause } from "./model/run.ts";
 import { pendingProgress, type SiteProgress, UPDATING } from "./model/site-progress.ts";
 import { standingsOf } from "./progress/behind.ts";
+import { untouchedBundles } from "./progress/settled-sites.ts";
 import { statusAfterEnd, withEndOfRollout } from "./requests/deleted-files.ts";
 import { SiteEvaluator, type Tallies } from "./site-evaluator.ts";
 import { apiStatus } from "./status/api-status.ts";
@@ -191,4 +193,30 @@ function withNewValues(run: Run, fleet: Fleet, changed: Iterable<string> | undef
   if (outdated.length === 0 && purpose === run.purpose) return run;
   const promotedWaves = run.promotedWaves.filter((index) => index < wave);
   return { ...run, purpose, promotedWaves, stage: { kind: "rolling", wave }, sites: run.sites.with(outdated) };
+}
+
+/** Returns the last step of each bundle, with the changed sites that concern this bundle. */
+export function previousSteps(
+  steps: Iterable<PreviousStep["step"]>,
+  changed: ReadonlyMap<string, FleetMember | undefined>,
+  fleet: Fleet,
+): Map<string, PreviousStep> {
+  const previous = [...steps].map((last) => ({ step: last, changed: new Set<string>() }));
+  for (const [id, before] of changed) {
+    let untouched: string[] | undefined;
+    for (const { step: last, changed: ofBundle } of previous) {
+      const isSettled = last.unsettled?.has(id) === false;
+      if (isSettled) untouched ??= untouchedBundles(before, fleet.get(id));
+      if (!isSettled || !untouched?.includes(last.facts.bundle)) ofBundle.add(id);
+    }
+  }
+  return new Map(previous.map((each) => [each.step.facts.bundle, each]));
+}
+
+/** Returns the times at which the runs need another step if nothing else happens. */
+export function nextChecks({ runs, counts, facts }: Step, now: number): number[] {
+  return runs.flatMap(({ run }) => {
+    const ofRun = counts.get(run.id);
+    return ofRun === undefined ? [] : [nextRunCheck(run, ofRun, facts.history, now)];
+  });
 }

@@ -13,7 +13,6 @@ import { assignmentOfRun, isUpdating, originOf, requestFor, type SiteState, valu
 import { comesAfter } from "../facts/lineage.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
 import type { LateResults, SiteCounts } from "../facts/site-counts.ts";
-import type { AnyRun } from "../model/archived-run.ts";
 import {
   isFinal,
   isUnderWay,
@@ -182,16 +181,4 @@ function withoutExcused({ failed, ended }: LateResults, { sites }: Run): LateRes
   const excusable = failed.filter(({ site }) => sites.get(site)?.isExcusable);
   const excused = new Set(excusable.slice(0, tolerableUnhealthy(ended)));
   return { failed: failed.filter((each) => !excused.has(each)), ended: ended - excused.size };
-}
-
-/**
- * Returns the run of the stable version or of a step after a person has resumed the catching up, or
- * null if it is not paused. The failures until now no longer count.
- */
-export function resumeCatchUp(rollout: string, { runs, history, now }: BundleFacts): Run | null {
-  const { stables = [], proven = [] } = history.rollouts.get(rollout) ?? {};
-  const liveRuns = (all: readonly AnyRun[]) => all.flatMap(({ id }) => runs.get(id)?.run ?? []);
-  const serving = [...liveRuns(stables), ...liveRuns(proven).filter(servesOnlyLateSites)];
-  const paused = serving.find(({ lateSites }) => lateSites.pause !== null);
-  return paused === undefined ? null : withLateSites(paused, { pause: null, resumedAt: now });
 }

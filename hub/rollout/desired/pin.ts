@@ -1,34 +1,15 @@
 import { ownValue } from "../../../shared/own-value.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
-import type { FleetMember, Pin, Site } from "../../fleet/site.ts";
+import type { Pin } from "../../fleet/site.ts";
 import { type BundleFacts, isFromBackup, lastRunOf } from "../facts/bundle-facts.ts";
-import { hasAcknowledged, hasBegun, holdOfBundle, itemOf, requestFor, type SiteState } from "../facts/evidence.ts";
+import { holdOfBundle, requestFor, type SiteState } from "../facts/evidence.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import type { Revision } from "../model/revision.ts";
-import type { Run } from "../model/run.ts";
 import { rolloutOf } from "../model/run-id.ts";
 import { usableRecord } from "./revert-destination.ts";
 
 export function activePin({ asked }: SiteState): Pin | undefined {
   return asked?.pin?.ended ? undefined : asked?.pin;
-}
-
-/**
- * Ends a pin when the site's report shows that it has begun another version to which a run has
- * admitted it. Until then, the run may still withdraw that version.
- */
-export function withEndedPins(site: Site, assigned: FleetMember["assigned"], runs: ReadonlyMap<string, Run>): Site {
-  if (site.asked === undefined) return site;
-  const asked = { ...site.asked };
-  for (const [bundle, { pin, ...rest }] of Object.entries(site.asked)) {
-    const sent = ownValue(assigned, bundle);
-    if (pin === undefined || sent === undefined || sent.kind !== undefined) continue;
-    const run = runs.get(sent.run);
-    if (versionKey(sent) === pin.from || (run && keepsVersions(run))) continue;
-    if (hasAcknowledged(site, sent) && hasBegun(itemOf(site, bundle), sent))
-      asked[bundle] = { ...rest, pin: { ...pin, ended: true } };
-  }
-  return { ...site, asked };
 }
 
 /** Returns null while a hold or a restore keeps the site on its current version. */

@@ -2,7 +2,7 @@
 
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
-import type { AnyRun } from "../model/archived-run.ts";
+import { type AnyRun, stopId } from "../model/archived-run.ts";
 import { isAboutRecords } from "../model/purpose.ts";
 import { isStopped } from "../model/run.ts";
 
@@ -29,11 +29,6 @@ export function stopsBy(run: AnyRun): Omit<Stop, "rollouts" | "liftedIn">[] {
     { id: stopId(run), run, target: run.target, isLocal: (run.revert ?? run.abort)?.isLocal === true },
     ...passed,
   ];
-}
-
-/** A revert after an abort is a new stop. */
-export function stopId({ id, renamed, revert }: Pick<AnyRun, "id" | "renamed" | "revert">): string {
-  return `${renamed?.stoppedAs ?? id} ${revert === undefined ? "abort" : "revert"}`;
 }
 
 function stopsVersion(run: AnyRun): boolean {

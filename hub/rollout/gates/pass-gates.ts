@@ -2,6 +2,7 @@ import { namesExcusedSites, type PauseReason } from "../../../shared/api/run-sta
 import { awaitsApproval, SITE_OUTCOMES } from "../../../shared/documents/rollout.ts";
 import { exceeds } from "../../../shared/waves/percent.ts";
 import { versionKey } from "../../fleet/commits.ts";
+import type { ReconnectStatus } from "../../fleet/reconnects.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { guardsTakeovers } from "../desired/wait-for-takeover.ts";
 import { isOfFleet, isPausing, isStop } from "../facts/blockers.ts";
@@ -11,7 +12,7 @@ import { stopsOf } from "../facts/history.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import type { GateStatus } from "../model/gate-status.ts";
 import { hasSafeguard } from "../model/purpose.ts";
-import { enterWave, hasPause, isFailure, type Revert, type Run, withPause } from "../model/run.ts";
+import { enterWave, hasPause, isFailure, type Revert, type Run, soakOf, withPause } from "../model/run.ts";
 import { NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
 import { missingApproval } from "../requests/approvals.ts";
 import { withRevert } from "../requests/record-revert.ts";
@@ -21,9 +22,9 @@ import { pausedForLostClaims } from "./lost-claims.ts";
 import { pausedBeforeFirstWave, pausedWithoutPods } from "./no-pods.ts";
 import { passedGate } from "./passed-gate.ts";
 import { readyGate } from "./ready-gate.ts";
-import { type ReconnectStatus, waitingForSites } from "./reconnect-status.ts";
+import { waitingForSites } from "./reconnect-status.ts";
 import { silentWave } from "./silent-waves.ts";
-import { type GateVerdict, soakOf, tooManyFailures, tooManyOffline, waveGate } from "./wave-gate.ts";
+import { type GateVerdict, tooManyFailures, tooManyOffline, waveGate } from "./wave-gate.ts";
 import { waveSites } from "./wave-sites.ts";
 
 /**

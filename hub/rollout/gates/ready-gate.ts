@@ -3,8 +3,8 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { minCount, quorumSize } from "../../../shared/waves/percent.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import type { Run } from "../model/run.ts";
-import { NEVER_COUNTED } from "../model/site-progress.ts";
-import { notCounted, UNAVAILABLE } from "./wave-gate.ts";
+import { NEVER_COUNTED, UNAVAILABLE } from "../model/site-progress.ts";
+import { notCounted } from "./wave-gate.ts";
 
 const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing"];
 

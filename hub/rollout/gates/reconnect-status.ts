@@ -1,15 +1,6 @@
+import type { ReconnectStatus } from "../../fleet/reconnects.ts";
 import { type GateStatus } from "../model/gate-status.ts";
 import type { Run } from "../model/run.ts";
-
-/**
- * Says how many of the sites that were connected before the hub started are back, and names the
- * first few that are still missing.
- */
-export interface ReconnectStatus {
-  reconnected: number;
-  of: number;
-  missing: readonly string[];
-}
 
 export function waitingForSites({ reconnected, of, missing }: ReconnectStatus, { stage, plan }: Run): GateStatus {
   const none = { count: 0, first: [] };

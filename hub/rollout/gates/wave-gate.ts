@@ -3,9 +3,8 @@ import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { exceeds, minCount, quorumSize } from "../../../shared/waves/percent.ts";
 import type { PlannedWave } from "../../../shared/waves/plan.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
-import { isProvenWave } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
-import { FAILURES, NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
+import { FAILURES, NEVER_COUNTED, UNAVAILABLE, UPDATING } from "../model/site-progress.ts";
 import { type WaveSites, waveSites } from "./wave-sites.ts";
 
 /** These settings of the rollout file apply to the gates of all waves. */
@@ -21,11 +20,6 @@ export type GateVerdict =
   | { kind: "pause"; because: PauseReason }
   | { kind: "wait"; because: Extract<RunStatus, { kind: "moving" | "soaking" | "quorum" }> };
 
-/**
- * Sites with these outcomes may count later. The quorum limits how many of them a wave can do
- * without.
- */
-export const UNAVAILABLE: readonly SiteOutcome[] = ["offline", "held", "deferred"];
 const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing", "ready", ...UPDATING];
 
 /**
@@ -109,15 +103,6 @@ export function tooManyFailures(
 
 function pause(because: PauseReason): GateVerdict {
   return { kind: "pause", because };
-}
-
-/**
- * An emergency run needs no soak, and neither does a version that has already proved itself for the
- * remaining sites.
- */
-export function soakOf(run: Run, wave: PlannedWave): number {
-  const isProven = isProvenWave(run, run.plan.waves.indexOf(wave));
-  return isProven || run.spec.lane === "emergency" ? 0 : wave.soakSeconds;
 }
 
 /**

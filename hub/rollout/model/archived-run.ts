@@ -48,3 +48,8 @@ export function oldestFirst(runs: readonly AnyRun[]): AnyRun[] {
   });
   return timed.toSorted((a, b) => a.at - b.at).map(({ run }) => run);
 }
+
+/** A revert after an abort is a new stop. */
+export function stopId({ id, renamed, revert }: Pick<AnyRun, "id" | "renamed" | "revert">): string {
+  return `${renamed?.stoppedAs ?? id} ${revert === undefined ? "abort" : "revert"}`;
+}

@@ -1,9 +1,9 @@
 import type { FinishedJob, PauseReason } from "../../../shared/api/run-status.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
-import type { Plan, Target } from "../../../shared/waves/plan.ts";
+import type { Plan, PlannedWave, Target } from "../../../shared/waves/plan.ts";
 import type { PastRequest } from "../../fleet/requests.ts";
 import type { ProgressMap } from "./progress-map.ts";
-import { isReturn, type Purpose, repeatsFor } from "./purpose.ts";
+import { isProvenWave, isReturn, type Purpose, repeatsFor } from "./purpose.ts";
 
 /**
  * Holds the facts about one execution of a rollout. A command or a Git commit only adds or removes
@@ -320,4 +320,13 @@ export function withoutPauses(run: Run, kind: Pause["kind"]): Run {
 export function enterWave(run: Run, wave: number, now: number): Run {
   const stage: Stage = wave < run.plan.waves.length ? { kind: "rolling", wave } : { kind: "completed", at: now };
   return { ...run, stage, begunAt: run.begunAt ?? now };
+}
+
+/**
+ * An emergency run needs no soak, and neither does a version that has already proved itself for the
+ * remaining sites.
+ */
+export function soakOf(run: Run, wave: PlannedWave): number {
+  const isProven = isProvenWave(run, run.plan.waves.indexOf(wave));
+  return isProven || run.spec.lane === "emergency" ? 0 : wave.soakSeconds;
 }

@@ -82,3 +82,9 @@ export interface SiteVerdict {
 }
 
 export const PENDING: SiteVerdict = { outcome: "pending", code: null };
+
+/**
+ * Sites with these outcomes may count later. The quorum limits how many of them a wave can do
+ * without.
+ */
+export const UNAVAILABLE: readonly SiteOutcome[] = ["offline", "held", "deferred"];

@@ -6,8 +6,19 @@ import { type Blocker, isResumable } from "../facts/blockers.ts";
 import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { nextRetry, siteState } from "../facts/evidence.ts";
 import { stopsBy } from "../facts/stops.ts";
+import type { AnyRun } from "../model/archived-run.ts";
 import { withConfirmation } from "../model/purpose.ts";
-import { enterWave, hasPause, isUnrevertedReturn, openWave, type Run, withoutPauses, withPause } from "../model/run.ts";
+import {
+  enterWave,
+  hasPause,
+  isUnrevertedReturn,
+  openWave,
+  type Run,
+  servesOnlyLateSites,
+  withLateSites,
+  withoutPauses,
+  withPause,
+} from "../model/run.ts";
 import { pendingProgress, type SiteProgress } from "../model/site-progress.ts";
 import { withApproval } from "./approvals.ts";
 import { scopeOfPerson, withRevert } from "./record-revert.ts";
@@ -174,4 +185,16 @@ function withoutUnaccepted(run: Run, now: number): Run {
     ([, { outcome, rollbackTo }]) => rollbackTo === undefined && (outcome === "notified" || outcome === "offline"),
   );
   return { ...run, sites: run.sites.with(waiting.map(([site, { wave }]) => [site, pendingProgress(wave, now)])) };
+}
+
+/**
+ * Returns the run of the stable version or of a step after a person has resumed the catching up, or
+ * null if it is not paused. The failures until now no longer count.
+ */
+export function resumeCatchUp(rollout: string, { runs, history, now }: BundleFacts): Run | null {
+  const { stables = [], proven = [] } = history.rollouts.get(rollout) ?? {};
+  const liveRuns = (all: readonly AnyRun[]) => all.flatMap(({ id }) => runs.get(id)?.run ?? []);
+  const serving = [...liveRuns(stables), ...liveRuns(proven).filter(servesOnlyLateSites)];
+  const paused = serving.find(({ lateSites }) => lateSites.pause !== null);
+  return paused === undefined ? null : withLateSites(paused, { pause: null, resumedAt: now });
 }

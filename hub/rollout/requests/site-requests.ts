@@ -4,7 +4,7 @@ import { ownValue } from "../../../shared/own-value.ts";
 import { recreateWarning } from "../../../shared/texts/verb-effect.ts";
 import { obstacleOf } from "../../fleet/blocked.ts";
 import { versionKey } from "../../fleet/commits.ts";
-import type { Asked, Assigned } from "../../fleet/site.ts";
+import type { Asked, Assigned, FleetMember, Site } from "../../fleet/site.ts";
 import { type Desired, desiredVersion } from "../desired/desired-version.ts";
 import { asServedByDrive } from "../desired/drive-outcome.ts";
 import { ownerOf } from "../desired/membership.ts";
@@ -14,8 +14,11 @@ import { isOfFleet, isPausing } from "../facts/blockers.ts";
 import { type BundleFacts, lastRunOf, targetOf } from "../facts/bundle-facts.ts";
 import {
   failureOf,
+  hasAcknowledged,
+  hasBegun,
   holdOfBundle,
   isVisited,
+  itemOf,
   nextRetry,
   refusalCode,
   type SiteState,
@@ -153,4 +156,22 @@ function whyNotAgain(desired: Desired, { member, bundle }: SiteState, sent: Assi
   if (blocker.kind === "mirror") return `${id} is paused ${describePause(apiReason(blocker))}`;
   if (blocker.kind === "stopped") return `${id} is stopped ${describePause(apiReason(blocker))}`;
   return `${id} is paused: \`skerry rollout retry ${rollout} --reason TEXT\` tries its failed sites again, and ends the pause`;
+}
+
+/**
+ * Ends a pin when the site's report shows that it has begun another version to which a run has
+ * admitted it. Until then, the run may still withdraw that version.
+ */
+export function withEndedPins(site: Site, assigned: FleetMember["assigned"], runs: ReadonlyMap<string, Run>): Site {
+  if (site.asked === undefined) return site;
+  const asked = { ...site.asked };
+  for (const [bundle, { pin, ...rest }] of Object.entries(site.asked)) {
+    const sent = ownValue(assigned, bundle);
+    if (pin === undefined || sent === undefined || sent.kind !== undefined) continue;
+    const run = runs.get(sent.run);
+    if (versionKey(sent) === pin.from || (run && keepsVersions(run))) continue;
+    if (hasAcknowledged(site, sent) && hasBegun(itemOf(site, bundle), sent))
+      asked[bundle] = { ...rest, pin: { ...pin, ended: true } };
+  }
+  return { ...site, asked };
 }

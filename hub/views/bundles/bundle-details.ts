@@ -7,12 +7,12 @@ import type { FleetMember } from "../../fleet/site.ts";
 import type { BundleVersion } from "../../repository/repository-state.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
-import { DELIVERY_WINDOW_MS, deliveryOf } from "../../rollout/status/delivery.ts";
 import { resultOf } from "../runs/rollout-details.ts";
 import { crashRates } from "../sites/site-crashes.ts";
 import { allRuns, type Snapshot } from "../snapshot.ts";
 import { authoredCommitOf } from "./authored-commits.ts";
 import { bundleHistory, type VersionChanges } from "./bundle-history.ts";
+import { DELIVERY_WINDOW_MS, deliveryOf } from "./delivery.ts";
 import { knownVersions, versionOf, versionsAndRemovals } from "./known-versions.ts";
 import { removedBundles } from "./version-traits.ts";
 

@@ -8,7 +8,7 @@ import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import { stateOf } from "../../../shared/findings/site-state.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { FAILURES } from "../../rollout/model/site-progress.ts";
-import { connectionOf, reportValidMs } from "../../rollout/status/connection.ts";
+import { connectionOf, reportValidMs } from "../sites/connection.ts";
 import type { FleetContext, SiteFacts } from "./detector.ts";
 import { activeMarks, withMark } from "./known-trouble.ts";
 import { REMARK_DETECTORS } from "./remark-detectors.ts";

@@ -9,7 +9,7 @@ import { lastHeardAt } from "../../fleet/lost-decisions.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import type { Absence, CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
 import { isUnhealthy } from "../../fleet/unhealthy-since.ts";
-import { connectionOf } from "../../rollout/status/connection.ts";
+import { connectionOf } from "../sites/connection.ts";
 import type { SiteFacts } from "./detector.ts";
 import { activeMarks, markOf } from "./known-trouble.ts";
 import { isSilence, offlineSince } from "./state-detectors.ts";

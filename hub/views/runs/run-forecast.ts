@@ -6,9 +6,8 @@ import { type Course, type CourseSite, forecastOf } from "../../../shared/waves/
 import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import { holdOfBundle, itemOf, valuesSince } from "../../rollout/facts/evidence.ts";
-import { soakOf } from "../../rollout/gates/wave-gate.ts";
 import { isReturn, keepsVersions } from "../../rollout/model/purpose.ts";
-import { isFinal, type Run } from "../../rollout/model/run.ts";
+import { isFinal, type Run, soakOf } from "../../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress } from "../../rollout/model/site-progress.ts";
 import { missingApproval } from "../../rollout/requests/approvals.ts";
 import { allRuns, type RunSnapshot, type Snapshot } from "../snapshot.ts";

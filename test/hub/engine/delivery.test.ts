@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { deliveryOf } from "../../../hub/rollout/status/delivery.ts";
+import { deliveryOf } from "../../../hub/views/bundles/delivery.ts";
 import { type HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;

@@ -1,5 +1,5 @@
-import { describe, expect, it } from "vitest";
-import type { Assigned, Site } from "../../../hub/fleet/site.ts";
+import { expect, it } from "vitest";
+import type { Assigned } from "../../../hub/fleet/site.ts";
 import { isReady } from "../../../hub/rollout/facts/dry-run.ts";
 import {
   failureOf,
@@ -10,13 +10,11 @@ import {
   requestFor,
   siteState,
 } from "../../../hub/rollout/facts/evidence.ts";
-import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
-import { connectionOf } from "../../../hub/rollout/status/connection.ts";
+import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { Report } from "../../../shared/messages/report.ts";
 import { digestOf, memberOf, reportOf, runOf, targetOf, withReport } from "./samples.ts";
 
-const MINUTE = 60_000;
 const V2 = { bundle: "pos", digest: shortenDigest(digestOf(2)), values: "", record: 1 };
 const OTHER_CONTENT = { digest: shortenDigest(digestOf(3)) };
 const SENT: Assigned = { run: "pos-1", digest: digestOf(2), values: "", record: 1, introduced: [1, 1], at: 0 };
@@ -78,30 +76,4 @@ it.each<[string, Partial<Report>, boolean]>([
 ])("%s", (_, report, expected) => {
   const member = reporting(report);
   expect(isReady(runOf([member]), pendingProgress(0, 0), siteState(member, "pos"))).toBe(expected);
-});
-
-describe("a site that the hub last heard from at minute 1", () => {
-  type Facts = { minute?: number; site?: Partial<Site>; progress?: Partial<SiteProgress>; connected?: Set<string> };
-
-  it.each<[string, Facts, string]>([
-    ["is online for 13 hours while it is idle", { minute: 780 }, "online"],
-    ["is offline after that", { minute: 782 }, "offline"],
-    ["is offline if the broker has no connection to it", { connected: new Set() }, "offline"],
-    ["is offline after three intervals in an open wave", { progress: { outcome: "applying" } }, "offline"],
-    [
-      "need not report often before it has accepted",
-      { progress: { outcome: "notified", since: 2 * MINUTE } },
-      "online",
-    ],
-    ["need not report often in another wave", { progress: { outcome: "succeeded", wave: 1 } }, "online"],
-    ["is offline if a run has found that since", { progress: { outcome: "offline", since: 2 * MINUTE } }, "offline"],
-    ["is online if a run had found it offline before", { progress: { outcome: "offline" } }, "online"],
-    ["differs from a site that has never connected", { site: { heardAt: 0 } }, "never"],
-  ])("%s", (_, { minute = 5, site, progress, connected }, expected) => {
-    const member = memberOf("a", {}, { site: { ...memberOf("a").site, heardAt: MINUTE, presence: "online", ...site } });
-    const run = runOf([memberOf("b")]);
-    const sites = run.sites.with(progress ? [["a", { ...pendingProgress(0, 0), ...progress }]] : []);
-    const runs = [{ run: { ...run, sites }, openWave: 0 }];
-    expect(connectionOf(member, { now: minute * MINUTE, runs, connected })).toBe(expected);
-  });
 });

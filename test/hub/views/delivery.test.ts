@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Milestones, Phase } from "../../../hub/rollout/model/run.ts";
-import { deliveryOf } from "../../../hub/rollout/status/delivery.ts";
+import { deliveryOf } from "../../../hub/views/bundles/delivery.ts";
 
 const HOUR = 3_600_000;
 

@@ -2,7 +2,7 @@ import type { Connection } from "../../../shared/api/fleet.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import type { FleetMember } from "../../fleet/site.ts";
-import type { Run } from "../model/run.ts";
+import type { Run } from "../../rollout/model/run.ts";
 
 interface ConnectionFacts {
   now: number;

@@ -1,5 +1,5 @@
-import { keepsVersions } from "../model/purpose.ts";
-import type { Run } from "../model/run.ts";
+import { keepsVersions } from "../../rollout/model/purpose.ts";
+import type { Run } from "../../rollout/model/run.ts";
 
 /**
  * These are the four DORA metrics (dora.dev) for a bundle. A deployment is a run that began to
