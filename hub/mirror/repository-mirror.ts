@@ -1,13 +1,7 @@
 import { AppError, formatError, messageOf } from "../../shared/errors.ts";
 import type { CompleteVersion } from "../../shared/mirror/deltas.ts";
 import type { TrustDocument } from "../../shared/mirror/document-files.ts";
-import {
-  mirroredRecords,
-  recordGroup,
-  writeDocuments,
-  writeIndex,
-  writePacked,
-} from "../../shared/mirror/mirror-documents.ts";
+import { recordGroup, writeDocuments, writeIndex, writePacked } from "../../shared/mirror/mirror-documents.ts";
 import { MirrorFolder } from "../../shared/mirror/mirror-folder.ts";
 import { fetchVersion, listVersions, writeVersion } from "../../shared/mirror/mirror-version.ts";
 import { type Log, noJournal, type SignedDocument } from "../../shared/ports.ts";
@@ -18,6 +12,7 @@ import type { PolledRepository } from "../repository/repository-poller.ts";
 import type { RepositoryReader } from "../repository/repository-reader.ts";
 import type { AcceptedVersion, RepositoryState } from "../repository/repository-state.ts";
 import type { MirrorGuard } from "./mirror-guard.ts";
+import { mirroredRecords } from "./mirrored-records.ts";
 import { type KeepRule, keepRule, keptVersions, type MirrorRetention, pruneMirror } from "./prune-mirror.ts";
 
 const DAMAGED: ReadonlySet<string> = new Set(["digest", "malformed", "schema"]);
@@ -166,7 +161,7 @@ export class RepositoryMirror {
       const all = [...records].map(([site, { document }]) => ({ site, path: `sites/${site}.json`, signed: document }));
       // After a start, the hub does not know yet which records it has written.
       if (!all.some(({ path }) => this.written.has(path))) {
-        for (const { path, signed } of await mirroredRecords(this.folder, all, this.groups ?? {}))
+        for (const { path, signed } of await mirroredRecords(this.path, all, this.groups ?? {}))
           this.written.set(path, signed);
       }
       const changed = all.filter((document) => this.hasChanged(document));

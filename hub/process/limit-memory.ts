@@ -7,12 +7,12 @@ const LARGE_HEAP_BYTES = 512e6;
 const SMALL_YOUNG_BYTES = 6e6;
 
 /**
- * Lets the heap grow by a fifth of what is in use before V8 collects garbage. By default, the heap
- * doubles, and its young generation grows much larger. `npm run bench -- retailer` checks the
- * hub's memory against a limit.
+ * Lets the heap grow by half of what is in use before V8 collects garbage. By default, the heap at
+ * least doubles, and its young generation grows much larger. With less room, a hub would collect
+ * without a break while its sites reconnect. `npm run bench -- retailer` checks memory and time.
  */
 export function limitMemory(): void {
-  setFlagsFromString("--heap-growing-percent=20");
+  setFlagsFromString("--heap-growing-percent=50");
   // A small young generation frees the buffers of downloads before they cause a full collection.
   setFlagsFromString("--scavenger-max-new-space-capacity-mb=4");
   letYoungGenerationGrow(false);
@@ -38,7 +38,6 @@ function youngCapacity(): number {
 
 /** Each collection takes longer in a larger heap, so a hub with a large fleet needs fewer. */
 function collectLessOften(): void {
-  setFlagsFromString("--heap-growing-percent=50");
   letYoungGenerationGrow(true);
   // Otherwise every 64 MB of buffers cause a full collection, however large the heap is. Node 22
   // does not know this flag.

@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { sha256Hex } from "../crypto/sha256.ts";
 import { shortenDigest } from "../documents/schema-types.ts";
 import { type MirrorIndex, mirrorPath, packSignedDocument, readVersionList } from "../source/mirror-layout.ts";
@@ -24,26 +23,6 @@ export async function writeDocuments(mirror: MirrorFolder, documents: readonly T
 /** Writes only the packed files that sites read, without the copies for people. */
 export function writePacked(mirror: MirrorFolder, documents: readonly TrustDocument[]): Promise<void> {
   return mirror.forEach(documents, ({ path, signed }) => mirror.write(packedPath(path), packSignedDocument(signed)));
-}
-
-/**
- * Returns the site records that the mirror has already. It compares whole groups with their ids in
- * the index, which is many times faster than reading thousands of files.
- */
-export async function mirroredRecords<T extends TrustDocument & { site: string }>(
-  mirror: MirrorFolder,
-  records: readonly T[],
-  ids: MirrorIndex["sites"],
-): Promise<T[]> {
-  const bySite = new Map(records.map((record) => [record.site, record]));
-  const listed = (await packedNames(mirror, "sites")).flatMap((site) => bySite.get(site) ?? []);
-  const mirrored: T[][] = [];
-  for (const [group, members] of Map.groupBy(listed, ({ site }) => recordGroup(site))) {
-    const lines = members.map(({ path, signed }) => contentLine(packedPath(path), packSignedDocument(signed)));
-    if (idOfLines(lines) === ids[group]) mirrored.push(members);
-    await setImmediate();
-  }
-  return mirrored.flat();
 }
 
 async function writeDocument(
@@ -117,10 +96,10 @@ async function contentId(mirror: MirrorFolder, paths: readonly string[]): Promis
   return idOfLines(lines);
 }
 
-function contentLine(path: string, bytes: Uint8Array): string {
+export function contentLine(path: string, bytes: Uint8Array): string {
   return `${path} ${sha256Hex(bytes)}\n`;
 }
 
-function idOfLines(lines: readonly string[]): string {
+export function idOfLines(lines: readonly string[]): string {
   return sha256Hex(lines.join("")).slice(0, 12);
 }

@@ -21,7 +21,7 @@ Playing the fleet's past takes minutes, so the result stays in ~/.cache/skerry f
 All times are processor times. Those of commands include Git, but not the Git server. The hub polls
 the repository each second. Each run measures the hub's start, and then its memory at rest.
 
-  rest      the hub's time for a minute with five reports a second
+  rest      the hub's time for a minute with five reports a second, and its memory afterwards
   status    the JSON that \`fleet status\` reads, and the hub's time for it
   list      \`skerry site ls\`, in the command and in the hub
   plan      \`skerry plan\` for one changed line, in a fresh clone
@@ -87,6 +87,7 @@ function figuresOf(own: readonly Sample[], peer: readonly Sample[]): Figure[] {
     figure("the hub's time from its start until all sites are back", "ms", "start", 0.5 * old("start")),
     figure("the hub's time for a release to all sites", "ms", "rollout", 0.6 * old("rollout")),
     figure("the hub's memory at rest", "MB", "memoryAtRest", 0.75 * old("memoryAtRest")),
+    figure("  a minute later", "MB", "memoryLater"),
     figure("  in the small fleet", "MB", "smallMemoryAtRest"),
     figure("the hub's highest memory", "MB", "memory", old("memory")),
     figure("the hub's time for a minute at rest", "ms", "rest", old("rest")),

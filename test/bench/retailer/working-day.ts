@@ -35,7 +35,15 @@ export const ROWS = [
   "small",
 ] as const;
 export type Row = (typeof ROWS)[number];
-type Detail = "statusBytes" | "gitStarts" | "memoryAtRest" | "smallMemoryAtRest" | "start" | "disk" | "rollout";
+type Detail =
+  | "statusBytes"
+  | "gitStarts"
+  | "memoryAtRest"
+  | "memoryLater"
+  | "smallMemoryAtRest"
+  | "start"
+  | "disk"
+  | "rollout";
 export type Sample = Partial<Record<Row | Detail, number>>;
 
 export async function workingDay(
@@ -58,7 +66,10 @@ export async function workingDay(
     await desk.changeLine("debug");
     if (rows.includes("small")) return await inSmallFleet(fleet, desk);
     const wants = (row: Row): boolean => rows.includes(row);
-    if (wants("rest")) [, sample.rest] = await withHubTime(fleet, () => setTimeout(REST_SAMPLE_MS));
+    if (wants("rest")) {
+      [, sample.rest] = await withHubTime(fleet, () => setTimeout(REST_SAMPLE_MS));
+      sample.memoryLater = memoryOf(pid).now;
+    }
     if (wants("status")) Object.assign(sample, await statusCost(fleet));
     if (wants("list")) {
       const [command, hub] = await withHubTime(fleet, () => desk.skerry("site ls", /offline/));

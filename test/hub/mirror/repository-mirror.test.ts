@@ -48,7 +48,7 @@ test.each(["index.zst", "bundles/pos.zst", "bundles/pos/1.0.0/bundle.zst", "blob
   },
 );
 
-test("a start writes the site records that are new, changed or lost, and does not read the others", async () => {
+test("a start writes the site records that are new, changed, lost or damaged, and no others", async () => {
   const folder = mkdtempSync(join(tmpdir(), "skerry-mirror-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const { source, commit } = fleetMemory();
@@ -66,15 +66,17 @@ test("a start writes the site records that are new, changed or lost, and does no
     await mirror.stop();
   };
   commit("trust", signedFiles("root/1.json", ROOT), "root 1");
-  for (const id of ["same", "changed", "lost"]) publish(id, 1);
-  await runUntilMirrored({ same: 1, changed: 1, lost: 1 });
+  for (const id of ["same", "changed", "lost", "damaged"]) publish(id, 1);
+  await runUntilMirrored({ same: 1, changed: 1, lost: 1, damaged: 1 });
 
   publish("changed", 2);
   publish("new", 1);
   rmSync(join(folder, "sites/lost.zst"));
+  writeFileSync(join(folder, "sites/damaged.zst"), "torn");
+  // A write and a new index would both begin by reading the file in this way.
   const read = vi.spyOn(MirrorFolder.prototype, "read");
   onTestFinished(() => read.mockRestore());
-  await runUntilMirrored({ same: 1, changed: 2, lost: 1, new: 1 });
+  await runUntilMirrored({ same: 1, changed: 2, lost: 1, damaged: 1, new: 1 });
   expect(read).not.toHaveBeenCalledWith("sites/same.zst");
 });
 
