@@ -13,6 +13,8 @@ import { writeUpdate } from "./write-postgres.ts";
  * timely answer.
  */
 const RETRY_MS = 10_000;
+/** A commit with more rows than this may take a noticeable part of the lease. */
+const MANY_ROWS = 1_000;
 
 /** Thrown to roll back a repeated attempt when the first attempt turns out to be stored. */
 const IS_STORED = new Error("this commit is stored");
@@ -23,6 +25,18 @@ function mayBeStored(cause: unknown): AppError {
     cause,
     fix: "the change may be stored: when the database is back, see `skerry fleet events` before you repeat it",
   });
+}
+
+/**
+ * A commit locks the lease, which cannot be renewed until the commit ends. So a large commit writes
+ * most of its rows before it takes that lock. Only a leader writes these tables, and the rows are
+ * rolled back if it then finds that it has lost the lease.
+ */
+function splitAtLock(batch: Batch): [before: Batch | null, after: Batch] {
+  const { assignments = [], sites = [], records = [], runs = [], ...rest } = batch;
+  const lists = [assignments, sites, records, ...runs.map((run) => run.sites)];
+  const rows = lists.reduce((sum, { length }) => sum + length, 0);
+  return rows > MANY_ROWS ? [{ assignments, sites, records, runs }, rest] : [null, batch];
 }
 
 /** Writes to a PostgreSQL store under a lease. */
@@ -70,10 +84,12 @@ export class PostgresWriter implements Writer {
     const commit = `${commits} ${randomUUID()}`;
     const isByPerson = (batch.audit ?? []).length > 0;
     let reached: Partial<Position> = { epoch: this.epoch, commits };
+    const [before, after] = splitAtLock(batch);
     await retryWhileAway(RETRY_MS, () =>
       this.#postgres
         .transaction(effect, async (query) => {
-          await Promise.all([this.#begin(query, commit), writeUpdate(query, batch)]);
+          if (before !== null) await writeUpdate(query, before);
+          await Promise.all([this.#lockLease(query, commit), writeUpdate(query, after)]);
           if (isByPerson) reached = (await this.#witness?.read(query)) ?? reached;
         })
         .catch((error: unknown) => {
@@ -90,7 +106,7 @@ export class PostgresWriter implements Writer {
   }
 
   /** Throws `IS_STORED` if an earlier attempt stored this commit before the connection was lost. */
-  async #begin(query: PostgresQuery, commit: string): Promise<void> {
+  async #lockLease(query: PostgresQuery, commit: string): Promise<void> {
     const sql = "UPDATE lease SET last_commit = ? WHERE epoch = ? AND last_commit = ? RETURNING 1";
     if ((await query(sql, commit, this.epoch, this.#lastCommit)).length > 0) return;
     const found = await readLease(query);

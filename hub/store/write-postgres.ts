@@ -7,11 +7,18 @@ import { TABLES } from "./tables.ts";
 
 const TYPES = { text: "text", integer: "bigint", bytes: "bytea" } as const;
 
+/**
+ * A release to 10,000 sites stores about 80 MB at once. While the hub built a single statement for
+ * that, it would answer no request, and the server would end the idle transaction.
+ */
+const ROWS_PER_STATEMENT = 250;
+
 type Row = Readonly<Record<string, Value>>;
 
 /**
- * Must be called inside a transaction that has locked the lease, so that no other transaction
- * writes. All statements are sent at once, because each awaited answer costs a network round trip.
+ * Must be called inside a transaction that locks the lease, so that no other transaction writes.
+ * The statements of a small update are sent at once, because each awaited answer costs a network
+ * round trip.
  */
 export async function writeUpdate(query: PostgresQuery, update: Update): Promise<void> {
   const stored = await readStored(query, update);
@@ -33,10 +40,11 @@ export async function writeChanges(
   { name, table, changes: { rows = [], deleted = {}, expired } }: { name: string; table: Table; changes: Changes },
 ): Promise<void> {
   const sent: Promise<unknown>[] = [];
-  if (rows.length > 0) {
-    const unique = uniqueRows(rows, table);
-    const values = Object.keys(table.columns).map((column) => unique.map((row) => row[column] ?? null));
-    sent.push(query(table.log === undefined ? upsertRows(name, table) : appendRows(name, table), ...values));
+  const unique = uniqueRows(rows, table);
+  for (let first = 0; first < unique.length; first += ROWS_PER_STATEMENT) {
+    if (first > 0) await sent.pop();
+    const write = table.log === undefined ? upsertRows : appendRows;
+    sent.push(query(...write(name, table, unique.slice(first, first + ROWS_PER_STATEMENT))));
   }
   for (const [column, values = []] of Object.entries(deleted)) {
     if (values.length > 0) sent.push(query(`DELETE FROM ${name} WHERE "${column}" = ANY(?)`, values));
@@ -64,23 +72,22 @@ function uniqueRows(rows: readonly Row[], { key, log }: Table): Row[] {
   return [...unique.values()];
 }
 
-function upsertRows(name: string, table: Table): string {
-  return insertRows(name, table, `SELECT * FROM ${newRows(table)}`);
+/** Each value is a parameter, because in an array, every quote of its JSON must be escaped. */
+function upsertRows(name: string, table: Table, rows: readonly Row[]): Parameters<PostgresQuery> {
+  const columns = Object.keys(table.columns);
+  const places = `(${columns.map(() => "?").join(", ")})`;
+  const values = rows.flatMap((row) => columns.map((column) => row[column] ?? null));
+  return [insertRows(name, table, `VALUES ${rows.map(() => places).join(", ")}`), ...values];
 }
 
 /** Avoids `ON CONFLICT`, which would leave gaps in the row numbers. */
-function appendRows(name: string, table: Table): string {
-  const columns = quoted(Object.keys(table.columns));
-  const isSame = table.key.map((column) => `${name}."${column}" = new."${column}"`).join(" AND ");
-  return `INSERT INTO ${name} (row, ${columns})
-    SELECT (SELECT coalesce(max(row), 0) FROM ${name}) + row_number() OVER (ORDER BY position), ${columns}
-    FROM ${newRows(table, "position")} WHERE NOT EXISTS (SELECT FROM ${name} WHERE ${isSame})`;
-}
-
-/** Builds the SQL that turns one array of values per column into rows. */
-function newRows({ columns }: Table, position?: string): string {
-  const arrays = Object.values(columns).map((type) => `?::${TYPES[type]}[]`);
+function appendRows(name: string, { columns, key }: Table, rows: readonly Row[]): Parameters<PostgresQuery> {
   const names = quoted(Object.keys(columns));
-  if (position === undefined) return `unnest(${arrays.join(", ")}) AS new (${names})`;
-  return `unnest(${arrays.join(", ")}) WITH ORDINALITY AS new (${names}, ${position})`;
+  const arrays = Object.values(columns).map((type) => `?::${TYPES[type]}[]`);
+  const isSame = key.map((column) => `${name}."${column}" = new."${column}"`).join(" AND ");
+  const sql = `INSERT INTO ${name} (row, ${names})
+    SELECT (SELECT coalesce(max(row), 0) FROM ${name}) + row_number() OVER (ORDER BY position), ${names}
+    FROM unnest(${arrays.join(", ")}) WITH ORDINALITY AS new (${names}, position)
+    WHERE NOT EXISTS (SELECT FROM ${name} WHERE ${isSame})`;
+  return [sql, ...Object.keys(columns).map((column) => rows.map((row) => row[column] ?? null))];
 }

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { postgresStore } from "../../../hub/store/postgres.ts";
 import { recordPostgresBackup } from "../../../hub/store/postgres-backups.ts";
 import { postgresRoster } from "../../../hub/store/postgres-roster.ts";
@@ -6,9 +6,10 @@ import type { Store } from "../../../hub/store/store.ts";
 import { type Journal, noJournal } from "../../../shared/ports.ts";
 import type { ProcessIdentity } from "../../../shared/process/process-identity.ts";
 import { FakeMachine } from "../../support/machine.ts";
+import { waitFor } from "../../support/wait.ts";
 import { writerOf } from "../../support/writer.ts";
 import { NEEDS_POSTGRES, PostgresServer } from "./postgres-server.ts";
-import { archived, everything, run } from "./samples.ts";
+import { archived, assignment, everything, notice, progress, run } from "./samples.ts";
 import { retentionContract, storeContract } from "./suite.ts";
 
 describe("PostgreSQL", NEEDS_POSTGRES, () => {
@@ -74,6 +75,65 @@ describe("PostgreSQL", NEEDS_POSTGRES, () => {
     await (await writerOf(store)).commit("second", { archive: [archived("r1")] });
     expect(await store.load()).toMatchObject({ runs: [], archive: [archived("r1")] });
     await store.close();
+  });
+
+  describe("a commit for many sites that the server is slow to store", () => {
+    const ids = Array.from({ length: 1_100 }, (_, index) => `s-${1_000 + index}`);
+    const batch = {
+      assignments: ids.map((id) => assignment(id)),
+      runs: [
+        run(
+          "r1",
+          {},
+          ids.toReversed().map((id) => [id, progress(0)]),
+        ),
+      ],
+      notices: [notice("released")],
+    };
+
+    /** The server waits at the last site until `finish` is called. */
+    async function slowCommit() {
+      const url = await server.database(`slow_${(databases += 1)}`);
+      const store = await postgresStore({ url }, { journal: noJournal });
+      onTestFinished(() => store.close());
+      const writer = await writerOf(store);
+      await server.sql(
+        `CREATE TABLE finished ();
+         CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS
+           'BEGIN WHILE NOT EXISTS (SELECT FROM finished) LOOP PERFORM pg_sleep(0.05); END LOOP; RETURN NEW; END';
+         CREATE TRIGGER slow BEFORE INSERT ON assignments FOR EACH ROW
+           WHEN (NEW.site = '${ids.at(-1)}') EXECUTE FUNCTION wait()`,
+        url,
+      );
+      const commit = writer.commit("release", batch);
+      await waitFor(async () =>
+        expect(await server.sql("SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'")).toHaveLength(1),
+      );
+      return {
+        store,
+        writer,
+        finish: () => Promise.all([commit, server.sql("INSERT INTO finished DEFAULT VALUES", url)]),
+      };
+    }
+
+    it("lets the leader renew its lease meanwhile, and is stored whole and in order", async () => {
+      const { store, writer, finish } = await slowCommit();
+      await writer.renew(15_000);
+      expect(await store.load()).toMatchObject({ assignments: [], runs: [] });
+      await finish();
+      const { assignments, runs } = await store.load();
+      expect([assignments.map(({ set }) => set), runs]).toEqual([batch.assignments.map(({ set }) => set), batch.runs]);
+      expect(await store.events({ limit: 10 })).toHaveLength(1);
+    });
+
+    it("stores nothing if another hub takes the lease meanwhile", async () => {
+      const { store, writer, finish } = await slowCommit();
+      await writer.release();
+      await writerOf(store);
+      await expect(finish()).rejects.toMatchObject({ code: "fenced" });
+      expect(await store.load()).toMatchObject({ assignments: [], runs: [] });
+      expect(await store.events({ limit: 10 })).toEqual([]);
+    });
   });
 
   const tablesWithoutKey = (url: string) =>
