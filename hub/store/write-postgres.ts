@@ -8,8 +8,8 @@ import { TABLES } from "./tables.ts";
 const TYPES = { text: "text", integer: "bigint", bytes: "bytea" } as const;
 
 /**
- * A release to 10,000 sites stores about 80 MB at once. While the hub built a single statement for
- * that, it would answer no request, and the server would end the idle transaction.
+ * A release to 10,000 sites stores about 80 MB at once. If the hub built a single statement for
+ * that, it would be blocked for seconds, and the server would end the idle transaction.
  */
 const ROWS_PER_STATEMENT = 250;
 
