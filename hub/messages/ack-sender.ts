@@ -14,10 +14,10 @@ export interface AckOptions {
 
 /**
  * After each round of acknowledgements, the sender pauses for this multiple of the time it took, so
- * signing uses at most a tenth of the hub's time. The pause is capped, because sites repeat their
- * messages after 15 s.
+ * while many sites reconnect, one signature covers the hello and the reports of each. The pause is
+ * capped, because sites repeat their messages after 15 s.
  */
-const REST = 10;
+const REST = 50;
 const MAX_REST_MS = 2_000;
 /** After this many acknowledgements, the sender yields to other work. */
 const SENT_PER_BATCH = 50;

@@ -34,7 +34,7 @@ test("a busy hub sends one acknowledgement for several messages of a site", () =
   expect(sent).toEqual([ack(1)]);
   acks.send([["s-1", { ...ack(2), full: true }]]);
   acks.send([["s-1", ack(3)]]);
-  clock.advance(10 * SIGNING_MS - 1);
+  clock.advance(50 * SIGNING_MS - 1);
   expect(sent).toHaveLength(1);
   clock.advance(1);
   expect(sent.slice(1)).toEqual([{ ...ack(3), full: true }]);
