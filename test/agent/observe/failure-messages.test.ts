@@ -80,3 +80,8 @@ it("a Pod that cannot start excuses the crashes of others for two minutes", () =
     observePod(podOf("till", till(exited(1, "Error"))), before, [blocked], now).crashesAlone;
   expect([countedAt(119_000), countedAt(121_000)]).toEqual([0, 1]);
 });
+
+it("the text of an unknown refusal of a Pod is left out, because it may be secret", () => {
+  const suspect = { name: NAME, problem: null, verdict: { health: "progressing", reason: "is late" } } as const;
+  expect(describeCause("late", suspect, [`FailedCreate: ${SECRET}`])).toBe(`FailedCreate, in ${NAME}; late`);
+});

@@ -124,3 +124,20 @@ it.each([
   await settle();
   expect(summarised()).toMatchObject([{ ref: { name: "till-0" } }, { ref: { name: "db-0" }, createdAt: 0 }]);
 });
+
+it("forgets the Pods that a new list no longer has", async () => {
+  const listAgain = async (takenOver: string) => {
+    change(podOf(takenOver, READY));
+    live.recordApplied(workload(takenOver));
+    await settle();
+    clock.advance(MINUTE);
+  };
+  change(podOf("db", STARTING));
+  expect(isExitCounted()).toBe(false);
+  cluster.delete("db-0");
+  await listAgain("menu");
+  expect(isExitCounted()).toBe(true);
+  cluster.delete("till-0");
+  await listAgain("scale");
+  expect(summarised().map(({ ref }) => ref.name)).toEqual(["menu-0", "scale-0"]);
+});

@@ -102,3 +102,11 @@ describe("the health of a bundle", () => {
     });
   });
 });
+
+it("an object that is too large for its health rule is not healthy, and the report says why", () => {
+  const huge = { ...configMap("a"), items: Array.from({ length: 100_000 }, () => 0) };
+  expect(healthOf(huge, compileCel("true", "rule"))).toEqual({
+    health: "progressing",
+    reason: expect.stringMatching(/^does not meet its health rule `true`: .*more than 100000 values/),
+  });
+});

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Kube, KubeError, type WatchOptions } from "../../../agent/kube/kube.ts";
+import { CronRuns } from "../../../agent/observe/cron-runs.ts";
 import { LiveState } from "../../../agent/observe/live-state.ts";
 import { type KubeObject, unseenReason } from "../../../shared/kubernetes/kube-object.ts";
 import { FakeClock } from "../../support/clock.ts";
@@ -17,6 +18,7 @@ interface Watch extends WatchOptions {
 
 let clock: FakeClock;
 let watches: Watch[];
+let kube: Kube;
 let live: LiveState;
 let made: (changes?: Partial<ConstructorParameters<typeof LiveState>[0]>) => LiveState;
 let onChange: () => void;
@@ -26,7 +28,7 @@ beforeEach(() => {
   watches = [];
   refuses = () => false;
   onChange = () => {};
-  const kube = {
+  kube = {
     watch: (_kind: unknown, options: WatchOptions) =>
       new Promise<void>((resolve, reject) => {
         options.signal.addEventListener("abort", () => resolve());
@@ -343,5 +345,96 @@ describe("without the right to watch all namespaces", () => {
     live.watchKinds([{ ...KIND, namespace: "shop" }]);
     for (let second = 0; second < 5; second += 1) await pass(1_000);
     expect(watchedNamespaces()).toEqual(["all", "all", "all"]);
+  });
+});
+
+it("a closed live state starts no watch", () => {
+  live.close();
+  live.watchKinds([{ apiVersion: "v1", kind: "Secret" }]);
+  live.watchPods([{ ref: { apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name: "till" } }]);
+  expect(watches).toHaveLength(1);
+});
+
+it("only the last 1,000 deletions are remembered against late answers", () => {
+  synced("1");
+  for (let n = 0; n <= 1_000; n += 1) event("deleted", `gone-${n}`, String(10 + n));
+  for (const name of ["gone-0", "gone-1"]) live.recordApplied(object(name, "2"));
+  expect(names()).toEqual(["gone-0@2"]);
+});
+
+describe("a kind that the API server does not find", () => {
+  async function miss(servedVersion: Kube["servedVersion"]): Promise<void> {
+    kube.servedVersion = servedVersion;
+    watch().fail(new KubeError("missing-kind", "no such kind", { status: 404, reason: "NotFound" }));
+    await pass(0);
+    await pass(60_000);
+  }
+
+  it("is gone only if the server can list its APIs", async () => {
+    await miss(() => Promise.reject(new KubeError("server", "is not ready", { status: 503, reason: "" })));
+    expect(live.view().unserved).toEqual(new Map());
+    await miss(async () => null);
+    expect(live.view().unserved).toEqual(new Map([["v1 ConfigMap", null]]));
+  });
+
+  it("wakes nobody if the live state is closed meanwhile", async () => {
+    let wakes = 0;
+    await miss(async () => {
+      live.close();
+      onChange = () => void (wakes += 1);
+      return null;
+    });
+    expect([wakes, watches.length]).toEqual([0, 1]);
+  });
+});
+
+describe("the Jobs of CronJobs", () => {
+  let runs: CronRuns;
+  let failed: string[];
+  beforeEach(() => {
+    failed = [];
+    runs = new CronRuns({
+      kube,
+      clock,
+      random: () => 1,
+      log: quiet,
+      onChange: () => onChange(),
+      onFailure: (failure) => void (failure.kind === "job" && failed.push(failure.run.cronJob)),
+    });
+    runs.watch("shop");
+  });
+
+  function tell(name: string, hasFailed = false): void {
+    const ownerReferences = [{ apiVersion: "batch/v1", kind: "CronJob", name, controller: true }];
+    const metadata = { name: `${name}-1`, namespace: "shop", ownerReferences };
+    const status = { conditions: hasFailed ? [{ type: "Failed", status: "True" }] : [] };
+    watch().onEvent({ type: "added", object: { apiVersion: "batch/v1", kind: "Job", metadata, status } });
+  }
+
+  it("count as failed only if they were seen running, also across a broken watch", async () => {
+    tell("earlier", true);
+    for (const name of ["during", "after", "deleted"]) tell(name);
+    synced("1");
+    watch().fail(new KubeError("unreachable", "no", { status: 0, reason: "" }));
+    await pass(60_000);
+    tell("during", true);
+    tell("after");
+    synced("2");
+    for (const name of ["during", "after", "deleted"]) tell(name, true);
+    expect(failed).toEqual(["batch/v1 CronJob shop/during", "batch/v1 CronJob shop/after"]);
+  });
+
+  it("are reported as forbidden until the agent gets the right to watch them", async () => {
+    const reports: string[][] = [];
+    runs.watch("office");
+    const office = () => watches.findLast(({ namespace }) => namespace === "office") ?? fail();
+    onChange = () => void reports.push([...runs.forbidden]);
+    live.close();
+    for (let attempt = 0; attempt < 4; attempt += 1) {
+      office().fail(new KubeError("forbidden", "RBAC does not allow it", { status: 403, reason: "" }));
+      await pass(60_000);
+    }
+    office().onEvent({ type: "synced", resourceVersion: "1" });
+    expect(reports).toEqual([["office"], []]);
   });
 });

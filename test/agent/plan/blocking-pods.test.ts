@@ -40,3 +40,11 @@ it("only names the Pod with the strategy OnDelete", () => {
     expect.stringContaining("OnDelete: delete its Pod till-0"),
   ]);
 });
+
+it.each([
+  ["crashed", ["delete Pod till-0 (blocking)"]],
+  ["blocked", ["delete Pod till-0 (blocking)"]],
+  ["unready", []],
+] as const)("for an outdated Pod that is %s since a moment ago, the plan is %j", (kind, expected) => {
+  expect(planFor([{ startingSince: NOW, problem: { kind, container: "till", message: "" } }])).toEqual(expected);
+});

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { observePod } from "../../../agent/observe/observe-pod.ts";
 import type { PlanInput } from "../../../agent/plan/apply-plan.ts";
 import type { InventoryRow, JobRecord } from "../../../agent/store/store.ts";
 import type { KubeObject, ObservedObject } from "../../../shared/kubernetes/kube-object.ts";
@@ -222,4 +223,17 @@ it("lists Jobs and the objects that wait for them", () => {
   });
   expect(failed.failedPhase).toBe(`phase migrate: ${refName(job)} has failed`);
   expect(failed.steps).toEqual([]);
+});
+
+it("a failed Job of a noReturn phase has no result while its Pod may still change data", () => {
+  const planFor = (noReturn: boolean, phase: string) => {
+    const pod = observePod(object("v1", "Pod", "shop", { status: { phase } }), undefined, [], 0);
+    const pods = new Map([[refName(job), [{ ...pod, revision: "uid-migrate" }]]]);
+    const live = { ...liveOf([observed(job, { verdict: broken })]), pods };
+    const phases = [{ name: "data", objects: { kind: "Job" }, ...(noReturn && { noReturn }) }];
+    return inWords(planned(bundle, { phases, live, inventory: [own], jobs: { run: true, records: [record()] } }));
+  };
+  expect(planFor(true, "Running")).toEqual([expect.stringContaining("has failed, but its Pod till has not ended")]);
+  expect(planFor(true, "Failed")).toEqual(["finish Job migrate: failed"]);
+  expect(planFor(false, "Running")).toEqual(["finish Job migrate: failed"]);
 });

@@ -155,3 +155,14 @@ describe("the plan", () => {
     expect(inWords(planned(ownedPart(giver, moves), input))).toEqual(["delete ConfigMap old"]);
   });
 });
+
+it("an object does not move if it has no annotation, is a Job, or has a kind that is not listed yet", () => {
+  const job = object("batch/v1", "Job", "shop", { spec: { template: { spec: { containers: [] } } } });
+  const objects = [copy("printer"), configMap("plain"), copy("printer", job)];
+  const held = { ...NOTHING_OWNED, runs: objectsIn(...objects), committed: objectsIn(...objects) };
+  const moving = (unseen: Record<string, string>) => [
+    ...findMoves(versionOf("pos", ...objects), held, new Map([["printer", held]]), liveOf([], unseen)).keys(),
+  ];
+  expect(moving({})).toEqual([NAME]);
+  expect(moving({ "v1 ConfigMap": "not listed yet" })).toEqual([]);
+});

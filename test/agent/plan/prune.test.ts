@@ -171,3 +171,12 @@ it("deletes webhooks first, then custom resources, their controllers, and defini
   const gone = kinds.slice(0, 3).map((each) => observed(each));
   expect(goes(gone).slice(-3)).toEqual(["Deployment", "Namespace", "CustomResourceDefinition"]);
 });
+
+it("a pruned autoscaler leaves the replicas of a workload that the version does not have", () => {
+  const autoscaler = object("autoscaling/v2", "HorizontalPodAutoscaler", "shop");
+  const scaleTarget = { apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name: "other" };
+  const live = liveOf([observed(till), observed(autoscaler, { scaleTarget })]);
+  const { steps } = planned(bundle, { inventory: rowsOf(bundleOf([till, autoscaler])), live });
+  expect(steps).toMatchObject([{ do: "delete", ref: { kind: "HorizontalPodAutoscaler" } }]);
+  expect(steps[0]).not.toHaveProperty("releases");
+});

@@ -505,3 +505,20 @@
     status: { observedGeneration: 1, applied: false, message: hunter2 }
   is: progressing
   because: is not applied to its database yet
+- case: a PostgreSQL cluster that hibernates
+  object:
+    apiVersion: postgresql.cnpg.io/v1
+    kind: Cluster
+    status: { conditions: [{ type: Ready, status: "False" }, { type: cnpg.io/hibernation, status: "True" }] }
+  is: healthy
+- case: a PostgreSQL Backup that has not started
+  object: { apiVersion: postgresql.cnpg.io/v1, kind: Backup, status: { method: barmanObjectStore } }
+  is: progressing
+  because: has no phase yet
+- case: a Pooler that lacks an instance
+  object: { apiVersion: postgresql.cnpg.io/v1, kind: Pooler, spec: { instances: 2 }, status: { instances: 1 } }
+  is: progressing
+  because: 1 of 2 instances exist
+- case: a Pooler with the one instance that is the default
+  object: { apiVersion: postgresql.cnpg.io/v1, kind: Pooler, status: { instances: 1 } }
+  is: healthy
