@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { FileRequests } from "../../../agent/hub-link/file-requests.ts";
 import { type ConnectionEvents, keepConnected } from "../../../agent/hub-link/reconnect.ts";
 import { FakeClock } from "../../support/clock.ts";
 
@@ -84,4 +85,10 @@ test.each(["", "\x09", `\x00${"x".repeat(5_000)}`])("an invalid answer (%#) lead
   const asked = ask();
   answer(text);
   expect(await asked).toEqual(USE_HTTPS);
+});
+
+test("a request that cannot be sent leads to HTTPS without a wait", async () => {
+  const requests = new FileRequests(new FakeClock(0), () => Promise.reject(new Error("cut")));
+  requests.onAcknowledged();
+  expect(await requests.ask(INDEX)).toEqual(USE_HTTPS);
 });

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
+import { NO_TRUST } from "../../../agent/sources/trust.ts";
 import { openAckProof, requireAssignmentProof } from "../../../hub/messages/hello-proof.ts";
 import { encodeUnsigned } from "../../../shared/crypto/signed-message.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -498,6 +499,13 @@ describe("a question", () => {
     ]);
   });
 
+  it("for logs is answered at most twelve times a minute", async () => {
+    for (let time = 0; time < 20; time += 1)
+      site.hear("down/ask", { ...ask, id: `q-${time}`, what: "logs", boot: BOOT, query: {} });
+    await Promise.resolve();
+    expect(site.said()).toHaveLength(12);
+  });
+
   it("that this version does not support is reported", () => {
     site.hear("down/ask", { ...ask, what: "diagnostics" });
     expect([site.said(), site.refusals()]).toEqual([[], ["unsupported"]]);
@@ -552,4 +560,18 @@ describe("assignments with a wrong or stolen key", () => {
     site.hear("down/assign", assignmentSet({ number: 3, items: [] }));
     expect(site.talk.currentAssignment()?.items).toHaveLength(1);
   });
+});
+
+it("a site without a root obeys no message, and accepts its assignment when the root arrives", () => {
+  site.setTrust(NO_TRUST);
+  site.hear("down/assign", assignmentSet());
+  site.hear("down/ask", { id: "q-1", deadline: "2026-11-02T08:01:00Z", what: "sync" });
+  expect([site.talk.currentAssignment(), site.said(), site.refusals()]).toEqual([null, [], []]);
+  site.setTrust(trustUnder(trustedRoot()));
+  expect(site.talk.currentAssignment()?.number).toBe(1);
+});
+
+it("a message of a kind that only sites send is refused", () => {
+  site.hear("up/report", {});
+  expect(site.refusals()).toEqual(["unsupported"]);
 });

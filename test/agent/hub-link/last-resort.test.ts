@@ -1,15 +1,20 @@
 import { once } from "node:events";
 import { createServer as createPlainServer, type Server } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { createWebSocketStream, WebSocketServer } from "ws";
+import { Keepalive } from "../../../agent/hub-link/keepalive.ts";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
+import { PollRequests } from "../../../agent/hub-link/poll-requests.ts";
+import { connectTwice } from "../../../agent/hub-link/polled-transport.ts";
+import { proxyWorks } from "../../../agent/hub-link/route-probe.ts";
 import { SiteConnector } from "../../../agent/network/site-connector.ts";
 import { type BrokerOptions, embeddedBroker } from "../../../hub/broker/embedded-broker.ts";
 import { PollingSites } from "../../../hub/http/polling-sites.ts";
 import { connectorOf } from "../../../shared/http/connect.ts";
+import { CHUNK_MAX_BYTES, TOKEN_BYTES } from "../../../shared/messages/polled-stream.ts";
 import { systemClock } from "../../../shared/process/system-clock.ts";
 import { selfSigned } from "../../../shared/tls/certificate.ts";
 import { FAST, recordLinkEvents, text } from "../../contract/bus/link-events.ts";
@@ -188,4 +193,41 @@ test("a site that has left out its proxy stays connected, and returns when the h
   livez.status = 200;
   await passHoursUntil(() => events.connects() === 2);
   expect(link.network).toEqual({ transport: "https", proxy: new URL(repaired.url).host, keepalive: expect.anything() });
+});
+
+test("an answer that is longer than any answer of a hub is refused", async () => {
+  const { events } = await siteBehind(async (_, forward) => {
+    const { status, body } = await forward();
+    return { status, body: Buffer.concat([body, Buffer.alloc(CHUNK_MAX_BYTES)]) };
+  });
+  await waitFor(() => expect(events.ends()[1]).toContain("something other than the hub answers"));
+});
+
+test("a probe of the proxy fails if the connection is closed without an answer", async () => {
+  const url = `mqtts://${await listening(createServer(own, (_, response) => response.destroy()))}`;
+  const endpoint = { url, ca: own.cert, connector: connectorOf({}) };
+  expect(await proxyWorks(endpoint, new AbortController().signal)).toBe(false);
+});
+
+/** Connects to a server that never answers. */
+async function silentConnection() {
+  const url = `http://${await listening(createPlainServer(() => {}))}/mqtt`;
+  const socket = connect(Number(new URL(url).port), "127.0.0.1");
+  await once(socket, "connect");
+  return { url, connection: { socket, proxy: undefined, inspectedBy: undefined } };
+}
+
+test("a request that a proxy never answers ends with an error", async () => {
+  const { url, connection } = await silentConnection();
+  const endpoint = { url, opened: [], connectAgain: async () => connection };
+  const requests = new PollRequests(endpoint, new Keepalive({}, systemClock));
+  const poll = { step: "open", token: "00".repeat(TOKEN_BYTES), offset: 0, waitSeconds: 0, silenceMs: 10 } as const;
+  await expect(requests.post(poll)).rejects.toThrow("no answer to an HTTPS request within 0.01 s");
+});
+
+test("if one of the two connections fails, the site closes the other one", async () => {
+  const { connection } = await silentConnection();
+  const left = [connection];
+  await expect(connectTwice(async () => left.pop() ?? Promise.reject(new Error("refused")))).rejects.toThrow("refused");
+  expect(connection.socket.destroyed).toBe(true);
 });

@@ -1,5 +1,11 @@
 import { expect, test } from "vitest";
-import { afterFailure, afterSuccess, firstSearch, type Progress } from "../../../agent/hub-link/next-route.ts";
+import {
+  afterFailure,
+  afterSuccess,
+  firstSearch,
+  type Progress,
+  progressOf,
+} from "../../../agent/hub-link/next-route.ts";
 
 const HUB = ["mqtts://a"];
 
@@ -17,6 +23,7 @@ test.each<[string, Progress, string]>([
   ["a proxy removes the upgrade", "no-upgrade", "websocket https websocket https"],
   ["a proxy passes nothing after the upgrade", "upgraded", "websocket https websocket https"],
   ["a proxy closes the connection or stays silent", "connected", "websocket mqtts https websocket"],
+  ["a server does not know the path", progressOf(404), "websocket mqtts https websocket"],
   ["a proxy says that the hub is down", "gateway", "websocket https websocket websocket"],
   ["the hub cannot be reached", "nothing", "websocket mqtts websocket mqtts"],
   ["the hub refuses the login", "broker", "websocket websocket websocket websocket"],

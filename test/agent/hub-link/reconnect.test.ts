@@ -133,6 +133,18 @@ describe("keepConnected", () => {
     expect(connection.dropped).toBe("cannot process the message on skerry/1/harbour/pos-1/down/ask: no such thing");
   });
 
+  it("dials at once when it is renewed, but not during an attempt or after it was closed", async () => {
+    const { link, dial, attempts } = lab();
+    dial().onEnd("nobody listens there");
+    link.renew?.(0);
+    link.renew?.(0);
+    expect(attempts).toHaveLength(2);
+    expect(dial).toThrow("nothing waits");
+    await link.close();
+    link.renew?.(0);
+    expect(attempts).toHaveLength(2);
+  });
+
   it("counts the bytes of all connections", () => {
     const { link, dial } = lab();
     dial().onEnd("cut");

@@ -54,6 +54,12 @@ describe("a report", () => {
     expect(buildReport(situation())).not.toHaveProperty("prepared");
   });
 
+  it("names each kept object, with the reason", () => {
+    const object = "v1 PersistentVolumeClaim shop/data";
+    const made = buildReport(situation({ kept: [{ object, reason: "protected", message: `${object}: is kept` }] }));
+    expect(made.kept).toEqual([{ bundle: "pos", object, message: "is kept" }]);
+  });
+
   it("has the state and health of each bundle", () => {
     const made = buildReport(situation());
     expect(made.items[0]).toEqual({

@@ -1,6 +1,8 @@
 import type { ServerResponse } from "node:http";
 import { expect, test } from "vitest";
+import { podToAsk } from "../../../agent/reconcile/check-health.ts";
 import type { HealthCheck } from "../../../shared/documents/health-check.ts";
+import { rendered } from "../../shared/render/sample.ts";
 import { application, serviceFor } from "../checks/application.ts";
 import { deployment, labSite } from "./lab-site.ts";
 
@@ -87,4 +89,19 @@ test("a committed version whose check fails stays, and loses its time for the so
     await answer(200);
     return (await run())?.summary.healthy === 4;
   });
+});
+
+test("a check asks a Pod of the new version while a renamed workload could still answer", async () => {
+  const site = await labSite();
+  const ready = () => [...(site.live().view().pods?.values() ?? [])].flat().filter(({ isReady }) => isReady);
+  site.assign(1, [deployment("till", "ready"), deployment("old-till", "ready")], {
+    health: { holdFor: "1h", deadline: "2h" },
+  });
+  await site.until("both Pods are seen", () => ready().length === 2);
+  const tcp: HealthCheck = { name: "open", service: "shop/till", port: 80 };
+  const asked = (check: HealthCheck, ...names: string[]) =>
+    podToAsk(check, rendered(names.map((name) => deployment(name, "ready"))), site.live().view())?.name;
+  const http = { ...tcp, http: { path: "/" } };
+  expect(asked(http, "till")).toMatch(/^till-/);
+  expect([asked(http, "till", "old-till"), asked(tcp, "till")]).toEqual([undefined, undefined]);
 });

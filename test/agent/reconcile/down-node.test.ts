@@ -173,6 +173,15 @@ describe("an update", () => {
     await site.until("given up", () => site.hold()?.failed.length === 1);
   });
 
+  it("also waits for the node if a later phase has a workload that does not exist yet", async () => {
+    const site = await shop();
+    const phases = [{ name: "first", objects: { kind: "Deployment", name: "printer" } }];
+    site.assign(2, [printer, deployment("scale", "ready"), deployment("till", "ready")], { phases });
+    await site.until("waiting", async () => (await site.run())?.waitingOn === waits);
+    site.skip(86_400_000);
+    expect([(await site.run())?.awaitedNode, site.state()]).toEqual([NODE, "applying 1.1.0"]);
+  });
+
   it("fails for another object that is not healthy, and names that one", async () => {
     const site = await shop();
     const till = deployment("till", "ready");

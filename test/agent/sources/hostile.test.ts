@@ -1,7 +1,10 @@
 import { beforeEach, describe, expect, it } from "vitest";
+import { loadTrust } from "../../../agent/sources/trust.ts";
+import { HEAD_NAMESPACE } from "../../../shared/documents/fleet-head.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
-import { configMap, keys, NOW, signedBundle, signedRoot, signedSite } from "../../support/fleet.ts";
+import { configMap, keys, NOW, rootDocument, sign, signedBundle, signedRoot, signedSite } from "../../support/fleet.ts";
+import { quiet } from "../../support/quiet-log.ts";
 import { pullingSite } from "./site.ts";
 
 /** What an attacker who controls a source can cost a site. */
@@ -107,4 +110,44 @@ it("pulls the other bundles where one branch is broken", async () => {
     head.includes("a-broken") ? Promise.reject(new AppError("too-large", "x")) : versions(head);
   const { badContent } = await site.pull();
   expect([badContent?.code, site.complete()]).toEqual(["too-large", ["1.0.0"]]);
+});
+
+it.each([
+  ["a file that was not requested", ["other.json"], "the source sent a file that was not requested"],
+  ["no files", [], "the source did not send this file"],
+])("stores no version from a source that sends %s", async (_title, paths, message) => {
+  site.publish(v(1));
+  site.source.blobs = async function* () {
+    for (const path of paths) yield { path, bytes: Buffer.from("{}"), last: true };
+  };
+  const { badContent } = await site.pull();
+  expect([site.complete(), badContent?.message]).toEqual([[], message]);
+});
+
+it("does not refuse a version because the link was cut before its manifest", async () => {
+  site.publish(v(1));
+  site.source.manifest = () => Promise.reject(new AppError("unreachable", "cut"));
+  await expect(site.pull()).rejects.toThrow("cut");
+  expect(site.cache.refusals()).toEqual([]);
+});
+
+it("checks a forged version again after an hour, but reports it only once", async () => {
+  site.publish(forged(1));
+  await site.pull({ pos: [forged(1).digest] });
+  site.clock.now += HOUR;
+  await site.pull({ pos: [forged(1).digest] });
+  expect([site.asked("manifest"), site.told()]).toEqual([2, ["threshold"]]);
+});
+
+it.each([
+  ["root2", 1],
+  ["stranger", undefined],
+] as const)("after a restart, the stored fleet head that %s has signed counts as %s", (signer, number) => {
+  const roles = { ...rootDocument().roles, head: { keys: ["root2"], threshold: 1 } };
+  site.cache.saveRoot(1, signedRoot());
+  site.cache.saveRoot(2, signedRoot({ number: 2, roles, head: { freshFor: "1h" } }));
+  const body = { fleet: "shops", number: 1, createdAt: formatTimestamp(NOW), root: 2, newest: {} };
+  site.cache.saveHead(sign(body, HEAD_NAMESPACE, { root2: keys[signer] }));
+  const { root, head, record } = loadTrust(site.cache, site.identity, quiet);
+  expect([root?.document.number, head?.number, record]).toEqual([2, number, null]);
 });

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { AppError } from "../../../shared/errors.ts";
 import { changedFiles, createDelta } from "../../../shared/source/bundle-delta.ts";
 import { deltaName } from "../../../shared/source/source.ts";
 import { configMap, keys, type SignedBundle, signedBundle } from "../../support/fleet.ts";
@@ -83,4 +84,14 @@ describe("the whole version is fetched where the delta is", () => {
     await site.pull();
     expect([site.complete(), site.told(), site.cache.refusals()]).toEqual([["1.0.0", "1.1.0"], [], []]);
   });
+});
+
+it("fetches the whole version if the delta is too large, but not if the link is cut", async () => {
+  publish(many(2), { [deltaName(many(1).digest)]: await frame(many(1), many(2)) });
+  site.source.delta = () => Promise.reject(new AppError("unreachable", "cut"));
+  await expect(site.pull()).rejects.toThrow("cut");
+  expect(site.complete()).toEqual(["1.0.0"]);
+  site.source.delta = () => Promise.reject(new AppError("too-large", "the delta is too large"));
+  await site.pull();
+  expect([site.complete(), site.told()]).toEqual([["1.0.0", "1.1.0"], []]);
 });

@@ -16,6 +16,7 @@ import { FakeClock } from "../../support/clock.ts";
 import { configMap, keys, line, NOW, rootDocument, sign, signedBundle, signedRoot } from "../../support/fleet.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { box, unsealing } from "../../support/secrets.ts";
+import { storeOnDisk } from "../store/full-disk.ts";
 import { publisher } from "./site.ts";
 
 const v = (seq: number) => signedBundle({ seq }, [configMap("till", { greeting: `v${seq}` })]);
@@ -366,4 +367,15 @@ it("repeats credentials that the server refuses once a minute at most, also if t
   expect(heads).toHaveBeenCalledOnce();
   await pass(POLL);
   expect(heads).toHaveBeenCalledTimes(2);
+});
+
+it("does not blame a source for a full disk, and asks no other source", async () => {
+  const disk = { isFull: false };
+  cache = storeOnDisk(":memory:", disk);
+  puller = begin([first.source, second.source]);
+  disk.isFull = true;
+  puller.pullNow();
+  await pass(0);
+  const [status] = puller.sourceStatus().sources;
+  expect([status?.askedAt, status?.problem, second.asked("heads")]).toEqual([formatTimestamp(NOW), undefined, 0]);
 });

@@ -63,6 +63,18 @@ it("no two cases have one name", () => {
   expect(new Set(table.map((entry) => entry.case)).size).toBe(table.length);
 });
 
+it.each([
+  [1, "give up, unhealthy"],
+  [2, "stay, settled"],
+])("a stuck site whose Job has failed, and whose secrets need record %i or newer: %s", (recordFloor, does) => {
+  const stuck = holdOf({ runs: "stuck v2", committed: "v1" });
+  const running = { ...stuck.running, record: 2, recordFloor };
+  const object = { apiVersion: "batch/v1", kind: "Job", namespace: "shop", name: "migrate" };
+  const jobs = [{ object, digest: running.digest, version: "v2", uid: "a", result: "failed" as const }];
+  const input = inputOf({ case: "", move: { health: "failed" }, does });
+  expect(inWords(decide({ ...input, bundleState: { ...stuck, running, jobs } }))).toBe(does);
+});
+
 function inputOf({
   assigned,
   adopts,

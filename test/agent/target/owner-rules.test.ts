@@ -104,6 +104,17 @@ it("holds and closed windows keep restarts and actions back", () => {
   expect(OPEN.changesAt).toBe(Date.parse("2026-11-08T05:00:00Z"));
 });
 
+it("without a clock, restarts and actions wait only if the owner has set a window", () => {
+  expect(whyNoOperation({ hold: null, window: NO_CLOCK })).toContain("the clock is not synchronised");
+  expect(whyNoOperation({ hold: null, window: ownerWindow({}, { now: 0, synced: false }) })).toBeNull();
+});
+
+it("of several windows, the site names the one that opens first", () => {
+  const windows = [SUNDAY, { ...SUNDAY, cron: "0 3 * * wed", zone: "UTC" }];
+  const window = ownerWindow({ windows }, { now: Date.parse("2026-11-02T10:00:00Z"), synced: true });
+  expect(whyNoOperation({ hold: null, window })).toContain("Wednesday 4 November at 03:00 (UTC)");
+});
+
 it("the site record cannot move a window through the zone `site`", () => {
   const common = {
     fleet: "a",
@@ -128,6 +139,10 @@ describe("a first installation", () => {
 
   it("has no bundle that comes later", () => {
     expect([isFirst([stateOf(1, null)], after), isFirst([stateOf(2, 1)], before)]).toEqual([false, false]);
+  });
+
+  it("has no second version of a bundle", () => {
+    expect(isFirst([{ ...stateOf(1, null), bundle: "tax" }], before)).toBe(false);
   });
 
   it("is no way to an update after the loss of a disk", () => {
