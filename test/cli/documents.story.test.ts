@@ -105,6 +105,7 @@ describe("root rotate", () => {
       /root\.yaml:7 \/roles\/head/,
     ],
     ["a role head without its validity", "head: { freshFor: 2d }\n", "", /root\.yaml:\d+ \/head/],
+    ["another name for the fleet", "fleet: demo", "fleet: other", /must keep the fleet name demo/],
     ["a missing key file", "eve.pub", "zoe.pub", /root\.yaml:2 \/keys\/eve/],
     ["an unknown key", "epoch:", "epok:", /root\.yaml:12 /],
   ])("refuses %s with the line, and writes nothing", async (_title, from, to, where) => {
@@ -129,6 +130,13 @@ describe("root rotate", () => {
     await fleet.write("../root.yaml", DRAFT.replace('ca: ""', "ca: ada.pub"));
     const { code, err } = await fleet.skerry("root", "rotate", "--from", "../root.yaml");
     expect([code, err.join()]).toEqual([1, expect.stringMatching(/ada\.pub has no certificate \(.*root\.yaml:10 /)]);
+  });
+
+  test("refuses a damaged certificate", async () => {
+    await fleet.write("../tls.pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
+    await fleet.write("../root.yaml", DRAFT.replace('ca: ""', "ca: tls.pem"));
+    const { code, err } = await fleet.skerry("root", "rotate", "--from", "../root.yaml");
+    expect([code, err.join()]).toEqual([1, expect.stringMatching(/^malformed: tls\.pem: .*root\.yaml:10 /)]);
   });
 
   test("removes the signatures if the content changes", async () => {
@@ -171,6 +179,22 @@ describe("head sign", () => {
     for (const file of ["head.json", "head.json.eve.sig"]) await rm(join(fleet.folder, file));
     await skerryAt("2026-11-23T09:00:00Z", "head", "sign", "--key", "../eve");
     expect(await json("head.json")).toMatchObject({ number: 3 });
+  });
+
+  test("keeps a head of the same day that is newer than the published head", async () => {
+    await rotate();
+    await skerryAt("2026-11-21T09:00:00Z", "head", "sign", "--key", "../eve");
+    await fleet.skerry("publish");
+    for (const hour of ["09", "10"]) await skerryAt(`2026-11-22T${hour}:00:00Z`, "head", "sign", "--key", "../eve");
+    expect(await json("head.json")).toMatchObject({ number: 2, createdAt: "2026-11-22T09:00:00Z" });
+  });
+
+  test("leaves out a bundle whose signers the root has replaced", async () => {
+    await buildAndSign(fleet, "1.4.2");
+    await fleet.skerry("bundle", "publish", "pos@1.4.2");
+    await rotate(DRAFT.replace("pos, keys: [ada, bob]", "pos, keys: [ada, eve]"));
+    const { err } = await fleet.skerry("head", "sign", "--key", "../eve");
+    expect([err, (await json("head.json"))["newest"]]).toEqual([[expect.stringMatching(/^left out: pos@1.4.2/)], {}]);
   });
 
   test("leaves out versions without valid signatures", async () => {
@@ -230,6 +254,11 @@ describe("rollout sign", () => {
     expect(err.join("\n")).toMatch(words);
   });
 
+  test("refuses a path in place of a name", async () => {
+    const { code, err } = await fleet.skerry("rollout", "sign", "../pos", "--key", "../ada");
+    expect([code, err]).toEqual([2, [expect.stringContaining("../pos is not the name of a rollout")]]);
+  });
+
   test("refuses a key that has another role", async () => {
     await rotate();
     await fleet.write("rollouts/pos.yaml", YAML);
@@ -266,6 +295,19 @@ test("a site record has values, floors and `retired`; a change removes its signa
   expect((await fleet.skerry("site", "sign", "../site.yaml", "--key", "../ada", "--number", "ten")).code).toBe(2);
   await fleet.write("../site.yaml", `${SITE_YAML}retyred: true\n`);
   expect((await sign("ada")).err.join("\n")).toMatch(/site\.yaml:5 \/retyred/);
+});
+
+test.each([
+  ["head.json", ["head", "sign", "--key", "../eve"]],
+  ["rollouts/pos.move.json", ["rollout", "sign", "pos", "--key", "../ada"]],
+  ["sites/s-0017.json", ["site", "sign", "../site.yaml", "--key", "../ada"]],
+])("a damaged %s is not replaced, because its number is unknown", async (file, command) => {
+  await rotate();
+  await fleet.write("rollouts/pos.yaml", "kind: Rollout/v1\nbundle: pos\nversion: 1.4.2\nsites: {}\n");
+  await fleet.write(file, "{}\n");
+  const { code, err } = await fleet.skerry(...command);
+  expect([code, err]).toEqual([1, [expect.stringMatching(`cannot read the number of .*${file}.*git checkout`)]]);
+  expect(await json(file)).toEqual({});
 });
 
 describe("several site records at once", () => {

@@ -56,6 +56,8 @@ test.each<[string, Record<string, string>]>([
     { "bundle.yaml": `${SOURCE}overlays: [{ sites: { ring: lab }, patch: lab.yaml }]\n`, "lab.yaml": PATCH },
   ],
   ["only the agent may set", job("command:", "env: [{ name: SKERRY_PARAM_X, value: x }]\n          command:")],
+  ["there is no bundles/pos/actions/other.yaml", source("actions/printer-test.yaml", "actions/other.yaml")],
+  ["apiVersion is missing", { "actions/printer-test.yaml": `${JOB}---\njust: text\n` }],
   ["must not restart", job("Never", "OnFailure")],
   ["cannot set backoffLimit", job("  template:", "  backoffLimit: 2\n  template:")],
   ["cannot set completions", job("  template:", "  completions: 2\n  template:")],

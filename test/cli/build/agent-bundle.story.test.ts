@@ -52,6 +52,14 @@ test("`skerry agent bundle` refuses an image without a digest", async () => {
   expect(err.join()).toContain("the image has no digest");
 });
 
+test("`skerry agent bundle` writes nothing if it cannot find the version in bundle.yaml", async () => {
+  await fleet.write("bundles/agent/bundle.yaml", "{ name: agent, version: 0.2.0 }\n");
+  fleet.commit("one line");
+  const { err } = await fleet.skerry("agent", "bundle", "--version", "0.3.0", "--image", image("0.3.0"));
+  expect(err).toEqual([expect.stringContaining("has no line `version: ...` (bundles/agent/bundle.yaml)")]);
+  expect(fleet.git("status", "--porcelain")).toBe("");
+});
+
 test("deploy/agent.yaml has the same Deployment", () => {
   const file = join(import.meta.dirname, "../../../deploy/agent.yaml");
   const objects = readYamlDocuments(readFileSync(file, "utf8"), file).map(({ value }) => value);

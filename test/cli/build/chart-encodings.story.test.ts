@@ -113,6 +113,13 @@ stringData:
     }
   });
 
+  test("still encodes one variable if it refuses long values of another", async () => {
+    const check = '{{ if gt (len .Values.user) 32 }}{{ fail "too long" }}{{ end }}';
+    const data = `data:\n  a: {{ toJson .Values.password | b64enc }}${check}`;
+    const built = await build(chart(secret(data), "password: ${PASSWORD}\nuser: ${USER}", DECLARED));
+    expect(atSite(built, 'a"b')).toEqual({ a: '"a\\"b"' });
+  });
+
   test("needs no new agent for a label, which gets its quotes", async () => {
     const data = "config: |\n    {{- toYaml .Values | nindent 4 }}";
     const { err, manifest } = await build(
@@ -139,6 +146,18 @@ describe("a chart that changes only unusual values", () => {
     expect(refused.words).not.toContain(changed);
   });
 
+  test("limits only the secret variable of a text", async () => {
+    const data = "data:\n  a: {{ print .Values.user (trim .Values.password) | b64enc }}";
+    const built = await build(chart(secret(data), "password: ${PASSWORD}\nuser: ${USER}${not one}", DECLARED));
+    expect(atSite(built, "Winter26", "till ")).toEqual({ a: "till ${not one}Winter26" });
+    expect(refusal(() => atSite(built, "Winter26 ")).code).toBe("variable");
+  });
+
+  test("gives a warning if it puts the secret variable into no object", async () => {
+    const { err } = await build(chart(configMap("a: b"), "password: ${PASSWORD}", DECLARED));
+    expect(err).toContainEqual(expect.stringMatching(/^warning: .*bundle\.yaml:6 \/secretVariables: .*into no object/));
+  });
+
   test("protects the value also if it accepts no long passwords", async () => {
     const check = '{{ if gt (len .Values.password) 32 }}{{ fail "too long" }}{{ end }}';
     const built = await withPassword(`data:\n  a: {{ toYaml .Values | b64enc }}${check}`);
@@ -154,6 +173,37 @@ describe("a chart that changes only unusual values", () => {
       expect(built.objects[0]?.["stringData"]).toEqual({ a: "${PASSWORD}" });
     },
   );
+});
+
+describe("a chart with a variable", () => {
+  const withUser = (template: string) =>
+    build(chart(template, "user: ${USER}", "variables: { USER: { enum: [till, root], default: till } }"));
+
+  test.each([
+    ['{{ fail "not as root" }}', "not as root"],
+    ["---\njust: text", "not a Kubernetes object"],
+  ])("gives a warning if an allowed value leads to %j", async (text, reason) => {
+    const template = `${configMap("a: {{ quote .Values.user }}")}{{ if eq .Values.user "root" }}\n${text}\n{{ end }}`;
+    expect(await withUser(template)).toMatchObject({
+      code: 0,
+      err: [expect.stringMatching(`^warning: .*cannot be checked with USER="root": .*${reason}`)],
+    });
+  });
+
+  test("is refused if it computes a key from the value", async () => {
+    const { code, err } = await withUser(configMap("key-{{ len .Values.user }}: a"));
+    expect([code, err]).toEqual([1, [expect.stringContaining("the chart computes with ${USER}")]]);
+  });
+
+  test("may change characters that no allowed value has", async () => {
+    expect((await withUser(configMap('a: {{ .Values.user | replace "<" "-" | quote }}'))).err).toEqual([]);
+    expect(await renderFor("s-1")).toMatchObject([{ data: { a: "till" } }]);
+  });
+
+  test("builds although it fails with an API that the sites may lack", async () => {
+    const check = '{{ if .Capabilities.APIVersions.Has "example.com/v1" }}{{ fail "needs more values" }}{{ end }}';
+    expect(await withUser(configMap("a: {{ quote .Values.user }}") + check)).toMatchObject({ code: 0, err: [] });
+  });
 });
 
 describe("a manifest", () => {

@@ -205,3 +205,9 @@ test("agents of today render published bundles like agents of 0.1.0", () => {
     { seed: 1, numRuns: 2000 },
   );
 });
+
+test("quotes around a variable count in an item of a List too", () => {
+  const list =
+    'apiVersion: example.com/v1\nkind: TillList\nitems:\n- metadata: { name: till }\n  data:\n    a: "${PORT}"\n    b: ${PORT}\n';
+  expect(renderedFile("till.yaml", list).now).toEqual({ a: "8080", b: 8080 });
+});

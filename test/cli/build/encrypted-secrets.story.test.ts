@@ -46,6 +46,14 @@ describe("a bundle with a Secret that sops encrypted", () => {
     expect(decryptSops(JSON.parse(text) as KubeObject, groups, "db")).toEqual(JSON.parse(golden("one-group.json")));
   });
 
+  it("contains the Secret once if it is both listed and among the manifests", async () => {
+    await fleet.write("bundles/pos/bundle.yaml", `${BUNDLE_YAML}secrets: [manifests/*.sops.yaml]\n`);
+    await fleet.write("bundles/pos/manifests/db.sops.yaml", SEALED);
+    fleet.commit("a secret");
+    expect(await fleet.skerry("bundle", "build", "bundles/pos")).toMatchObject({ code: 0, err: [] });
+    expect(JSON.parse(await built("bundle.json")).secrets).toEqual(["manifests/db.sops.json"]);
+  });
+
   it("checks the readable parts of the Secret", async () => {
     const check = `checks: [{ cel: "object.kind != 'Secret' || object.data.password.startsWith('sealed:')", message: sealed }]\n`;
     expect(await build(SEALED, check)).toMatchObject({ code: 0 });
@@ -65,6 +73,12 @@ describe("a bundle with a Secret that sops encrypted", () => {
       /the Secret is not encrypted.* shop\/db\)/,
     ],
     ["text that SOPS reads differently", SEALED.replace("app: till", "app: yes"), "schema", /MAC would be wrong/],
+    [
+      "more than 1.5 MiB",
+      SEALED.replace("app: till", `app: ${"a".repeat(1536 * 1024)}`),
+      "too-large",
+      /at most 1572864.*db\.sops\.yaml/,
+    ],
     ["two Secrets in one file", `${SEALED}---\n${SEALED}`, "schema", /one Secret/],
     ["a number for a key", SEALED.replace("password:", '"1":'), "schema", /the key 1 is a number/],
     [
@@ -147,6 +161,11 @@ describe("a Secret among the resources of a kustomization", () => {
     expect(await buildResource(written, written.replace("app: till", "app: desk"))).toMatchObject({ code: 0, err: [] });
     const { minAgent, object } = await opened();
     expect([minAgent, object.metadata["labels"]]).toEqual([undefined, { app: "desk" }]);
+  });
+
+  it("is refused if no committed file has its MAC", async () => {
+    const { code, err } = await buildResource(SEALED, golden("two-groups.sops.yaml"));
+    expect([code, err]).toEqual([1, [expect.stringContaining("no committed file has the SOPS MAC")]]);
   });
 
   it("is refused after a change that the MAC does not allow", async () => {

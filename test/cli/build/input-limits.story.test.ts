@@ -1,5 +1,10 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { expect, test } from "vitest";
+import { textsIn } from "../../../cli/build/content/chart-files.ts";
 import { requireBoundedYaml } from "../../../cli/build/content/input-limits.ts";
+import { temporaryFile } from "../../support/temporary-file.ts";
 import { bundleYaml, chartYaml, useChartFleet } from "./chart-fleet.ts";
 import { NESTED_ALIASES } from "./nested-aliases.ts";
 
@@ -55,3 +60,28 @@ test.each(["values.yaml", "chart/Chart.yaml", "chart/charts/db/values.yaml"])(
     expect(err[0]).toMatch(new RegExp(`^too-large: .*bundles/pos/${file}:5`));
   },
 );
+
+test.each([
+  ["resources: *missing", /anchor|alias/],
+  ["resources: ['../../../shared/*.yaml']", /has a character that a shared path cannot have/],
+  ["- a.yaml", /kustomize.*cannot unmarshal/],
+])("the kustomization %j is refused with its reason", async (settings, reason) => {
+  const { code, err } = await build({ ...KUSTOMIZED, "app/kustomization.yaml": settings });
+  expect([code, err]).toEqual([1, [expect.stringMatching(reason)]]);
+});
+
+test("a plugin's alias without an anchor is left to kustomize", async () => {
+  const files = { "app/kustomization.yaml": "transformers: [plugin.yaml]", "app/plugin.yaml": "path: *missing" };
+  expect(await build({ ...KUSTOMIZED, ...files })).toMatchObject({
+    code: 1,
+    err: [expect.stringMatching(/kustomize.*plugin\.yaml/)],
+  });
+});
+
+test("archives of charts are unpacked only eight levels deep", () => {
+  const file = temporaryFile("db/Chart.yaml");
+  mkdirSync(dirname(file));
+  writeFileSync(file, "a: 1\n");
+  const archive = execFileSync("tar", ["-czf", "-", "-C", dirname(dirname(file)), "db"]);
+  expect([7, 8].map((depth) => textsIn("db.tgz", archive, depth))).toEqual([[["db.tgz/Chart.yaml", "a: 1\n"]], []]);
+});

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { formatYamlWarning, readManifests } from "../../../cli/build/content/manifests.ts";
+import { parseToolOutput } from "../../../cli/build/content/tool-output.ts";
 import { formatError } from "../../../shared/errors.ts";
 
 const parse = (text: string) => readManifests([{ path: "m.yaml", text }]);
@@ -27,6 +28,13 @@ it("values are read as by kubectl, with a warning if YAML 1.2 differs", () => {
   expect(warnings.map(formatYamlWarning)).toEqual([
     "m.yaml:6: `0644` means the number 420, as for kubectl, but the number 644 in YAML 1.2; put it in quotes if it is text",
     'm.yaml:7: `on` means the key "true", as for kubectl, but the key "on" in YAML 1.2; put it in quotes if it is text',
+  ]);
+});
+
+it("a warning about the output of a tool has no line, because nobody sees that output", () => {
+  const documents = [{ path: "chart/a.yaml", text: named("a, labels: { on: x }") }];
+  expect(parseToolOutput({ documents, warnings: [] }, "chart").warnings).toEqual([
+    expect.stringMatching(/^chart\/a\.yaml: `on` means the key "true"/),
   ]);
 });
 
@@ -97,6 +105,7 @@ describe("refuses", () => {
       "apiVersion: batch/v1\nkind: Job\nmetadata: { generateName: a- }\n",
       "metadata.name is missing (m.yaml:3); replace generateName by name, so that all sites have the same object",
     ],
+    ["an object above 1.5 MiB", named(`a, note: ${"a".repeat(1536 * 1024)}`), "bytes, at most 1572864 (m.yaml:1)"],
     ["a key twice", "a: 1\nb: 1\na: 2\n", 'malformed: duplicate key "a": it is already on line 1 (m.yaml:3)'],
   ])("%s", (_what, text, words) => {
     expect(refusal(text)).toContain(words);

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { BUNDLE_YAML, fleetFixture, SITE_YAML, TILL_YAML } from "../fleet-fixture.ts";
+import { job } from "./chart-fleet.ts";
 
 const ENCRYPTED = readFileSync(new URL("../../golden/sops/one-group.sops.yaml", import.meta.url), "utf8");
 
@@ -36,4 +37,11 @@ test.each([
   const fleet = await fleetWith({ "bundles/pos/manifests/till.yaml": annotated });
   const { code, err } = await fleet.skerry("bundle", "check", "bundles/pos");
   expect([code === 0, err.join("\n")]).toEqual([false, expect.stringContaining(message)]);
+});
+
+test("a Job that is annotated to move gives a warning", async () => {
+  const annotated = job("name: migrate, namespace: shop, annotations: { skerry.dev/moves-to: till }");
+  const fleet = await fleetWith({ "bundles/pos/manifests/job.yaml": annotated });
+  const { err } = await fleet.skerry("bundle", "check", "bundles/pos");
+  expect(err).toContainEqual(expect.stringMatching(/^warning: .*job\.yaml:3.*a Job does not move/));
 });

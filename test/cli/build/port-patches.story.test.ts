@@ -73,3 +73,27 @@ test("a patch that finds the right entry keeps its bytes, and one that changes a
   ]);
   expect((await renderFor("north"))[0]?.["spec"]).toEqual({ ports: [UDP] });
 });
+
+test("a patch deletes both protocols of a port, and keeps the next port", async () => {
+  const web = { name: "web", port: 80 };
+  const deleted = [TCP, UDP].map(({ port, protocol }) => ({ port, protocol, $patch: "delete" }));
+  expect((await build(patched(service(TCP, UDP, web), service(...deleted)))).err).toEqual([]);
+  expect((await renderFor("north"))[0]?.["spec"]).toEqual({ ports: [web] });
+});
+
+test("a patch that replaces the whole spec keeps its ports", async () => {
+  const patch = { apiVersion: "v1", kind: "Service", metadata, spec: { $patch: "replace", ports: [UDP] } };
+  expect((await build(patched(service(TCP, UDP), JSON.stringify(patch)))).err).toEqual([]);
+  expect((await renderFor("north"))[0]?.["spec"]).toEqual({ ports: [UDP] });
+});
+
+test("a patch adds a container with its ports", async () => {
+  const object = deployment("dns").replace("name: dns", "name: dns, namespace: shop");
+  const containers = [{ name: "b", image: `registry.example.com/dns@${DIGEST}`, ports: [{ containerPort: 53 }] }];
+  const patch = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { template: { spec: { containers } } } };
+  expect((await build(patched(object, JSON.stringify(patch)))).err).toEqual([]);
+  expect((await renderFor("north"))[0]).toHaveProperty(
+    "spec.template.spec.containers",
+    expect.arrayContaining(containers),
+  );
+});

@@ -31,6 +31,12 @@ describe("bundle.yaml", () => {
     ["a misspelt key", "scopes: []", "did you mean scope?", `(${SOURCE}:6 /scopes)`],
     ["a misspelt nested key", "prune: { shore: 30% }", "did you mean share?", `(${SOURCE}:6 /prune/shore)`],
     ["a variable's default", "variables: { A: { default: 1 } }", "schema: ", ":6 /variables/A/default)"],
+    [
+      "a release name for a patch",
+      "overlays: [{ sites: {}, patch: a.yaml, releaseName: a }]",
+      "is allowed with `values` only",
+      ":6 /overlays/0/releaseName)",
+    ],
     ["a missing patch", "overlays: [{ sites: {}, patch: a.yaml }]", "config: there is no", ":6 /over"],
     [
       "a patch outside of the folder",
@@ -122,6 +128,12 @@ describe("bundle.yaml", () => {
       ":4",
     ],
     ["a folder outside of the bundle", "content: { manifests: ../other }", "schema: must be a path inside", ":4"],
+    [
+      "a namespace beside a list of charts",
+      "content: { namespace: shop, charts: [{ helm: a, namespace: shop, releaseName: a }] }",
+      "must stand in an entry of `charts`",
+      ":4 /content/namespace)",
+    ],
     ["a missing folder", "content: { manifests: none }", "config: there is no bundles/pos/none", ":4"],
   ])("%s", async (_, content, words, where) => {
     const error = await refusal(SOURCE, BUNDLE_YAML.replace(/content: .*/, content));
@@ -152,6 +164,26 @@ describe("bundle.yaml", () => {
       ],
     });
     fleet.git("reset", "--quiet", "--hard", "HEAD^");
+  });
+
+  test("a syntax error in a patch gets no advice about the patch's target", async () => {
+    await fleet.write("bundles/pos/north.yaml", "spec: [\n");
+    const error = await refusal(SOURCE, `${BUNDLE_YAML}overlays: [{ sites: {}, patch: north.yaml }]\n`);
+    expect(error).toMatch(/^malformed: not YAML.*north\.yaml:2/);
+    expect(error).not.toContain("must name the object");
+  });
+
+  test("the format of a variable is checked with its default, but not with a guessed value", async () => {
+    const till = TILL_YAML.replace("- name: till", "- name: till\n          imagePullPolicy: ${POLICY}");
+    const source = (keys: string) => `${BUNDLE_YAML}variables: { POLICY: { ${keys} } }\n`;
+    await fleet.write(TILL, till);
+    expect(await refusal(SOURCE, source("default: often"))).toContain('not "often"');
+    await fleet.write(TILL, till);
+    await fleet.write(SOURCE, source("type: string"));
+    fleet.commit("no default");
+    const result = await fleet.skerry("bundle", "build", "bundles/pos");
+    fleet.git("reset", "--quiet", "--hard", "HEAD^");
+    expect(result).toMatchObject({ code: 0, err: [] });
   });
 
   test("a name without a delegation", async () => {
@@ -211,6 +243,17 @@ describe("manifests", () => {
     const error = await refusal(TILL, text);
     expect(error).toContain(words);
     expect(error).toContain(`${TILL}${where}`);
+  });
+
+  test("a folder without any object", async () => {
+    expect(await refusal(TILL, "# Nothing is left.\n")).toContain("bundles/pos/manifests has no Kubernetes object");
+  });
+
+  test("a committed folder that a sparse checkout leaves out is no error", async () => {
+    fleet.git("sparse-checkout", "set", "root", "bundles/pos/other");
+    const result = await fleet.skerry("bundle", "build", "bundles/pos");
+    fleet.git("sparse-checkout", "disable");
+    expect(result).toMatchObject({ code: 0, err: [] });
   });
 
   test("a missing namespace", async () => {

@@ -180,3 +180,11 @@ test("a refusal has the registry's reason, and does not advise to wait", async (
   await expect(client.resolveDigest(`${host}/till:1`)).rejects.toMatchObject(refusal);
   await expect(client.openPart(`${host}/till:1`, "blobs", { digest: DIGEST, size: 1 })).rejects.toMatchObject(refusal);
 });
+
+test("a damaged configuration of Docker is named, but not quoted", async () => {
+  const { host } = await privateRegistry();
+  await expect(resolve(host, { DOCKER_AUTH_CONFIG: `{ "auths": ${auth}` })).rejects.toMatchObject({
+    message: "cannot read Docker's configuration",
+    where: "$DOCKER_AUTH_CONFIG",
+  });
+});

@@ -62,6 +62,10 @@ test("the commit counts more than the published version", async () => {
   expect(await check({ pos: ["base"], base: [] }, { base: ["pos"] })).toBe("valid");
 });
 
+test("an error in the source of a required bundle is not an error of this bundle", async () => {
+  expect(await check({ pos: ["base"], base: ["Not A Name"] })).toBe("valid");
+});
+
 test("a shared requirement is valid, and so is a cycle of other bundles", async () => {
   expect(await check({ pos: ["a", "b"], a: ["net"], b: ["net"], net: [] })).toBe("valid");
   expect(await check({ pos: ["a"], a: ["b"], b: ["a"] })).toBe("valid");

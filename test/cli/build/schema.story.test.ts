@@ -44,6 +44,32 @@ describe("finds", () => {
         "/data/port: must be text, not the number 8080; put it in quotes",
       ],
     ],
+    ["a list for text", config("{ a: [b] }"), ["/data/a: must be text, not a list"]],
+    [
+      "an empty entry",
+      container("env: [null]"),
+      ["/spec/containers/0/env/0: this entry of the list is empty; remove it"],
+    ],
+    [
+      "a label with two slashes",
+      config("{}", "a, labels: { a/b/c: d }"),
+      [expect.stringContaining("the key `a/b/c` must be")],
+    ],
+    [
+      "a date without a time",
+      config("{}", "a, creationTimestamp: '2026-01-31', deletionTimestamp: '2026-01-31T08:00:00+01:00'"),
+      [expect.stringMatching(/^\/metadata\/creationTimestamp: .*must be a time/)],
+    ],
+    [
+      "a misspelt kind",
+      config("{}").replace("ConfigMap", "Configmap"),
+      ["/apiVersion: no Kubernetes from 1.30 to 1.37 has v1 Configmap"],
+    ],
+    [
+      "a beta kind that a release in between may have",
+      "apiVersion: apps/v1beta9\nkind: Till\nmetadata: { name: a }\n",
+      ["warning /apiVersion: neither Kubernetes 1.30 nor 1.37 has apps/v1beta9 Till"],
+    ],
     ["text for a number", pod("priority: high"), ["/spec/priority: must be a whole number, not the text `high`"]],
     [
       "a duplicate variable",
@@ -211,6 +237,31 @@ spec:
     expect(errorsIn(till(spec))).toEqual(expected);
   });
 
+  const keyed = (port: string) =>
+    `type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [port], items: { type: object, properties: { port: { ${port} } } }`;
+
+  it.each([
+    ["type: integer, minimum: 2", "2", "1", "must be at least 2"],
+    ["type: integer, maximum: 2", "2", "3", "must be at most 2"],
+    ["type: integer, maximum: 2, exclusiveMaximum: true", "1", "2", "must be less than 2"],
+    ["type: integer, multipleOf: 2", "4", "3", "must be a multiple of 2"],
+    ["type: integer, anyOf: [{ maximum: 1 }, { minimum: 3 }]", "3", "2", "matches no alternative"],
+    ["type: string, minLength: 2", "ab", "a", "must have at least 2 characters"],
+    ["type: string, maxLength: 2", "ab", "abc", "must have at most 2 characters"],
+    // Only Go can read this pattern, so the build leaves it to the cluster.
+    ["type: string, pattern: '(?i)^a$'", "A", "1", "must be text"],
+    ["type: array, items: { type: integer }, minItems: 2", "[1, 2]", "[1]", "must have at least 2 entries"],
+    ["type: array, items: { type: integer }, maxItems: 2", "[1, 2]", "[1, 2, 3]", "must have at most 2 entries"],
+    ["type: object, additionalProperties: true, minProperties: 2", "{ a: 1, b: 2 }", "{}", "at least 2 keys"],
+    ["type: object, additionalProperties: true, maxProperties: 0", "{}", "{ a: 1 }", "at most 0 keys"],
+    [keyed("type: integer, default: 80"), "[{}, { port: 81 }]", "[{}, { port: 80 }]", "port 80 is a duplicate"],
+    [keyed("type: integer"), "[{ port: 80 }]", "[{}]", "`port` is missing"],
+  ])("a field with %s accepts %s, but not %s", (schema, valid, invalid, message) => {
+    const errorsWith = (value: string) =>
+      errorsIn(till(`{ drawers: 2, free: ${value} }`).replace(/free: .*/, () => `free: { ${schema} }`));
+    expect([errorsWith(valid), errorsWith(invalid)]).toEqual([[], [expect.stringContaining(message)]]);
+  });
+
   it("and its scope", () => {
     const nowhere = `${definition}apiVersion: example.com/v1\nkind: Till\nmetadata: { name: a }\nspec: { drawers: 2 }\n`;
     expect(errorsIn(nowhere)).toEqual([expect.stringMatching(/^\/metadata: a Till needs a namespace/)]);
@@ -233,4 +284,9 @@ it.each([
   };
   expect(errorsWith(1_048_576)).toEqual([]);
   expect(errorsWith(1_048_577)).toMatchObject([{ what: expect.stringContaining("has 1048577 bytes of data") }]);
+});
+
+it("a field that no schema describes has no type", () => {
+  const typeAt = (...path: string[]) => new Validator([]).typeAt("apps/v1", "Deployment", path);
+  expect([typeAt("spec", "replicas"), typeAt("spec", "other", "replicas")]).toEqual(["integer", undefined]);
 });

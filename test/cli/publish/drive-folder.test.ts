@@ -58,12 +58,15 @@ test("the first write keeps a folder of images, whatever its case", async () => 
     expect(readFileSync(join(folder, path), "utf8")).toBe("mine");
 });
 
-test.for(["INDEX.JSON", "Bundles/offer.pdf"])("a write changes nothing if %s is in its way", async (path) => {
-  const folder = temporaryFile("drive");
-  put(folder, [path]);
-  await expect(write(folder, "1.0.0")).rejects.toThrow("other files that a drive would replace");
-  expect(contentOf(folder)).toEqual({ [path]: "mine" });
-});
+test.for(["INDEX.JSON", "index.json/notes.txt", "Bundles/offer.pdf"])(
+  "a write changes nothing if %s is in its way",
+  async (path) => {
+    const folder = temporaryFile("drive");
+    put(folder, [path]);
+    await expect(write(folder, "1.0.0")).rejects.toThrow("other files that a drive would replace");
+    expect(contentOf(folder)).toEqual({ [path]: "mine" });
+  },
+);
 
 test("a write replaces exactly its own files, wherever the write before it has stopped", async () => {
   const folder = temporaryFile("drive");

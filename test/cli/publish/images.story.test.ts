@@ -1,15 +1,22 @@
-import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import { createReadStream, existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { downloadImage } from "../../../agent/images/download-image.ts";
 import { ImageStore } from "../../../agent/images/image-store.ts";
+import type { CliContext } from "../../../cli/context.ts";
+import type { HubClient } from "../../../cli/hub-client.ts";
 import { downloadLines } from "../../../cli/images/download-size.ts";
 import { folderImages } from "../../../cli/images/image-mirror.ts";
+import { Progress } from "../../../cli/output/progress.ts";
 import { runSkerry } from "../../../cli/program.ts";
+import { writeDrive } from "../../../cli/publish/write-drive.ts";
 import type { ApiOptions } from "../../../hub/http/options.ts";
 import { MirrorGuard } from "../../../hub/mirror/mirror-guard.ts";
+import type { DriveContent } from "../../../shared/api/drives.ts";
 import { UPLOAD_PART_BYTES } from "../../../shared/api/images.ts";
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { hexOf, imagePath } from "../../../shared/images/image-layout.ts";
+import { driveRecordPath } from "../../../shared/messages/drive.ts";
 import { receivePart } from "../../../shared/mirror/image-files.ts";
 import { withMirrorLock } from "../../../shared/mirror/mirror-folder.ts";
 import { noJournal } from "../../../shared/ports.ts";
@@ -221,5 +228,67 @@ describe("to the hub", () => {
     for (const digest of [layerOf(V1), digestOf(bytes)])
       await expect(receivePart(mirror, { ...file, sha256: hexOf(digest) })).rejects.toMatchObject({ code: "digest" });
     expect([has(layerOf(V1)), readdirSync(join(mirror, "images/uploads"))]).toEqual([false, []]);
+  });
+});
+
+describe("to a USB drive", () => {
+  const drive = (path = "") => join(fleet.base, "drive", path);
+  const isOnDrive = (digest: string) => existsSync(drive(imagePath.blob(digest)));
+
+  /** Writes version 1.0.0 for one site, with the folder as the hub's mirror. Returns the notes. */
+  async function toDrive(changes: Partial<DriveContent> = {}): Promise<string[]> {
+    const notes: string[] = [];
+    const context: Partial<CliContext> = {
+      env: {},
+      journal: noJournal,
+      progress: new Progress(undefined),
+      repo: () => fleet.folder,
+      printNotes: (kind, lines) => void notes.push(`${kind}: ${lines.join()}`),
+    };
+    const mirrorFile = async (_method: string, path: string) =>
+      existsSync(join(mirror, path)) ? { body: createReadStream(join(mirror, path)) } : null;
+    const digest = sha256Hex(readFileSync(join(fleet.folder, ".skerry/pos/1.0.0/bundle.json")));
+    const bundles = [{ bundle: "pos", versions: [{ version: "1.0.0", digest }] }];
+    const sites = [{ site: "s-0017", record: 1, assignment: "e30=", bundles, platforms: [], ...changes }];
+    await writeDrive(context as CliContext, { mirrorFile } as unknown as HubClient, {
+      folder: drive(),
+      sites,
+      joinFile: null,
+    });
+    return notes;
+  }
+
+  beforeEach(async () => {
+    await fleet.skerry("site", "sign", "../site.yaml", ...ADA);
+    await build("1.0.0", V1);
+  });
+
+  test("images come from the hub, or else from their registry, for the platforms of the site", async () => {
+    await toFolder("1.0.0");
+    registry.asked.length = 0;
+    expect([await toDrive(), isOnDrive(layerOf(V1)), registry.asked]).toEqual([[], true, []]);
+    expect([...V1.blobs.keys()].every(isOnDrive)).toBe(false);
+    await toDrive({ platforms: ["linux/amd64", "linux/arm64"] });
+    expect([...V1.blobs.keys()].every(isOnDrive)).toBe(true);
+    expect(await toDrive({ platforms: ["linux/riscv64"] })).toEqual([
+      expect.stringMatching(/^left out: image: .*riscv64/),
+    ]);
+
+    blobs.clear();
+    await expect(toDrive({ platforms: ["linux/arm64"] })).rejects.toMatchObject({ code: "not-found" });
+    expect(existsSync(drive("index.zst"))).toBe(false);
+  });
+
+  test("a drive keeps its records if the hub's mirror is behind, and gets no records of other sites", async () => {
+    await expect(toDrive()).rejects.toThrow("does not have the roots yet");
+    await toFolder("1.0.0");
+    await toDrive({ earlierRecords: [{ number: 1, file: btoa("an earlier record") }] });
+    await expect(toDrive({ record: 2 })).rejects.toThrow("does not have record 2 of s-0017 yet");
+    await expect(toDrive({ site: "s-2" })).rejects.toThrow("has the records of other sites: s-0017");
+    expect(await fleet.skerry("publish", "--to", drive())).toMatchObject({
+      code: 2,
+      err: [expect.stringContaining("would get the records of all")],
+    });
+    expect(readFileSync(drive(driveRecordPath("s-0017", 1)), "utf8")).toBe("an earlier record");
   });
 });

@@ -257,6 +257,19 @@ describe("a version that is only in a folder", () => {
     expect(manifestOf("1.2.0").seq).toBe(3);
   });
 
+  test("is not written if another publisher reserves a number at the same time", async () => {
+    await build("1.0.0");
+    const journal: Journal = (effect, moment) => {
+      if (effect === "publish.push" && moment === "before")
+        commitFiles(fleet.origin, "reserved/pos", { a: Buffer.from("a") }, "1.0.1");
+    };
+    const { err } = await fleet.skerryWithJournal(journal, "bundle", "publish", "pos@1.0.0", "--to", "../mirror");
+    expect([err, existsSync(join(mirror, "bundles"))]).toEqual([
+      [expect.stringMatching(/^busy: another publisher/)],
+      false,
+    ]);
+  });
+
   test("reserves nothing without signatures", async () => {
     await build("1.0.0");
     const manifest = { ...manifestOf("1.0.0"), seq: 99 };

@@ -110,6 +110,8 @@ test("a build refuses a chart that is not locked, or whose archive was changed",
   expect(await build()).toEqual([]);
   await fleet.write(`${LOCKED}/till-1.0.0.tgz`, "other");
   expect(await build()).toEqual([expect.stringMatching(/^digest: the archive has the digest /)]);
+  await rm(join(fleet.folder, LOCKED), { recursive: true });
+  expect(await build()).toEqual([expect.stringContaining(`there is no ${LOCKED}/till-1.0.0.tgz in the commit`)]);
 });
 
 test("a private repository is read with the login of `helm repo add` @long", async () => {

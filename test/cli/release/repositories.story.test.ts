@@ -136,6 +136,19 @@ test("a changed copy is refused by a build, and restored from the locked commit 
   expect(await refused()).toEqual(matching(/^unsupported: symbolic links/));
 });
 
+test("a build refuses a copy that was locked for another tag or folder", async () => {
+  const { fleet, app, use } = await setUp("manifests: { git: URL, tag: v1, path: deploy }");
+  app.commit(tills(1), "v1");
+  await fleet.ok("bundle", "lock", "bundles/pos");
+  for (const keys of ["tag: v2, path: deploy", "tag: v1, path: other"]) {
+    await use(`manifests: { git: URL, ${keys} }`);
+    fleet.commit("another source");
+    expect((await fleet.skerry("bundle", "build", "bundles/pos")).err).toEqual(
+      matching(/^config: .*lock\.yaml does not have the folder /),
+    );
+  }
+});
+
 test("errors name their place, come at once, and change nothing", async () => {
   const { fleet, app, use, refused } = await setUp("");
   const commit = app.commit(tills(1));
@@ -271,6 +284,16 @@ describe("with the build tools", () => {
       5,
     ]);
     await fleet.clone("windows", "--config=core.autocrlf=true").ok("bundle", "check", "bundles/pos");
+  });
+
+  test("an error names the right origin if the name of one copy begins with that of another", async () => {
+    const entry = (name: string, tag: string) =>
+      `{ helm: { git: URL, tag: ${tag}, path: chart }, releaseName: ${name}, namespace: shop }`;
+    const { app, refused } = await setUp(`charts: [${entry("a", "v1")}, ${entry("ab", "v2")}]`);
+    const files = { "chart/Chart.yaml": chartYaml("till"), "chart/templates/a.yaml": configMap("a: b") };
+    app.commit(files, "v1");
+    app.commit({ ...files, "chart/templates/a.yaml": configMap("a: 1", "other") }, "v2");
+    expect(await refused()).toEqual(matching(/must be text.*till@v2\/chart\/templates\/a\.yaml/));
   });
 
   test("a chart gets its dependencies, and values of both repositories", async () => {

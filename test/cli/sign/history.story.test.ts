@@ -1,5 +1,5 @@
 /** A person who may push, and has no key, turns signed documents back or deletes them. */
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
@@ -143,6 +143,23 @@ test("a root that removed a stolen key cannot be reverted, or replaced with that
   await restore(fleet, await ada.refused(ROTATE, "new"));
   await ada.ok(ROTATE, "new");
   expect(await signRoot(fleet, ONE_SIGNER, ADA)).toContain("root 2 removed the key bob, and this root brings it back");
+});
+
+test("a root without valid signatures in the history of the branch trust blocks nothing", async () => {
+  const fleet = await releaseFleet();
+  await fleet.ok("root", "rotate", "--from", "../root.yaml");
+  await fleet.ok("root", "sign", ...ADA);
+  await fleet.ok("publish");
+  onBranch(fleet, "trust", ["mv", "--force", "root/1.json", "root/2.json"], ["commit", "-m", "Tidy up"], REVERT);
+  expect(await fleet.skerry("site", "sign", "../site.yaml", ...ADA)).toMatchObject({ code: 0, err: [] });
+});
+
+test("a clone in which the note about its history cannot be written still signs", async () => {
+  const fleet = await releaseFleet();
+  const notes = join(fleet.folder, ".git/skerry");
+  rmSync(notes, { recursive: true, force: true });
+  writeFileSync(notes, "This file is in the way of the folder.");
+  expect(await fleet.skerry("site", "sign", "../site.yaml", ...ADA)).toMatchObject({ code: 0, err: [] });
 });
 
 test("versions, orders and heads continue above those that were reverted @long", async () => {

@@ -1,7 +1,9 @@
+import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { runSkerry } from "../../../cli/program.ts";
+import { fakePath } from "../build/fake-path.ts";
 import { type FleetFixture, fleetFixture } from "../fleet-fixture.ts";
 
 let fleet: FleetFixture;
@@ -32,4 +34,14 @@ test.each([{ bob: "bob" }, { ada: "eve" }])("with the keys %o it names the key, 
   expect(text).toMatch(/this needs the key ada.*--key/s);
   expect(text).toContain("fleets/demo/keys");
   expect(fleet.git("status", "--porcelain")).toBe("");
+});
+
+test("a local key with a passphrase is chosen, and needs ssh-keygen", async () => {
+  execFileSync("ssh-keygen", ["-q", "-p", "-a", "1", "-P", "", "-N", "secret words", "-f", join(fleet.base, "ada")]);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await fakePath(fleet.base);
+  expect(await signSite({ ada: "ada" })).toEqual({
+    code: 1,
+    text: expect.stringMatching(/^key: this key needs ssh-keygen, which cannot be started \(.*keys\/ada\)$/),
+  });
 });
