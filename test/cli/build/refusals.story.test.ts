@@ -250,6 +250,7 @@ describe("manifests", () => {
   });
 
   test("a committed folder that a sparse checkout leaves out is no error", async () => {
+    fleet.git("update-index", "--refresh");
     fleet.git("sparse-checkout", "set", "root", "bundles/pos/other");
     const result = await fleet.skerry("bundle", "build", "bundles/pos");
     fleet.git("sparse-checkout", "disable");
