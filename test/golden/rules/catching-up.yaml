@@ -468,3 +468,12 @@
     - rule: The revert of a rotation does not call the version reverted
       when: c has a new secret with --no-return, start north --records-only, c commits, revert north
       expect: { c is assigned: v1#2 }
+
+- given: each of abcde opens, north completes v1, each of bcde is held, north names v2 revertAll-of-five, sites follow, promote north --wave rest, each of bcd is released
+  rules:
+    - rule: With a limit of 40 % of five sites, two late sites may fail
+      when: c fails, b fails, e is released
+      expect: { e gets: v2 }
+    - rule: The third failure pauses the catching up
+      when: c fails, b fails, d fails, e is released
+      expect: { e gets: nothing }

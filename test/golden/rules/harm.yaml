@@ -101,3 +101,12 @@
     - rule: A completed run leaves no harm to the next one
       when: north completes v2, each of ab sees base unhealthy, north names v3 canary, sites follow
       expect: { north is: completed }
+
+- given: each of abcdef runs base, each of abcdef sees base healthy, north completes v2, each of abcdef runs till, each of abcdef sees till healthy, 2h pass, north names v3 three-soaking, sites follow
+  rules:
+    - rule: Trouble of different bundles does not add up
+      when: a sees base unhealthy, b sees till unhealthy
+      expect: { north status: soaking }
+    - rule: One site's trouble does not hide the harm to another bundle
+      when: a sees base unhealthy, each of bc sees till unhealthy
+      expect: { north says: /till turned unhealthy at 2 of 3 sites/ }

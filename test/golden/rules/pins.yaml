@@ -97,3 +97,12 @@
     - rule: A pinned site no longer counts as a success of its run
       when: a is pinned
       expect: { a is: ineligible, a has code: rollback }
+
+- given: each of abc opens, north completes v1, north names v2 one-by-one
+  rules:
+    - rule: A retry does not take a site that waits for the pace past the others
+      when: c is retried
+      expect: { refusal: nothing to do, c gets: nothing }
+    - rule: A redeploy gives such a site its newest record, and not the new version
+      when: c has a new record, c is redeployed
+      expect: { a gets: v2, c gets: v1#2 }

@@ -247,3 +247,13 @@ test("a run that only waits for the end of a freeze raises no alert", async () =
   await lab.pass(6);
   expect(alerts()).toEqual(["pos-1"]);
 });
+
+test("a repeated freeze changes nothing, and a time outside it cancels nothing", async () => {
+  await freeze(3, 20);
+  const commits = lab.commits.length;
+  expect(await freeze(3, 20)).toMatchObject({ isRepeated: true });
+  await expect(lab.hub.actOnFleet({ ...GO, freeze: inSeconds(30) })).rejects.toThrow(
+    `no freeze includes ${formatTimestamp(inSeconds(30))}`,
+  );
+  expect(lab.commits).toHaveLength(commits);
+});

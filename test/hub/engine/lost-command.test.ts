@@ -49,3 +49,13 @@ test.for(Object.entries(COMMANDS))("sites prove that a snapshot of the hub lacks
   await lab.hub.actOnFleet({ ...BY, verb: "resume" });
   expect(attention()).toEqual([]);
 });
+
+test("a command asks no more than 20 sites for a report", async () => {
+  const lab = await hubWithSites(Array.from({ length: 21 }, () => ({})));
+  onTestFinished(() => lab.end());
+  for (const site of lab.sites.values()) await site.hello();
+  await lab.pass(1);
+  await lab.hub.actOnFleet({ ...BY, verb: "pause" });
+  await lab.settle();
+  expect([...lab.sites.values()].filter(({ acks }) => acks.at(-1)?.full)).toHaveLength(20);
+});

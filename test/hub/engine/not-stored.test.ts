@@ -78,3 +78,45 @@ test("a hub that starts with a full disk shows its runs as they are stored", asy
   await lab.start();
   expect(shown().runs).toMatchObject([{ id: "pos-1", phase: "rolling" }]);
 });
+
+test("a hub that cannot store that its clock went back tries again without a message from a site", async () => {
+  const noticesAfter = async (ms: number) => {
+    lab.clock.advance(ms);
+    await lab.settle();
+    return (await lab.notices()).filter((words) => words.includes("the clock of the hub went back"));
+  };
+  lab.faults.store = true;
+  lab.clock.step(-3_600_000);
+  expect(await noticesAfter(60_000)).toEqual([]);
+  lab.faults.store = false;
+  expect(await noticesAfter(1_000)).toHaveLength(1);
+});
+
+test("a new hub that could not store its root accepts its sites when the disk has space again", async () => {
+  await lab.kill();
+  lab.loseStore();
+  lab.sites.clear();
+  lab.faults.store = true;
+  lab.throughMirror = (repository) => ({
+    poll: async (onRead) => {
+      const read = await repository.poll();
+      if (read !== null) await onRead(read);
+      return read;
+    },
+  });
+  await lab.start();
+  await lab.pass(6);
+  expect(lab.hub.read().members).toEqual([]);
+  expect(lab.logged).toContainEqual(expect.stringContaining("the disk is full"));
+  lab.faults.store = false;
+  await lab.pass(6);
+  expect(lab.hub.read().members).toHaveLength(2);
+});
+
+test("a report that arrives before the hub can answer is stored", async () => {
+  const site = lab.site("s-1");
+  await lab.kill();
+  lab.beforeStart = () => site.report();
+  await lab.start();
+  expect(lab.hub.read().members.find(({ id }) => id === "s-1")?.site.report?.body.number).toBe(site.number);
+});

@@ -90,3 +90,13 @@ test("answers without a question are ignored, and the diffs of an ended run are 
   await lab.hub.act({ run: "pos-1", verb: "abort", who: "ann", reason: "not today" });
   expect(await stored(ONE)).toBeNull();
 });
+
+test("the only site with a diff is asked again five minutes after it did not answer", async () => {
+  prepares("s-1", ONE, {}, null);
+  await lab.pass(4);
+  prepares("s-1", ONE);
+  lab.clock.advance(300_000);
+  await lab.pass(4);
+  expect(asks()).toEqual(["s-1", "s-1"]);
+  expect(await lab.hub.diff("pos-1", hashDiff(ONE))).toEqual(ONE);
+});

@@ -88,6 +88,10 @@ test("retry ends the pause of a site that waits for disk space", async () => {
   await site.report();
   expect(await lab.hub.actOnSite({ site: "s-1", verb: "retry", ...by })).toContain("tries its download again");
   expect(site.questions).toMatchObject([{ what: "sync" }]);
+  await site.say("presence", { online: false, boot: site.boot });
+  await expect(lab.hub.actOnSite({ site: "s-1", verb: "retry", ...by, reason: "once more" })).rejects.toThrow(
+    "s-1 waits for disk space, but is not connected",
+  );
 });
 
 test("sync asks a connected site to check its sources", async () => {

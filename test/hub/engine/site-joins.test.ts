@@ -219,3 +219,14 @@ it("refuses a secret that two join files share, and deletes a batch 90 days afte
   expect((await store.load()).joinRequests).toEqual([]);
   expect(await ask(statementOf(3))).toBe("unknown-token");
 });
+
+it("counts the machines that still wait, and says when the newest of them first asked", async () => {
+  const { create, ask, sign, clock, joins } = await lab();
+  await create("stores-7", [{ secret: secretOf(1), limit: 800 }]);
+  for (const machine of [1, 2, 3, 1]) {
+    await ask(statementOf(machine));
+    clock.advance(DAY);
+  }
+  sign(3);
+  expect(joins.summary()).toEqual({ waiting: 2, newest: NOW + DAY });
+});

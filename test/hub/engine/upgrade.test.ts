@@ -160,3 +160,31 @@ test("a site that a hub of 0.9.0 would have let catch up does not wait", async (
   await lab.pass(5);
   expect(version("s-3")).toBe("1.1.0");
 });
+
+test("with `late: ignore`, a site that was in no plan is not listed as waiting", async () => {
+  for (const seq of [3, 4]) {
+    lab.publish(seq);
+    lab.deploy(rollout(`1.${seq - 1}.0`, "late: ignore\n"));
+    await lab.pass(25);
+  }
+  await lab.hub.act({ verb: "revert", run: "pos-4", ...BY });
+  lab.addSite("s-4", { ring: "shop" });
+  await lab.pass(7);
+  await upgrade();
+  expect(await lab.hub.actOnFleet({ verb: "resume", ...BY })).toMatchObject({ allowed: [{ site: "s-3" }] });
+  await lab.pass(5);
+  expect(version("s-4")).toBeUndefined();
+});
+
+test("a resume that is stored does not fail with the decision after it", async () => {
+  await releaseAndRevert();
+  await upgrade();
+  await releaseHold();
+  const unsubscribe = lab.hub.subscribe(() => void (lab.faults.store = true));
+  expect(await lab.hub.actOnFleet({ verb: "resume", ...BY })).toMatchObject({ allowed: [CHANGE] });
+  expect(version("s-3")).toBe("1.0.0");
+  unsubscribe();
+  lab.faults.store = false;
+  await lab.pass(5);
+  expect(version("s-3")).toBe("1.1.0");
+});

@@ -1,6 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { exportFleet } from "../../../hub/views/fleet/fleet-export.ts";
+import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
+import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
+import { recordBranch } from "../../../shared/source/source.ts";
+import { object } from "../../shared/render/sample.ts";
+import { filesOfBundle, signedBundle, signedFiles, signedSite } from "../../support/fleet.ts";
 import { HubLab, hubWithSites, rollout } from "./hub-lab.ts";
 
 let lab: HubLab;
@@ -82,4 +87,33 @@ test("the fleet export includes the variables that a rollout may set", async () 
   await lab.pass(3);
   const [version] = exportFleet(lab.hub.read()).versions;
   expect(version).toMatchObject({ version: "1.0.0", variables: { REPLICAS: { max: 5 } } });
+});
+
+test("the fleet export names the variables that a site record sets, without their values", async () => {
+  const record = signedSite({ id: "s-3", values: { pos: { OWN: "only-here" } } });
+  lab.repository.add(recordBranch(sha256Hex("s-3")), signedFiles("sites/s-3.json", record), "record of s-3");
+  await lab.pass(7);
+  const { sites } = exportFleet(lab.hub.read());
+  expect(sites.find(({ id }) => id === "s-3")?.sets).toEqual({ pos: ["OWN"] });
+  expect(JSON.stringify(sites)).not.toContain("only-here");
+});
+
+test.each([
+  ["a value", 1, "{ REPLICAS: 0 }"],
+  ["a default", 0, "{}"],
+])("%s that leaves no Pods pauses the run after its first wave", async (_, byDefault, values) => {
+  const variables = { REPLICAS: { type: "integer", min: 0, max: 5, default: byDefault, settable: "hub" } } as const;
+  const till = object("apps/v1", "Deployment", "shop", { spec: { replicas: "${REPLICAS}" } });
+  lab.repository.commit("bundles/pos", filesOfBundle(signedBundle({ seq: 2, variables }, [till])), "1.1.0");
+  for (const each of ["{ REPLICAS: 2 }", values]) {
+    lab.deploy(rollout("1.1.0", `values: ${each}\n`));
+    await lab.pass(20);
+  }
+  expect(valuesAt("s-2")).toEqual({ REPLICAS: 2 });
+  expect(fleetView(lab.hub.read()).runs.at(-1)).toMatchObject({
+    words: expect.stringContaining("has no Pods"),
+    next: expect.stringMatching(
+      /a mistake, run `skerry rollout revert pos .*all sites, run `skerry rollout resume pos /,
+    ),
+  });
 });

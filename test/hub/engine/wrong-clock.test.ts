@@ -99,3 +99,15 @@ test("reverts and emergency runs go on", async () => {
   await lab.pass(5);
   expect([versionsOf(lab), causesOf(lab).includes("hub-clock")]).toEqual([["1.2.0"], true]);
 });
+
+test("the suspicion stays if the hub cannot store that a person has overruled it", async () => {
+  const lab = await waitingForTheNight();
+  jump(lab, 8 * HOUR);
+  lab.faults.store = true;
+  await expect(lab.hub.actOnFleet({ verb: "resume", trustsHubClock: true, ...BY_ADA })).rejects.toMatchObject({
+    code: "storage",
+  });
+  lab.faults.store = false;
+  await lab.pass(5);
+  expect([versionsOf(lab), causesOf(lab).includes("hub-clock")]).toEqual([["1.0.0"], true]);
+});

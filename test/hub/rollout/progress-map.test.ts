@@ -47,3 +47,8 @@ it("the deadline heap returns each index once, at its earliest deadline", () => 
     { numRuns: 300 },
   );
 });
+
+it("the JSON of a progress map has its sites", () => {
+  const progress = pendingProgress(0, 0);
+  expect(JSON.stringify(ProgressMap.of([["a", progress]]))).toBe(JSON.stringify([["a", progress]]));
+});

@@ -244,3 +244,9 @@ it.each<[string, PauseReason, RegExp]>([
 ])("the advice says that %s", (_, why, advice) => {
   expect(stepAfterPause(why, "pos")).toMatch(advice);
 });
+
+it("the advice after a lost volume claim leads to the events of its site", () => {
+  expect(stepAfterPause({ kind: "nobody", wave: "lab", sites: 1, lostClaims: ["s-7"] }, "pos")).toMatch(
+    /`skerry fleet events --site s-7`, and restore its data.*`skerry rollout resume pos /,
+  );
+});

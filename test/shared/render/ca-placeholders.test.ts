@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { groupKindOf, type JsonObject } from "../../../shared/kubernetes/kube-object.ts";
+import { withoutCaPlaceholders } from "../../../shared/render/ca-placeholders.ts";
 import { object, rendered } from "./sample.ts";
 
 const webhooks = (clientConfig: JsonObject): JsonObject => ({ webhooks: [{ name: "a", clientConfig }] });
@@ -19,4 +20,9 @@ it.each<[string, string, (client: JsonObject) => JsonObject]>([
       .objects[0]?.object;
   for (const caBundle of ["", "Cg==", null]) expect(render({ caBundle })).toEqual(render({}));
   expect(render({ caBundle: "Y2VydA==" })).toMatchObject(content({ caBundle: "Y2VydA==" }));
+});
+
+it("a chart's `webhooks: null` is no placeholder", () => {
+  const empty = object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", null, { webhooks: null });
+  expect(withoutCaPlaceholders(empty)).toEqual(empty);
 });

@@ -117,3 +117,7 @@ describe("an encrypted Secret", () => {
     expect(thrownBy(() => rendered(undefined, { secrets: ["0-till.json"] }))).toMatchObject({ code: "schema" });
   });
 });
+
+it("a Secret that is missing among the decrypted ones is not rendered with its placeholders", () => {
+  expect(thrownBy(() => rendered(new Map()))).toMatchObject({ code: "internal", where: `files/${PATH}` });
+});

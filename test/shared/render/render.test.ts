@@ -2,9 +2,10 @@ import { describe, expect, it } from "vitest";
 import { sha256Hex } from "../../../shared/crypto/sha256.ts";
 import { stringifySorted } from "../../../shared/documents/canonical-json.ts";
 import type { Json, JsonObject } from "../../../shared/kubernetes/kube-object.ts";
+import { configReadsOf } from "../../../shared/render/config-readers.ts";
 import { BUNDLE_LABEL } from "../../../shared/render/render.ts";
 import { configMap, siteDocument } from "../../support/fleet.ts";
-import { DIGEST, HOLDERS, IMAGE, object, refusal, rendered } from "./sample.ts";
+import { DIGEST, deployment, HOLDERS, IMAGE, object, refusal, rendered } from "./sample.ts";
 
 const data = (text: string) => rendered([configMap("till", { text })]).objects[0]?.object["data"];
 
@@ -174,3 +175,23 @@ function twoFiles(): Parameters<typeof rendered>[2] {
 function fail(): never {
   throw new Error("no such holder");
 }
+
+it.each([
+  ["ends before it begins", "a${end base64}"],
+  ["is nested nine times", "${begin base64}".repeat(9) + "${end base64}".repeat(9)],
+])("a base64 section that %s is refused", (_, text) => {
+  expect(refusal(() => data(text))).toMatchObject({ code: "variable", where: "files/0-till.json /data/text" });
+});
+
+it("an object's hash differs if its image is compared, ignored, or may lack the digest", () => {
+  const rule = { kind: "Deployment", paths: ["/spec/template/spec/containers/0/image"] };
+  const hashes = [[], [rule], [{ ...rule, only: "digest" as const }]].map(
+    (ignore) => rendered([deployment()], {}, { drift: { mode: "correct", ignore } }).objects[0]?.hash,
+  );
+  expect(new Set(hashes).size).toBe(3);
+});
+
+it("what a workload reads does not depend on the order or the number of its volumes", () => {
+  const volumes = ["b", "a", "c", "b"].map((name) => ({ configMap: { name } }));
+  expect(configReadsOf(deployment({ volumes })).map(({ ref }) => ref.name)).toEqual(["a", "b", "c"]);
+});

@@ -80,3 +80,34 @@ describe("where kubectl would leave remains of the patch", () => {
     expect(({} as Record<string, unknown>)["a"]).toBeUndefined();
   });
 });
+
+describe("unusual lists", () => {
+  const ORDER = "$setElementOrder/volumes";
+  const [a, b] = [{ name: "a" }, { name: "b" }];
+  const merged = (kind: string, spec: JsonObject, patch: JsonObject) =>
+    strategicMerge(object("v1", kind, null, { spec }), { spec: patch }, "files/p.json")["spec"];
+
+  it.each<[string, JsonObject, JsonObject, JsonObject]>([
+    ["an order creates no list", {}, { [ORDER]: [a] }, {}],
+    [
+      "an order need not name a deleted item",
+      { volumes: [a, b] },
+      { [ORDER]: [b], volumes: [{ ...a, $patch: "delete" }] },
+      { volumes: [b] },
+    ],
+    ["two empty lists give an empty list", { volumes: [] }, { volumes: [] }, { volumes: [] }],
+  ])("%s", (_title, before, patch, after) => {
+    expect(merged("Pod", before, patch)).toEqual(after);
+  });
+
+  it.each<[string, string, JsonObject, JsonObject]>([
+    ["must be a list", "Pod", { volumes: [a] }, { [ORDER]: "a" }],
+    ["must be an object", "Pod", { volumes: [a, b] }, { [ORDER]: ["b", "a"] }],
+    ["a list without a merge key cannot be merged", "Node", { podCIDRs: [] }, { podCIDRs: [a] }],
+  ])("are refused with `%s`", (words, kind, before, patch) => {
+    expect(refusal(() => merged(kind, before, patch))).toMatchObject({
+      code: "patch",
+      words: expect.stringContaining(words),
+    });
+  });
+});

@@ -240,6 +240,17 @@ describe("an attack on the files", () => {
     expect(refusal(() => parseKubeObject(verifyStoredFile(sha256Hex(deep), deep), "x.json")).code).toBe("malformed");
   });
 
+  it.each([
+    ["null", "apiVersion and kind"],
+    ['{"kind":"X","metadata":{"name":"x"}}', "apiVersion and kind"],
+    ['{"apiVersion":"v1","kind":1,"metadata":{"name":"x"}}', "apiVersion and kind"],
+    ['{"apiVersion":"v1","kind":"X"}', "metadata.name"],
+    ['{"apiVersion":"v1","kind":"X","metadata":{"name":1}}', "metadata.name"],
+  ])("the file %s, which lacks %s", (text, lacking) => {
+    const stored = verifyStoredFile(sha256Hex(text), Buffer.from(text));
+    expect(() => parseKubeObject(stored, "x.json")).toThrow(`needs ${lacking} as text`);
+  });
+
   it("damaged bytes on disk", () => {
     expect(refusal(() => verifyStoredFile(file.sha256, Buffer.from("rotten"))).code).toBe("digest");
   });
