@@ -91,7 +91,9 @@ function unpack(archive: Buffer): TarEntry[] {
     const [size, type] = [Number.parseInt(field(124, 12), 8), field(156, 1)];
     if (!(size >= 0)) break;
     const bytes = tar.subarray(at + TAR_BLOCK, at + TAR_BLOCK + size);
-    const name = type === "0" ? (longName ?? posix.join(field(345, 155), field(0, 100))) : null;
+    // Helm takes a leading "." for the chart's folder, so the path is not normalized.
+    const path = [field(345, 155), field(0, 100)].filter((part) => part !== "").join("/");
+    const name = type === "0" ? (longName ?? path) : null;
     entries.push({ name, header, bytes });
     longName = type === "x" ? /^\d+ path=(.*)$/m.exec(bytes.toString())?.[1] : undefined;
     at += TAR_BLOCK * (1 + Math.ceil(size / TAR_BLOCK));

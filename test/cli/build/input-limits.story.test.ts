@@ -85,3 +85,10 @@ test("archives of charts are unpacked only eight levels deep", () => {
   const archive = execFileSync("tar", ["-czf", "-", "-C", dirname(dirname(file)), "db"]);
   expect([7, 8].map((depth) => textsIn("db.tgz", archive, depth))).toEqual([[["db.tgz/Chart.yaml", "a: 1\n"]], []]);
 });
+
+test("the top folder of a chart's archive may be a dot, as it may for Helm", () => {
+  const file = temporaryFile("Chart.yaml");
+  writeFileSync(file, "a: 1\n");
+  const archive = execFileSync("tar", ["-czf", "-", "-C", dirname(file), "."]);
+  expect(textsIn("db.tgz", archive, 0)).toEqual([["db.tgz/Chart.yaml", "a: 1\n"]]);
+});
