@@ -11,7 +11,7 @@ const ASK = { id: "q-1", deadline: "2026-11-02T08:01:00Z" };
 
 test.each<Ask>([
   { ...ASK, what: "objects" },
-  { ...ASK, what: "logs", boot, query: {} },
+  { ...ASK, what: "logs", boot, query: { of: "current", lines: 10 } },
   { ...ASK, what: "repair", boot, request: { do: "result", bundle: "pos", action: "test", id: "a" } },
 ])("an error during the question `$what` is logged, and does not end the agent", async (ask) => {
   const fail = () => Promise.reject(new Error("no such thing"));

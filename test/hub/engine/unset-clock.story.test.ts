@@ -4,7 +4,7 @@ import { ShopLab, SOAKING } from "../views/shop-lab.ts";
 // The build defines this time before any module loads, so this test needs a process of its own.
 vi.hoisted(() => vi.stubGlobal("SKERRY_BUILT_AT", "2026-01-01T00:00:00Z"));
 
-test("a hub that starts in 1970 keeps its stored times, so no soak ends when its clock is set", async () => {
+test("a hub that starts in 1970 keeps its stored times, and no site moves when its clock is set", async () => {
   const lab = await ShopLab.running();
   await lab.release("1.1.0", SOAKING);
   await lab.kill();
