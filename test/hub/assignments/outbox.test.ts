@@ -188,3 +188,17 @@ test.each([0, 1, 2, 3, 4, 5, 6, 7, 8])(
     expect(published).toHaveLength(2);
   },
 );
+
+test("sets that fail together share one retry, and a success resets its delay", async () => {
+  const after = vi.spyOn(clock, "after");
+  for (const sites of [3, 2]) {
+    isDown = true;
+    outbox.enqueue(setsOf(sites));
+    await setImmediate();
+    isDown = false;
+    clock.advance(1_000);
+    await setImmediate();
+  }
+  expect(after.mock.calls.map(([ms]) => ms)).toEqual([1_000, 1_000]);
+  expect(published).toHaveLength(5);
+});

@@ -3,8 +3,8 @@ import { type Desired, desiredVersion } from "../../../hub/rollout/desired/desir
 import type { Revision } from "../../../hub/rollout/model/revision.ts";
 import { preparationsOf, type SetContent, withDesired } from "../../../hub/rollout/set-items.ts";
 import type { Assignment, AssignmentSet } from "../../../shared/messages/assignment.ts";
-import { targetOf } from "../rollout/samples.ts";
-import { fleetAfter } from "../rollout/tables/events.ts";
+import { targetOf } from "./samples.ts";
+import { fleetAfter } from "./tables/events.ts";
 
 const NEW_SET: [term: number, number: number] = [1, 99];
 
