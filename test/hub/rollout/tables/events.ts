@@ -1,8 +1,10 @@
 /** This file lists what can happen in a row of the tables. */
 
+import { expect } from "vitest";
 import { versionKey } from "../../../../hub/fleet/commits.ts";
 import { askAgain, revertSite } from "../../../../hub/rollout/requests/site-requests.ts";
 import { durationMs, shortenDigest } from "../../../../shared/documents/schema-types.ts";
+import { AppError } from "../../../../shared/errors.ts";
 import type { BlockReason } from "../../../../shared/messages/blocked.ts";
 import type { OwnerWait } from "../../../../shared/messages/owner.ts";
 import type { ReportedState, ReportItem } from "../../../../shared/messages/report.ts";
@@ -141,6 +143,7 @@ const OF_SITE: Events<TableSite> = {
 };
 
 const OF_FLEET: Events<TableFleet> = {
+  "the hub refuses that (.+)": (fleet, event) => expect(() => dispatch(OF_FLEET, fleet, event)).toThrow(AppError),
   "in one commit (.+)": (fleet, events) =>
     fleet.hub.inOneCommit(() => {
       for (const event of events.split(" and ")) dispatch(OF_FLEET, fleet, event);

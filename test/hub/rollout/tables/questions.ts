@@ -2,6 +2,7 @@
 import { isReturn, repeatsFor } from "../../../../hub/rollout/model/purpose.ts";
 import { rollbackPreview } from "../../../../hub/rollout/requests/record-revert.ts";
 import { unapprovedSites } from "../../../../hub/rollout/requests/takeover.ts";
+import { upgradeWaits } from "../../../../hub/rollout/requests/upgrade-waits.ts";
 import { availableVerbs } from "../../../../hub/rollout/requests/verb-rules.ts";
 import { describeStatus } from "../../../../hub/rollout/status/run-status.ts";
 import type { Standing } from "../../../../hub/rollout/status/standing.ts";
@@ -83,6 +84,10 @@ export function answer(fleet: TableFleet, question: string): string {
         .standings()
         .map(({ rollout }) => rollout)
         .toSorted(),
+    );
+  if (question === "upgrade waits")
+    return words(
+      upgradeWaits(hub.state(), hub.now).map(({ site, from, to }) => `${site} from ${from ?? "nothing"} to ${to}`),
     );
   if (question === "archive") return words([...hub.archive.keys()].toSorted());
   const [, subject = "", about = "", within = "north"] = /^(\S+) (.+?)(?: in (\S+))?$/.exec(question) ?? [];

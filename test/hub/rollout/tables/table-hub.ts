@@ -11,6 +11,7 @@ import { refusalReason, type VerbCommand } from "../../../../hub/rollout/request
 import type { Standing } from "../../../../hub/rollout/status/standing.ts";
 import { shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
+import { compareVersions } from "../../../../shared/version-order.ts";
 import type { Target } from "../../../../shared/waves/plan.ts";
 import { FakeHub, resultOf } from "../fake-hub.ts";
 import { specOf } from "../samples.ts";
@@ -60,12 +61,13 @@ export class TableHub extends FakeHub {
     const file = { sites: { region: name }, version: target.version, values: target.given };
     const spec = specOf(Object.assign(file, ...settings.map((setting) => lookUp(SETTINGS, setting))));
     const seen = { name, commit: `${this.now}`, sha256: "seed", version: target.version, refused: null };
+    const before = Object.values(VERSIONS).find((each) => each.version === this.files.get(name)?.version);
     const start: Start = {
       kind: "start",
       seen,
       target,
       order: { ...order, spec },
-      wentUp: false,
+      wentUp: before !== undefined && compareVersions(target, before) > 0,
       where: (pointer) => pointer,
     };
     this.#changeFile(start);
@@ -84,7 +86,7 @@ export class TableHub extends FakeHub {
     const start = this.#starts.get(from) as Start;
     this.inOneCommit(() => {
       this.deleteFile(from);
-      this.#changeFile({ ...start, seen: { ...start.seen, name } });
+      this.#changeFile({ ...start, wentUp: false, seen: { ...start.seen, name } });
     });
   }
 
@@ -106,7 +108,7 @@ export class TableHub extends FakeHub {
 
   start(rollout: string): void {
     const start = this.#starts.get(rollout) as Start;
-    this.settle({ changes: [{ ...start, order: { ...start.order, reason: "once more" } }] });
+    this.settle({ changes: [{ ...start, wentUp: false, order: { ...start.order, reason: "once more" } }] });
   }
 
   startRecordsOnly(rollout: string): void {
