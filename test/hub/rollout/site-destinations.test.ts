@@ -133,7 +133,7 @@ describe("a rollback", () => {
     const { introduced } = site.sent as Assigned;
     const member = withReport(
       site.member,
-      { ...body, assignment: introduced, blocked: [{ bundle: "pos", reason: "record" }] },
+      { ...body, assignment: [...introduced], blocked: [{ bundle: "pos", reason: "record" }] },
       0,
     );
     expect(usableRecord(1, run.id, targetOf(1), { ...site, member })).toBe(2);
