@@ -37,5 +37,12 @@ export function assignedLoop(site: Awaited<ReturnType<typeof labSite>>, parts: L
     },
     /** Runs cycles until the check no longer throws. */
     until: (check: () => void) => waitFor(() => cycle().then(check)),
+    /** Does the same, and moves the clock forward after each cycle. */
+    hurryUntil: (stepMs: number, check: () => void) =>
+      waitFor(async () => {
+        await cycle();
+        clock.jump(stepMs);
+        check();
+      }),
   };
 }

@@ -49,12 +49,7 @@ async function guardedSite(denied: string) {
   const site = await labSite(undefined, { root });
   await site.edit(webhookDefinition());
   const loop = assignedLoop(site);
-  const hurryUntil = (check: () => void) =>
-    loop.until(() => {
-      loop.clock.jump(1_000);
-      check();
-    });
-  const reach = (state: string) => hurryUntil(() => expect(site.state()).toBe(state));
+  const reach = (state: string) => loop.hurryUntil(1_000, () => expect(site.state()).toBe(state));
   await loop.assign(site.shelve(1, [WEBHOOK, till("v1")], PATIENT));
   await reach("committed 1.0.0");
 
@@ -76,7 +71,7 @@ async function guardedSite(denied: string) {
     await reach("verifying 1.1.0");
     expect(await site.data("till")).toEqual({ greeting: "v2" });
   };
-  return { site, loop, server, webhooks, hurryUntil, reach, startUpdate };
+  return { site, loop, server, webhooks, reach, startUpdate };
 }
 
 const DRIFT = expect.stringMatching(/^drift .*ValidatingWebhookConfiguration/);
@@ -100,12 +95,12 @@ test("a rollback passes the bundle's own webhook with an exemption, which is rem
 });
 
 test("if the API server refuses to remove an exemption, the agent retries by itself after 5 s", async () => {
-  const { loop, server, webhooks, hurryUntil, reach, startUpdate } = await guardedSite("v1");
+  const { loop, server, webhooks, reach, startUpdate } = await guardedSite("v1");
   await startUpdate();
   server.refusesToChange = (webhook) => webhook["webhooks"] === undefined;
   loop.clock.jump(11 * HOUR);
   await reach("reverted 1.0.0");
-  await hurryUntil(() => expect(server.refusedAt.length).toBeGreaterThan(1));
+  await loop.hurryUntil(1_000, () => expect(server.refusedAt.length).toBeGreaterThan(1));
   const [first = 0, second = 0] = server.refusedAt;
   expect(second - first).toBeGreaterThanOrEqual(5_000);
   expect(loop.report()?.problem).toBeUndefined();

@@ -33,16 +33,11 @@ test("a dry run without an answer is repeated, and reported once although the er
     attempts += 1;
     throw new KubeError("wait", `no answer at port ${40_000 + attempts}`, { status: 500, reason: "" });
   });
-  const hurryUntil = (check: () => void) =>
-    loop.until(() => {
-      loop.clock.jump(300_000);
-      check();
-    });
   await loop.assign({ ...site.shelve(1, till("v1")), mode: "prepare" });
-  await hurryUntil(() => expect(attempts).toBeGreaterThan(4));
+  await loop.hurryUntil(300_000, () => expect(attempts).toBeGreaterThan(4));
   expect([loop.report()?.prepared?.[0]?.code, site.events()]).toEqual(["kube", ["prepared"]]);
   apply.mockRestore();
-  await hurryUntil(() => expect(loop.report()?.prepared?.map(({ code }) => code)).toEqual([undefined]));
+  await loop.hurryUntil(300_000, () => expect(loop.report()?.prepared?.map(({ code }) => code)).toEqual([undefined]));
   expect(await site.names()).toEqual([]);
 });
 
