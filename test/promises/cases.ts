@@ -34,6 +34,12 @@ export const CASES: readonly Case[] = [
     ends: { canary: "v3 > v4", others: "v4" },
   },
   {
+    name: "a bad version stops in its wave when the file is reverted to it",
+    sequence: "completed, pause: release bad, release, wait, git revert",
+    ends: { frail: "v4 (crashed) > v3", last: "v2 > v3", late: "v3", others: "v4" },
+    shows: /Paused because v4 failed at 1 of \d sites in wave "second"/,
+  },
+  {
     name: "a suspended site goes back when its suspension has ended",
     sequence: "half way, pause: suspend canary, revert",
     ends: { canary: "v3 > v2", others: "v2" },

@@ -19,7 +19,7 @@ export function statusLine({ rollouts }: Shown, rollout: string): string {
 export function readLine(line: string): { version: string; phase: string; isByFailures: boolean } {
   const [, version = "", phase = ""] = /^\S+ \S+ (\S+) (\w+)/.exec(line) ?? [];
   // A run that waits because of a stop quotes the reason of the run that was stopped.
-  const isStopped = (phase === "paused" && !/was (reverted|aborted)/.test(line)) || phase.startsWith("revert");
+  const isStopped = (phase === "paused" && !/was (reverted|aborted) in /.test(line)) || phase.startsWith("revert");
   return {
     version,
     phase,
