@@ -101,9 +101,10 @@ class Play {
 
   async pass(ms: number): Promise<void> {
     const { world } = this;
+    const isBaseDown = (site: string): boolean => world.site(site).base.isBroken();
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       const before = this.north();
-      const isLabHarmed = WAVES[0].every((site) => world.site(site).base.isBroken()) && !this.isBackendDown;
+      const isLabHarmed = WAVES[0].every(isBaseDown) && !WAVES[2].some(isBaseDown);
       await world.pass(STEP_MS);
       const moment = { ...this, now: world.now, failedAt: this.#failedAt, isLabHarmed };
       for (const [index, version = ""] of this.north().entries())
