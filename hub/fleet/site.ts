@@ -97,6 +97,8 @@ export interface Outage {
   since: number;
   /** Says for the recently updated bundles how many ms before the outage their update had ended. */
   after: Readonly<Record<string, number>>;
+  /** Lists the bundles that have changed their version since the outage began. */
+  updatedSince?: readonly string[];
   /** Is set while the bundle's own update or rollback explains the outage. */
   isOwn?: true;
 }

@@ -63,6 +63,8 @@ function countOthers(bundle: string, began: number, run: Run, fleet: Fleet): Fou
     const progress = run.sites.get(id);
     if (site.presence === "offline" || (progress?.assignedAt != null && progress.since >= justBefore)) continue;
     const [item, outage] = [itemOf(site, bundle), site.outages?.find((each) => each.bundle === bundle)];
+    // The run before this one has updated the site, and its version may be why the outage lasts.
+    if (progress !== undefined && outage?.updatedSince?.includes(run.target.bundle)) continue;
     // Another rollout may be doing the same harm, which is no reason to excuse this one.
     const hasTurned = outage !== undefined && outage.since >= from && !outage.isOwn && !followsUpdate(outage, run);
     if (hasTurned) others.unhealthy += 1;

@@ -56,6 +56,12 @@
     - rule: An unrelated version inherits the harm, also through another run
       when: each of ab sees base unhealthy, 30m pass, north names v3 three-soaking, north names v4 canary, sites follow
       expect: { north status: moving, d runs: v1 }
+    - rule: A site that got the last version during a general outage excuses nothing afterwards
+      when: each of abcdef sees base unhealthy, promote north --wave lab, d commits, each of ef sees base healthy, north names v3 three-soaking, each of abc commits
+      expect: { north status: moving }
+    - rule: A general outage that still lasts does not hold up the next version
+      when: each of abcdef sees base unhealthy, promote north --wave lab, d commits, north names v3 three-soaking, each of abc commits
+      expect: { north status: soaking }
     - rule: A renamed file inherits the harm
       when: each of ab sees base unhealthy, north is renamed west, sites follow
       expect: { west status: moving }
