@@ -101,6 +101,9 @@
     - rule: The same harm in another rollout excuses nothing
       when: each of def moves south, south names v2, north names v2 three-soaking, sites follow, each of abcdef sees base unhealthy
       expect: { north status: moving }
+    - rule: Sites of another rollout still show a general outage after their update
+      when: each of def moves south, north names v2 three-soaking, sites follow, each of abcdef sees base unhealthy, south names v2, sites follow
+      expect: { north status: soaking, d runs: v2 }
     - rule: A bundle whose update began first can be harmed too
       when: each of ab sees base verifying, north names v2 three-soaking, sites follow, each of ab sees base stuck
       expect: { north status: moving }
