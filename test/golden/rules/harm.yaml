@@ -35,6 +35,9 @@
     - rule: An offline site is not compared
       when: each of ab sees base unhealthy, d sees base unhealthy, d leaves
       expect: { north status: moving }
+    - rule: A site whose bundle is updating is not compared
+      when: each of ab sees base unhealthy, d sees base verifying
+      expect: { north says: /at 0 of 2 elsewhere/ }
     - rule: An update at another site is no trouble
       when: each of ab sees base unhealthy, d sees base verifying
       expect: { north status: moving }
@@ -83,6 +86,9 @@
     - rule: Old trouble at other sites excuses nothing
       when: d sees base unhealthy, 1h pass, north names v2 three-soaking, sites follow, each of ab sees base unhealthy
       expect: { north status: moving }
+    - rule: An emergency run does not wait for its own harm
+      when: north names v2 canary emergency, approve north, approve north as bob, a verifies, a sees base unhealthy, a commits, sites follow
+      expect: { north is: completed }
     - rule: Harm never reverts a run
       when: north names v2 three-soaking revertAll, sites follow, each of ab sees base unhealthy, 30m pass
       expect: { north is: paused, a gets: nothing }
@@ -119,3 +125,22 @@
     - rule: One site's trouble does not hide the harm to another bundle
       when: a sees base unhealthy, each of bc sees till unhealthy
       expect: { north says: /till turned unhealthy at 2 of 3 sites/ }
+    - rule: Trouble of another bundle at other sites excuses nothing
+      when: each of ab sees base unhealthy, each of def sees till unhealthy
+      expect: { north says: /base turned unhealthy at 2 of 3 sites .* at 0 of 3 elsewhere/ }
+
+# Every connected site got v2 during an outage. Nothing shows whether v2 now keeps base down.
+- given: each of abcdef runs base, each of abcdef sees base healthy, north completes v1, 2h pass, north names v2 three-soaking, sites follow, each of abcdef sees base unhealthy, f leaves, promote north --wave lab, d commits, e verifies, north names v3 three-soaking
+  rules:
+    - rule: Without a site to compare with, the next version waits
+      when: each of abc commits
+      expect: { north says: /base turned unhealthy at 3 of 3 sites/ }
+    - rule: It goes on by itself when the outage ends
+      when: each of abc commits, each of abc sees base healthy
+      expect: { north status: soaking }
+    - rule: A late site that has the outage without v2 lets it go on
+      when: each of abc commits, f returns
+      expect: { north status: soaking }
+    - rule: A late site that has recovered without v2 keeps it waiting
+      when: each of abc commits, f returns, f sees base healthy
+      expect: { north says: /at 0 of 1 elsewhere/ }
