@@ -7,10 +7,11 @@ const ROOT = join(import.meta.dirname, "..");
 
 const COMMENT_WIDTH = 100;
 
-const sources = globSync("{agent,cli,hub,shared}/**/*.{ts,tsx}", { cwd: ROOT }).map((path) => ({
-  path,
-  text: readFileSync(join(ROOT, path), "utf8"),
-}));
+function read(pattern: string): { path: string; text: string }[] {
+  return globSync(pattern, { cwd: ROOT }).map((path) => ({ path, text: readFileSync(join(ROOT, path), "utf8") }));
+}
+
+const sources = read("{agent,cli,hub,shared}/**/*.{ts,tsx}");
 
 it("comments wrap at 100 columns", () => {
   const wide = sources.flatMap(({ path, text }) =>
@@ -40,17 +41,18 @@ function otherNamesIn(path: string, text: string): string[] {
     .map((phrase) => `${path}: ${phrase}`);
 }
 
-it("in messages and help texts, a person reverts and a site rolls back", () => {
+it("in messages, help texts and the demo, a person reverts and a site rolls back", () => {
   // The converters recognise the texts that old releases have stored.
-  const found = sources
+  const found = [...sources, ...read("test/lab/demo/*.ts")]
     .filter(({ path, text }) => !/old-releases/.test(path) && /\bback\b|(?:a|the) return|return\w* to/i.test(text))
     .flatMap(({ path, text }) => messagesIn(path, text).flatMap((message) => otherNamesIn(path, message.text)));
   expect(found).toEqual([]);
 });
 
-it("in the manual, a person reverts and a site rolls back", () => {
-  const found = globSync("{README.md,examples/README.md,docs/**/*.md}", { cwd: ROOT }).flatMap((path) =>
-    otherNamesIn(path, readFileSync(join(ROOT, path), "utf8").replaceAll(/\s+/g, " ")),
+it("in the manual, the changelog and the examples, a person reverts and a site rolls back", () => {
+  const found = read("{*.md,docs/**/*.md,{deploy,examples}/**/*.{md,yaml}}").flatMap(({ path, text }) =>
+    // A phrase may continue in the next line, which in YAML begins with a comment sign.
+    otherNamesIn(path, text.replaceAll(/\s+(?:#\s+)?/g, " ")),
   );
   expect(found).toEqual([]);
 });

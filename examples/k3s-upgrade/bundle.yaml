@@ -5,8 +5,8 @@ name: k3s-upgrade
 version: 1.0.0
 content: { manifests: manifests }
 scope: [{ sites: {} }]
-# k3s cannot go back to an older version. The Plans come after these phases, so a site that has
-# started them does not roll back: if they fail, it is `stuck`, and the rollout pauses.
+# k3s cannot be downgraded. The Plans come after these phases, so a site that has started them
+# does not roll back: if they fail, it is `stuck`, and the rollout pauses.
 phases:
   - { name: settings, objects: { apiVersion: v1 } }
   - { name: rights, objects: { apiVersion: rbac.authorization.k8s.io/v1 } }

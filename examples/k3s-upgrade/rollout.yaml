@@ -7,7 +7,7 @@ waves:
   - { name: canary, take: 2%, soak: 1d, success: 100% }
   - { name: early, upTo: 25%, soak: 1d }
   - { name: rest }
-# Never revert: k3s cannot go back.
+# Never revert, because k3s cannot be downgraded.
 failure: { over: 1%, then: pause }
 # Longer than health.deadline of the bundle.
 site: { deadline: 3h }

@@ -41,7 +41,7 @@ function guideFor({ hub, sites }: Stage, { cuts, canCrash }: { cuts: string; can
   const [first, second = first] = sites as [Site, ...Site[]];
   const { adminToken, caFile, server } = first.cluster;
   const crash = `
- 5. Let the running version begin to crash at all sites. The hub names the cause and the way back.
+ 5. Let the running version begin to crash at all sites. The hub names the cause and the remedy.
       curl -X POST ${cuts}/crash
 `;
   return `

@@ -39,13 +39,13 @@ export const leak: Part = {
     const [entry] = run.crashes ?? [];
     check(
       entry?.cause?.reason === "OOMKilled" && entry.revertsTo === "1.4.0",
-      "the hub names the cause and the way back",
+      "the hub names the cause, and the version that the sites would roll back to",
     );
     say(`${run.words} ${entry.words}`);
     for (const site of sites.filter(({ id }) => !early.has(id))) await expectGreeting(site, "good evening", 0);
     await fleet.deploy("1.4.0");
     for (const site of sites) await expectGreeting(site, "good evening");
     await until("the hub lists no crashes", PATIENCE_MS, async () => (await hub.view()).crashes === undefined);
-    say(`no other site got ${LEAKING}, and after the file has gone back, all sites run 1.4.0`);
+    say(`no other site got ${LEAKING}, and after a revert in the rollout file, all sites run 1.4.0`);
   },
 };

@@ -78,7 +78,7 @@ export const waves: Part = {
 };
 
 const drift: Part = {
-  title: "a manual edit and a deletion are reverted",
+  title: "a site corrects a manual edit and a deletion",
   play: async (stage, say) => {
     const site = stage.sites[1] ?? (stage.sites[0] as Site);
     const editHealed = await healTime(
@@ -211,7 +211,7 @@ export const hubKilled: Part = {
 };
 
 const offlineRestart: Part = {
-  title: "a site restarts without a network, reverts a manual edit, and gets 1.4.0 later",
+  title: "a site restarts without a network, corrects a manual edit, and gets 1.4.0 later",
   play: async (stage, say) => {
     const site = last(stage.sites);
     site.cut();
@@ -221,7 +221,7 @@ const offlineRestart: Part = {
     await site.start();
     await expectGreeting(site, "good day");
     say(
-      `${site.id} restarted without a network, and reverted the edit after ${(performance.now() - start).toFixed(0)} ms`,
+      `${site.id} restarted without a network, and corrected the edit after ${(performance.now() - start).toFixed(0)} ms`,
     );
     await stage.fleet.release({ version: "1.4.0", greeting: "good evening" });
     await stage.fleet.deploy("1.4.0");
