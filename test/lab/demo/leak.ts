@@ -45,6 +45,8 @@ export const leak: Part = {
     for (const site of sites.filter(({ id }) => !early.has(id))) await expectGreeting(site, "good evening", 0);
     await fleet.deploy("1.4.0");
     for (const site of sites) await expectGreeting(site, "good evening");
+    await everySiteRuns(stage, "1.4.0", sites);
+    await runIs(stage, "1.4.0", "completed");
     await until("the hub lists no crashes", PATIENCE_MS, async () => (await hub.view()).crashes === undefined);
     say(`no other site got ${LEAKING}, and after a revert in the rollout file, all sites run 1.4.0`);
   },
