@@ -117,6 +117,15 @@
       when: north completes v2, each of ab sees base unhealthy, north names v3 canary, sites follow
       expect: { north is: completed }
 
+- given: each of s1 to s40 runs base, each of s1 to s40 sees base healthy, north completes v1, 2h pass, north names v2 all-soaking, sites follow
+  rules:
+    - rule: Less than a tenth of many sites is a coincidence
+      when: each of s1 to s3 sees base unhealthy
+      expect: { north status: soaking }
+    - rule: A tenth of many sites stop the run
+      when: each of s1 to s4 sees base unhealthy
+      expect: { north says: /base turned unhealthy at 4 of 40 sites/ }
+
 - given: each of abcdef runs base, each of abcdef sees base healthy, north completes v2, each of abcdef runs till, each of abcdef sees till healthy, 2h pass, north names v3 three-soaking, sites follow
   rules:
     - rule: Trouble of different bundles does not add up

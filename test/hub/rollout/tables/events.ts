@@ -152,6 +152,9 @@ const OF_FLEET: Events<TableFleet> = {
   "each of ([a-f]+) (.+)": (fleet, ids, event) => {
     for (const id of ids) dispatch(OF_SITE, fleet.site(id), event);
   },
+  "each of s1 to s(\\d+) (.+)": (fleet, last, event) => {
+    for (let number = 1; number <= Number(last); number += 1) dispatch(OF_SITE, fleet.site(`s${number}`), event);
+  },
   "apply gives (\\w+) (\\S+)(.*)": ({ hub }, rollout, name, settings) =>
     hub.commitFile(rollout, name, settings.split(" ").slice(1), { isOfApply: true }),
   "(v\\S+) (.+)": ({ hub }, name, property) => hub.publish({ ...hub.version(name), ...lookUp(PROPERTIES, property) }),
