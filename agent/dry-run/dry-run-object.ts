@@ -101,16 +101,19 @@ export async function dryRunObject(
     }
     if (is === "again") return { again: `${formatRef(ref)}: ${message}` };
     if (is === "not-checked") return declared(is, wanted, { message });
-    if (is === "immutable" && (isJob(ref) || wanted.recreate))
-      return (await volumeClaimProblem(ref, context, wanted.object)) ?? declared("recreate", wanted);
+    if (is === "immutable" && (isJob(ref) || wanted.recreate)) return await recreation(wanted, context);
     const holder = message.includes("already allocated") ? formerHolder(wanted, context) : undefined;
     if (holder !== undefined)
       return declared("not-checked", wanted, { message: `${holder.name} has its ${holder.claim} until the update` });
     const takeover = await takesFieldsOver(error, wanted, context);
     if (takeover !== null || !wanted.recreate || !(await refusesOnlyUpdate(error, wanted.object, context.kube)))
       return takeover ?? refused(ref, message);
-    return (await volumeClaimProblem(ref, context, wanted.object)) ?? declared("recreate", wanted);
+    return await recreation(wanted, context);
   }
+}
+
+async function recreation(wanted: RenderedObject, context: DryRunContext): Promise<DryRunOutcome> {
+  return (await volumeClaimProblem(wanted.ref, context, wanted.object)) ?? declared("recreate", wanted);
 }
 
 async function hasOldApiVersions(ref: ObjectRef, { kube }: DryRunContext): Promise<boolean> {

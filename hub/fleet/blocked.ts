@@ -59,6 +59,11 @@ export function obstacleOf(
   };
 }
 
+/** Agents report this wait as `not-before` without a time, because older hubs know that reason. */
+export function waitsForUncordon({ reason, until }: BlockedVersion): boolean {
+  return reason === "not-before" && until === undefined;
+}
+
 /**
  * Returns the kind of obstacle that an event names, or null for other events. In events, agents
  * send the reason as text.

@@ -76,6 +76,9 @@ export const CONFLICT = "another bundle has one of its objects";
 /** A site is deferred with this code while the version has no Pod there that could run. */
 export const NO_PODS = "not-found" satisfies ErrorCode;
 
+/** A site is deferred with this code while all of its nodes are cordoned. */
+export const CORDONED = "kube" satisfies ErrorCode;
+
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);
 export const UPDATING: ReadonlySet<SiteOutcome> = new Set(["notified", "applying", "verifying"]);
 export const UNDECIDED: readonly SiteOutcome[] = ["pending", "preparing", "ready", ...UPDATING];

@@ -3,7 +3,7 @@ import type { ErrorCode } from "../../../shared/errors.ts";
 import { isHealthy, isReportOf, isSettled, type ReportItem } from "../../../shared/messages/report.ts";
 import { describeScaled } from "../../../shared/messages/scaled-workloads.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
-import { obstacleOf } from "../../fleet/blocked.ts";
+import { obstacleOf, waitsForUncordon } from "../../fleet/blocked.ts";
 import type { Assigned } from "../../fleet/site.ts";
 import {
   failureOf,
@@ -17,7 +17,7 @@ import {
 import { offlineWithoutAnswerAt } from "../facts/offline.ts";
 import type { Revision } from "../model/revision.ts";
 import { isUnderWay, openWave, type Run } from "../model/run.ts";
-import { CONFLICT, NO_PODS, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
+import { CONFLICT, CORDONED, NO_PODS, type SiteProgress, type SiteVerdict } from "../model/site-progress.ts";
 import type { SiteContext } from "./site-context.ts";
 
 /** These functions read from a site's reports how far it has come with its assignment. */
@@ -71,7 +71,8 @@ export function assignedAs(outcome: SiteOutcome, code: ErrorCode | null = null):
 function evaluateReport(before: SiteProgress, assigned: Assigned, site: SiteState, context: SiteContext): SiteVerdict {
   const { member, item, bundle } = site;
   const obstacle = obstacleOf(member.site, bundle, assigned);
-  if (obstacle?.kind === "waits") return assignedAs("deferred", obstacle.code ?? "claimed");
+  if (obstacle?.kind === "waits")
+    return assignedAs("deferred", waitsForUncordon(obstacle) ? CORDONED : (obstacle.code ?? "claimed"));
   const refused = refusalCode(member.site, bundle, assigned.digest);
   // The site keeps its assignment, so that it starts by itself when the other bundle lets go.
   if (refused === "claimed") return { ...assignedAs("deferred", refused), why: CONFLICT };

@@ -5,6 +5,7 @@ import { compareVersionOrder, formatTimestamp, shortenDigest } from "../../../sh
 import type { Finding } from "../../../shared/findings/causes.ts";
 import { HIGH_LOAD } from "../../../shared/messages/facts.ts";
 import { describeLoss } from "../../../shared/messages/losses.ts";
+import { waitsForUncordon } from "../../fleet/blocked.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import { reconnectSeconds, restartSeconds } from "../../fleet/reconnects.ts";
 import { holdReason, itemOf } from "../../rollout/facts/evidence.ts";
@@ -182,11 +183,10 @@ function stalledImages({ member }: SiteFacts): readonly Finding[] {
   });
 }
 
-/** Agents report this wait as `not-before` without a time, which older hubs know. */
 function cordonedNodes({ member }: SiteFacts): readonly Finding[] {
-  return (member.site.report?.body.blocked ?? []).flatMap(({ bundle, reason, until, message }): Finding[] =>
-    reason === "not-before" && until === undefined && message ? [{ cause: "cordoned", bundle, words: message }] : [],
-  );
+  return (member.site.report?.body.blocked ?? [])
+    .filter(waitsForUncordon)
+    .map(({ bundle, message }) => ({ cause: "cordoned", bundle, words: message }));
 }
 
 function givenUpSettings({ member }: SiteFacts): readonly Finding[] {

@@ -52,12 +52,13 @@ export function siteFindings(member: FleetMember, context: FleetContext): SiteFi
   return { findings, state, condition: conditionOf(findings, state), connection, isStale };
 }
 
-/** The trouble of a bundle is listed under the run that the site's failure has stopped. */
+/** The trouble of a bundle is listed under the run that the site's failure or loss has stopped. */
 function stoppedRun(finding: Finding, { member, context: { runs, explanations } }: SiteFacts): string | undefined {
-  if (explanations.size === 0 || siteRowOf(finding).state === undefined) return undefined;
+  const isLoss = finding.cause === "loss";
+  if (explanations.size === 0 || (!isLoss && siteRowOf(finding).state === undefined)) return undefined;
   const stopped = runs.findLast(({ run }) => {
     const progress = run.target.bundle === finding.bundle && explanations.has(run.id) && run.sites.get(member.id);
-    return progress && (FAILURES.has(progress.outcome) || progress.code === "claimed");
+    return progress && (isLoss ? progress.hasLosses : FAILURES.has(progress.outcome) || progress.code === "claimed");
   });
   return explanations.get(stopped?.run.id ?? `${finding.bundle} at ${member.id}`);
 }

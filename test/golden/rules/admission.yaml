@@ -27,6 +27,9 @@
     - rule: A site waits for a required bundle
       when: v2 requires base, north names v2
       expect: { a is: deferred, north says: /waiting for another bundle/ }
+    - rule: A site whose nodes are all cordoned waits without a deadline
+      when: north names v2 canary, a is blocked by not-before, 1h pass
+      expect: { a is: deferred, north says: /a .waiting for a node to be uncordoned/ }
     - rule: A site that has the content waits for nothing that the content requires
       when: v2 requires base, a installs v2 by USB, north names v2+5
       expect: { a gets: v2+5 }
