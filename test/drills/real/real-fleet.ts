@@ -27,6 +27,7 @@ export type Version = { objects: readonly KubeObject[] } & Partial<BundleManifes
 export type Versions = Readonly<Record<string, Version>>;
 
 export const TWO_WAVES = { ...SAFE_FILE, waves: [SAFE_FILE.waves[0], SAFE_FILE.waves[2]] };
+const NAMESPACES = ["shop", "skerry-system"];
 const WORKLOADS = ["Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"];
 /** After a write, the controllers get this long for their next write. */
 const REACTION = { everyMs: 200 };
@@ -48,7 +49,7 @@ export class RealFleet extends Fleet<RealSite> {
   async start(objects: readonly KubeObject[], undo: Undo): Promise<void> {
     const kinds = ["*", ...new Set(objects.map(groupKindOf))];
     const signers = { keys: ["pos", "pos2"], threshold: 2, epoch: 1 };
-    await this.open([{ pattern: "*", ...signers, namespaces: ["shop"], kinds, podSecurity: "privileged" }], undo);
+    await this.open([{ pattern: "*", ...signers, namespaces: NAMESPACES, kinds, podSecurity: "privileged" }], undo);
   }
 
   protected async addSites(place: Place): Promise<void> {
@@ -58,7 +59,8 @@ export class RealFleet extends Fleet<RealSite> {
       const [cluster] = clustersOf([access], place.undo) as [Cluster];
       const kube = await connect({ kubeconfig: access.kubeconfig });
       place.undo.add(() => kube.close());
-      await ask(cluster, "POST", "/api/v1/namespaces", { metadata: { name: "shop" } }, "application/json");
+      for (const name of NAMESPACES)
+        await ask(cluster, "POST", "/api/v1/namespaces", { metadata: { name } }, "application/json");
       const node = new PlayedNode(cluster, kube, this.clock);
       place.undo.add(() => node.stop());
       await node.start();

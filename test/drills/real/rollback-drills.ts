@@ -1,4 +1,5 @@
 /** In these drills, a site must come back whole by itself. */
+import { agentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { ask } from "../../lab/demo/cluster.ts";
 import { configMap } from "../../support/fleet.ts";
@@ -44,6 +45,12 @@ const LOCKED = {
   metadata: { name: "lock", namespace: "shop", finalizers: ["example.com/never"] },
 };
 
+/** To Kubernetes, `512m` means about half a byte. */
+function agentWithMistypedLimit(): KubeObject {
+  const agent = agentDeployment({ name: "skerry-agent-2-0-0", image: String(runs("works").containers[0]?.["image"]) });
+  return JSON.parse(JSON.stringify(agent).replace("512Mi", "512m"));
+}
+
 /** The Pod of the old version keeps running, but the site is not whole. */
 const hasOnePod = async ({ node }: RealSite) => (await node.list("v1 Pod", "app=till")).length === 1;
 
@@ -80,6 +87,13 @@ export const ROLLBACK_DRILLS: readonly RealDrill[] = [
     works: hasOnePod,
     expected: ROLLED_BACK,
     namedBy: /pos 2.0.0 is paused/,
+  },
+  {
+    name: "Gives the agent an invalid memory limit",
+    running: pos(till()),
+    released: { agent: { objects: [agentWithMistypedLimit()] } },
+    expected: { reached: "no site", back: "not needed", isNamed: true },
+    namedBy: /agent 1.0.0.*memory limit/,
   },
   {
     name: "Adds an unavailable APIService",
