@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { heldFor } from "../target/sample.ts";
 import { deployment, labSite } from "./lab-site.ts";
 import { map } from "./order.ts";
 import {
@@ -47,6 +48,24 @@ it("a revert keeps a claim that the version has added, and falls back if it fail
   await rollBack(site);
   expect(site.state()).toBe("reverted 1.2.0");
   expect(await site.names("Deployment", "apps/v1")).toEqual(["menu"]);
+});
+
+it("a revert waits for a hold, and does not go below the floor", async () => {
+  const site = await labSite();
+  const [good, bad] = [[map("shop", "conf")], [map("shop", "conf"), map("shop", "added")]];
+  await reach(site, "committed", 1, good);
+  await reach(site, "committed", 2, bad);
+  site.now({ maintenanceHold: heldFor("10m") });
+  site.assign(1, good, {}, { back: true });
+  await untilSays(site, "held");
+  expect((await site.names()).toSorted()).toEqual(["added", "conf"]);
+  site.now({ maintenanceHold: null });
+  await site.until("the revert", async () => (await site.names()).join() === "conf");
+
+  await reach(site, "committed", 3, bad, { floor: [1, 3] });
+  site.assign(1, good, {}, { back: true });
+  await untilSays(site, "below-floor");
+  expect((await site.names()).toSorted()).toEqual(["added", "conf"]);
 });
 
 it("a site that may not delete an abandoned Job completes its revert, and reports the Job", async () => {
