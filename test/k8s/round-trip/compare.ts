@@ -10,9 +10,12 @@ import {
 } from "../../../shared/kubernetes/kube-object.ts";
 import { samplesFor } from "./samples.ts";
 
-/** Kubernetes chooses these values, so they differ between any two clusters. */
+/**
+ * Kubernetes chooses these values, so they differ between any two clusters. It names a claim's
+ * provisioner only if it sees the claim before the played provisioner does.
+ */
 const CHOSEN =
-  /^(?:status|uid|resourceVersion|generation|creationTimestamp|managedFields|clusterIPs|nodePort|nodeName|volumeName|deployment.kubernetes.io\/revision|deprecated.daemonset.template.generation)$/;
+  /^(?:status|uid|resourceVersion|generation|creationTimestamp|managedFields|clusterIPs|nodePort|nodeName|volumeName|.*\/storage-provisioner|deployment.kubernetes.io\/revision|deprecated.daemonset.template.generation)$/;
 
 /** The position of a variable that a controller has added is kept data. */
 function byName(variables: Json | undefined): Json {
