@@ -62,6 +62,8 @@ const WITHOUT_JOURNAL: Readonly<Record<string, string>> = {
   "agent/upgrade/leader-election.ts": "test/agent/upgrade/leader-election.test.ts ends agents between these writes",
   "agent/upgrade/trial-checks.ts": "a copy of the data, which the next trial makes again",
   "agent/dry-run/dry-run-object.ts": "dry runs, which change nothing",
+  "agent/apply/one-way-fields.ts": "a dry run, which changes nothing",
+  "agent/losses/probe-pod.ts": "a dry run, which changes nothing",
   "hub/admin/backup-command.ts": "deletes its temporary copy; backup-file.ts writes the backup",
   "hub/admin/leader-label.ts": "the leader sets the label again every few seconds",
   "hub/admin/doctor-command.ts": "a temporary folder",
