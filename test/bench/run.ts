@@ -25,6 +25,7 @@ import { pageBench } from "./page.ts";
 import { planBench } from "./plan.ts";
 import { planWaves } from "./plan-waves.ts";
 import { RETAILER_HELP, retailerBench } from "./retailer/bench.ts";
+import { FAILOVER_HELP, failover } from "./retailer/failover.ts";
 import { LARGE_RETAILER_HELP, largeRetailer } from "./retailer/large-bench.ts";
 import { retention } from "./retention.ts";
 import { rolloutStep } from "./rollout-step.ts";
@@ -72,6 +73,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
   fleet,
   retailer: retailerBench,
   "large-retailer": largeRetailer,
+  failover,
   history,
   retention,
   "image-update": imageUpdate,
@@ -81,6 +83,7 @@ const BENCHES: Readonly<Record<string, (args: string[]) => Promise<BenchResult>>
 };
 const HELP: Readonly<Record<string, string>> = {
   compare: COMPARE_HELP,
+  failover: FAILOVER_HELP,
   fleet: FLEET_HELP,
   idle: IDLE_HELP,
   retailer: RETAILER_HELP,

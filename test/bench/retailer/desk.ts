@@ -1,7 +1,8 @@
 import { execFile } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { parse, stringify } from "yaml";
 import type { RunningFleet } from "../../lab/demo/simulated-fleet.ts";
 import { runTimed } from "../processor-time.ts";
 
@@ -11,6 +12,8 @@ export const BUNDLE = "digital-signage-player";
 /** An operator has a fresh clone, and the keys. */
 export interface Desk {
   changeLine(logLevel: string): Promise<void>;
+  /** Replaces these settings in the bundle's rollout files, except that for staging. */
+  editProduction(settings: object): void;
   /** Returns the command's processor time. Throws unless it prints what is `expected`. */
   skerry(command: string, expected: RegExp, env?: Record<string, string>): Promise<number>;
 }
@@ -24,6 +27,10 @@ export async function openDesk(fleet: RunningFleet): Promise<Desk> {
       // Until its index is newer than the files, Git reads all of them again and again.
       await promisify(execFile)("git", ["status"], { cwd: clone });
       writeFileSync(file, readFileSync(file, "utf8").replace(/(?<=LOG_LEVEL: )\w+/, level));
+    },
+    editProduction: (settings) => {
+      for (const rollout of globSync(join(clone, `rollouts/${BUNDLE}-{production,north,south}.yaml`)))
+        writeFileSync(rollout, stringify({ ...parse(readFileSync(rollout, "utf8")), ...settings }));
     },
     skerry: async (command, expected, more) => {
       const env = { ...process.env, XDG_CONFIG_HOME: join(dir, "config"), SKERRY_HUB: hub.url, ...more };

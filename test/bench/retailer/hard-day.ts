@@ -1,9 +1,7 @@
 /** One run of `large-retailer`: a restart, a release to all sites, and an outage of a third. */
-import { execFile } from "node:child_process";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { promisify } from "node:util";
 import { PostgresServer } from "../../contract/store/postgres-server.ts";
 import { type RunningFleet, savedFleet } from "../../lab/demo/simulated-fleet.ts";
 import type { SimulatedSite } from "../../lab/demo/simulated-site.ts";
@@ -12,7 +10,7 @@ import { TREE } from "../checkout.ts";
 import { cpuOf } from "../processor-time.ts";
 import { memoryOf } from "../solo-site.ts";
 import { openDesk } from "./desk.ts";
-import { get, outage, releaseToAll, restart } from "./hub-work.ts";
+import { get, outage, releaseToAll, restart, useDefaultLease, usePostgres } from "./hub-work.ts";
 import { bareSignatures, bareTls } from "./limits.ts";
 
 /** A larger fleet takes longer, so at this pace fleets of all sizes get about as many questions. */
@@ -47,8 +45,8 @@ export async function hardDay(folder: string, store: StoreName): Promise<HardDay
     undo.add(() => postgres?.remove());
     const { fleet, online } = await savedFleet(folder, join(TREE, "dist"), undo);
     const { dir, hub } = fleet;
-    writeFileSync(hub.configFile, readFileSync(hub.configFile, "utf8").replace(/^lease: .*\n/m, ""));
-    if (postgres !== null) await moveTo(postgres, fleet);
+    useDefaultLease(fleet);
+    if (postgres !== null) await usePostgres(fleet, postgres);
     const desk = await openDesk(fleet);
     const [tls, { signMs, verifyMs }] = [await bareTls(dir, online.length), bareSignatures()];
     const spent = (): [hub: number, limit: number] => [
@@ -75,15 +73,6 @@ export async function hardDay(folder: string, store: StoreName): Promise<HardDay
   } finally {
     await undo.all();
   }
-}
-
-async function moveTo(postgres: PostgresServer, { hub: { programs, configFile } }: RunningFleet): Promise<void> {
-  const url = await postgres.database("fleet");
-  const args = [join(programs, "skerry-hub.js"), "migrate", "--config", configFile, "--to", url];
-  await promisify(execFile)(process.execPath, args);
-  appendFileSync(configFile, `store: { postgres: "${url}" }\n`);
-  // A server that has run for a while has statistics for its query plans.
-  await postgres.sql("ANALYZE", url);
 }
 
 /** Counts the messages that the hub has signed for the site. */

@@ -1,6 +1,11 @@
-/** Each of these steps gives the hub work, and resolves when the hub is at rest again. */
+/** These steps set up the hub, or give it work and resolve when it is at rest again. */
+import { execFile } from "node:child_process";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { promisify } from "node:util";
 import type { BundleList } from "../../../shared/api/bundle.ts";
+import type { PostgresServer } from "../../contract/store/postgres-server.ts";
 import type { RunningFleet } from "../../lab/demo/simulated-fleet.ts";
 import type { SimulatedSite } from "../../lab/demo/simulated-site.ts";
 import { waitUntil } from "../../support/wait.ts";
@@ -11,8 +16,26 @@ import { BUNDLE, type Desk } from "./desk.ts";
 const REST_MS = 200;
 export const SLOWLY = { everyMs: 1_000, withinMs: 1_800_000 };
 
+export function useDefaultLease({ hub: { configFile } }: RunningFleet): void {
+  writeFileSync(configFile, readFileSync(configFile, "utf8").replace(/^lease: .*\n/m, ""));
+}
+
+export async function usePostgres({ hub }: RunningFleet, postgres: PostgresServer): Promise<void> {
+  const url = await postgres.database("fleet");
+  const args = [join(hub.programs, "skerry-hub.js"), "migrate", "--config", hub.configFile, "--to", url];
+  await promisify(execFile)(process.execPath, args);
+  appendFileSync(hub.configFile, `store: { postgres: "${url}" }\n`);
+  // A server that has run for a while has statistics for its query plans.
+  await postgres.sql("ANALYZE", url);
+}
+
 export async function restart(fleet: RunningFleet, online: readonly SimulatedSite[]): Promise<void> {
   await fleet.restart(0, online);
+  await untilStarted(fleet, online);
+}
+
+/** From then on, the sites update in no time. */
+export async function untilStarted(fleet: RunningFleet, online: readonly SimulatedSite[]): Promise<void> {
   for (const site of online) site.isInstant = true;
   // A hub that waits for Git also seems to rest.
   const hasRead = async (): Promise<boolean> => {

@@ -1,3 +1,4 @@
+import type { ReconnectDelays } from "../../../agent/hub-link/backoff.ts";
 import type { Link } from "../../../agent/hub-link/link.ts";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
 import { connectPassword } from "../../../shared/crypto/connect-password.ts";
@@ -51,6 +52,7 @@ export class SimulatedSite extends FakeSite {
   countsCrashes = false;
   /** Counts the passwords and messages that the site has signed. */
   signed = 0;
+  readonly backoff: ReconnectDelays = { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 };
   #knowsHub = false;
   readonly #options: Options & Pick<SiteOptions, "key">;
   readonly #connection: { link: Link | null };
@@ -120,7 +122,7 @@ export class SimulatedSite extends FakeSite {
           return connectPassword({ fleet: FLEET, site: id, hub, boot, number }, this.#options.key);
         },
         keepaliveSeconds: 60,
-        backoff: { firstSpreadMs: 0, baseMs: 500, maxMs: 2_000 },
+        backoff: this.backoff,
       },
       {
         onConnect: () => void this.#greet().then(greeted.resolve),
