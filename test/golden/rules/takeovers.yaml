@@ -131,3 +131,12 @@
     - rule: A wave that lacks its quorum for want of approvals asks for them
       when: a would change 0 values, a refuses, retry north, a would change 1 value
       expect: { north status: approval }
+
+- given: a opens, b opens, north names v1 guarded soaking
+  rules:
+    - rule: An early wave that lacks its quorum asks for the approval first
+      when: a would change 1 value, b would change 0 values
+      expect: { north is held by: takeovers quorum }
+    - rule: An early wave that has its quorum does not ask yet
+      when: a would change 0 values, b would change 1 value, a commits
+      expect: { north is held by: soaking }

@@ -72,6 +72,12 @@
     - rule: Silence holds a run, and never pauses it
       when: each of ab leaves, 5m pass, 2h pass
       expect: { north says: '/^The run waits, because 2 of 3 sites in wave "lab" fell silent after the update to the version, and 0 of 3 elsewhere/', north is: rolling }
+    - rule: Silence does not keep other trouble from pausing the run
+      when: each of ab sees base unhealthy, each of abc leaves, 5m pass, 30m pass
+      expect: { north is: paused }
+    - rule: The run names its least likely trouble
+      when: a sees base unhealthy, each of bc leaves, 5m pass
+      expect: { north says: /^The run waits. because 2 of 3 sites in wave "lab" fell silent/ }
     - rule: A short silence is nothing
       when: each of ab leaves, 4m pass
       expect: { north is held by: soaking }
@@ -105,6 +111,15 @@
     - rule: A fix can start at the harmed sites
       when: each of ab sees base unhealthy, 30m pass, north names v3 three-soaking, a commits
       expect: { b gets: v3, c gets: nothing, north is: rolling }
+    - rule: Inherited trouble does not count while a site applies the next version
+      when: each of ab sees base unhealthy, 30m pass, north names v3 three-soaking, a begins
+      expect: { c gets: v3 }
+    - rule: Trouble that was no evidence against a version is none against the next one
+      when: base fails daily, 5h pass, a sees base unhealthy, north names v3 three-soaking, sites follow
+      expect: { north is held by: soaking }
+    - rule: Sites that an unfinished version has broken are not excused
+      when: each of ab has a broken till, 10m pass, north names v3 three-soaking, sites follow
+      expect: { north is held by: /^suspect/ }
     - rule: A version that mends the harm goes on
       when: each of ab sees base unhealthy, 30m pass, north names v3 three-soaking, sites follow, each of ab sees base healthy, sites follow
       expect: { north is held by: soaking }
@@ -144,6 +159,12 @@
     - rule: A version that breaks all of its first wave pauses on a new hub too
       when: north names v2 three-soaking, sites follow, each of abc falls ill, 30m pass
       expect: { north is: paused }
+    - rule: It also pauses if the last week predicts so much trouble
+      when: pos fails daily, north names v2 three-soaking, sites follow, 20h pass, each of abc falls ill, 30m pass
+      expect: { north is: paused }
+    - rule: The broken sites must be a quorum of the wave
+      when: north names v2 three-soaking, a commits, a falls ill, each of bc accepts, 30m pass
+      expect: { north is held by: /^suspect/ }
     - rule: It also pauses if no other site is left
       when: north names v2 all-soaking, sites follow, each of abcdef falls ill, 30m pass
       expect: { north is: paused }
@@ -165,6 +186,9 @@
     - rule: A bundle that was unhealthy before is not harmed
       when: each of ab sees base unhealthy, north names v2 three-soaking, sites follow
       expect: { north is held by: soaking }
+    - rule: A site whose own bundle was unhealthy before can still be harmed
+      when: a has a broken till, north names v2 three-soaking, sites follow, a sees base unhealthy
+      expect: { north says: /base turned unhealthy at 1 of 3 sites/ }
     - rule: Old trouble at other sites excuses nothing
       when: d sees base unhealthy, 1h pass, north names v2 three-soaking, sites follow, each of ab sees base unhealthy
       expect: { north says: /at 0 of 2 elsewhere/ }
@@ -205,6 +229,21 @@
     - rule: No site starts while a rollback has not shown whether the version has failed
       when: north names v2 four-soaking, each of bc commits, 1h pass, a begins to roll back
       expect: { north is held by: rolling-back too-few-healthy, d gets: nothing, north is: rolling }
+    - rule: The others do not wait for a rollback beyond its deadline
+      when: north names v2 four-soaking, each of bc commits, 1h pass, a begins to roll back, 29m pass, a accepts, 1m pass
+      expect: { d gets: v2 }
+    - rule: Nor for a site that has fallen silent in its rollback
+      when: north names v2 four-soaking, each of bc commits, 1h pass, a begins to roll back, a leaves, 5m pass
+      expect: { d gets: v2 }
+    - rule: Nor for a site that was unhealthy before its update
+      when: a has a broken till, north names v2 four-soaking, each of bc commits, 1h pass, a begins to roll back
+      expect: { d gets: v2 }
+    - rule: A site that falls silent in its update is offline
+      when: north names v2 four-soaking, a verifies, a leaves, 5m pass
+      expect: { a is: offline }
+    - rule: It stays offline after a restart of the hub
+      when: north names v2 four-soaking, a verifies, a leaves, 5m pass, a is unknown to a new hub
+      expect: { a is: offline }
     - rule: A site that is healthy again after its rollback is a failure
       when: north names v2 four-soaking, each of bc commits, 1h pass, a begins to roll back, a ends its rollback
       expect: { north is: paused, a gets: nothing }

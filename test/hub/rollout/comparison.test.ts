@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { ratesOfLastWeek } from "../../../hub/fleet/usual-trouble.ts";
-import { binomialTail } from "../../../hub/rollout/gates/comparison.ts";
+import { binomialTail, chanceOf, countPeers } from "../../../hub/rollout/gates/comparison.ts";
 import { strictWaveWarnings } from "../../../shared/waves/strict-waves.ts";
 
 const DAY = 86_400_000;
@@ -17,6 +17,18 @@ it.each([
 it("the chance stays a number for thousands of sites", () => {
   expect(binomialTail(3_000, 10_000, 0.001)).toBe(0);
   expect(binomialTail(130, 10_000, 0.01)).toBeCloseTo(0.002, 3);
+});
+
+it("trouble on a later day does not dilute the evidence of the first minutes", () => {
+  const usual = { rate: 1 / DAY, slackMs: 0, peers: () => [] };
+  const chance = (...onsets: number[]) => chanceOf({ from: 0, sites: 10, onsets }, usual, 1 / 300);
+  expect(chance(60_000, 120_000, DAY)).toBeLessThan(1 / 10_000);
+  expect(chance(DAY - 120_000, DAY - 60_000, DAY)).toBe(1);
+});
+
+it("a site's trouble is usual only if it began before the site got the version", () => {
+  const peers = () => [10, 30].map((onset) => ({ exposedAt: 20, onset }));
+  expect(countPeers({ rate: 0, slackMs: 100, peers }, 0, 10)).toEqual({ troubled: 1, of: 2 });
 });
 
 it("the rates count the faults of the last week, without usual silences", () => {

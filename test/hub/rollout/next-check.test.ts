@@ -58,6 +58,34 @@ it.each([
   ).toBe(seconds);
 });
 
+const WITH_BASE =
+  "each of abcdef runs base, each of abcdef sees base healthy, north completes v1, 2h pass, the hub has history";
+const SOAKING = `${WITH_BASE}, north names v2 three-soaking, sites follow`;
+const DAY = 86_400;
+
+it.each([
+  [
+    "soaking",
+    "at the end of its soak",
+    "each of abcd has been healthy for 0s, north names v2 four-soaking, sites follow",
+    2 * DAY,
+  ],
+  [
+    "soaking",
+    "only by a report after that",
+    "north names v2 four-soaking, sites follow, 3d pass, each of abcd accepts",
+    null,
+  ],
+  ["suspect", "when it would pause", "each of ab sees base unhealthy", 1800],
+  ["suspect", "when restarts stop counting", "a restarts, a restarts", DAY / 2 - 1],
+  ["suspect", "only by a report if the evidence is weak", "a sees base unhealthy", null],
+])("a run that is held by `%s` is checked %s", (kind, _, events, seconds) => {
+  const { hub } = fleetAfter(`${kind === "soaking" ? WITH_BASE : SOAKING}, ${events}`);
+  const { heldBy = [] } = hub.decision?.states.find(({ run }) => run.id === hub.run("north").id) ?? {};
+  const times = heldBy.filter((reason) => reason.kind === kind).map(({ checkAt }) => checkAt);
+  expect(times).toEqual([seconds === null ? undefined : hub.now + 1000 * seconds]);
+});
+
 it.each([
   "north names v2 soaking",
   "north names v2 nightly",

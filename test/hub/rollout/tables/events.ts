@@ -32,6 +32,7 @@ const OF_SITE: Events<TableSite> = {
     site.isOnline = false;
     site.store({ presence: "offline", offlineAt: site.hub.now });
   },
+  "is unknown to a new hub": (site) => site.store({ presence: "unknown" }),
   returns: (site) => {
     site.isOnline = true;
     site.report();
@@ -47,8 +48,12 @@ const OF_SITE: Events<TableSite> = {
     site.unhealthyObjects = 1;
     site.accept();
   },
+  "has a broken till": (site) => {
+    [site.unhealthyObjects, site.brokenWorkload] = [1, "apps/v1 Deployment shop/till"];
+    site.accept();
+  },
   recovers: (site) => {
-    site.unhealthyObjects = 0;
+    [site.unhealthyObjects, site.brokenWorkload] = [0, undefined];
     site.accept();
   },
   "begins to roll back": (site) => fail(site, "reverting"),

@@ -27,6 +27,8 @@ export class TableSite {
   disk = new ScenarioSite();
   isOnline = true;
   unhealthyObjects = 0;
+  /** The site names this workload as the cause while it is unhealthy, and of its failures. */
+  brokenWorkload: string | undefined;
   healthyFor = 86_400;
   /** The site has these losses from its next commit on. */
   losses: ReportItem["losses"];
@@ -100,7 +102,9 @@ export class TableSite {
     const own = this.disk.item(this.healthyFor, this.unhealthyObjects).map((item) => {
       const isSame = last?.state === item.state && isReportOf(last, item);
       const losses = isSettled(item) && (isSame ? last.losses : this.losses);
-      return { ...item, since: isSame ? last.since : at, ...(losses && { losses }) };
+      const cause = this.brokenWorkload && { unhealthy: this.brokenWorkload };
+      const failed = item.failed && { failed: { ...item.failed, ...cause } };
+      return { ...item, ...cause, ...failed, since: isSame ? last.since : at, ...(losses && { losses }) };
     });
     const items = [...this.otherBundles, ...own];
     const owner = this.offers && { owner: { approve: true, offers: this.offers, approvals: [] } };
