@@ -21,7 +21,7 @@ import { savedRetailer, say } from "./saved-retailer.ts";
 
 /** These are the defaults of the agent. */
 const RECONNECT = { firstSpreadMs: 10_000, baseMs: 1_000, maxMs: 60_000 };
-/** These are the waves of "Your first safe release", with short soaks. */
+/** These are the waves of "Your first safe release", with short soaks and the default timeouts. */
 const WAVES = {
   waves: [
     { name: "canary", take: "5%", soak: "20s", success: "90%" },
@@ -30,8 +30,7 @@ const WAVES = {
   ],
   pace: { concurrent: 200 },
   failure: { over: "2%", minSample: 5 },
-  // A simulated site reports only changes, whatever the run asks for.
-  site: { reportEvery: "1h" },
+  site: {},
 };
 const NEVER = { goal: { of: "max", atMost: 0 } } as const;
 
@@ -39,7 +38,8 @@ export const FAILOVER_HELP: string = `npm run bench -- failover [--sites N] [--j
 
 Runs a leader and a standby with PostgreSQL for the fleet of \`retailer\`, of whose N sites (10500) about
 5 % are offline. Each hub has the memory limit of the chart. When half of the sites have got a release,
-the leader is killed. The standby takes over its ports, and nobody gives a command.
+the leader is killed. The standby takes over its ports, and nobody gives a command. On the same
+machine, a standby need not wait for the lease to expire.
 
 The bench needs root, cgroup v1, Debian's PostgreSQL, and a \`ulimit -n\` above N.
 `;
@@ -67,10 +67,10 @@ async function play(fleet: RunningFleet, online: readonly SimulatedSite[], undo:
   const desk = await openDesk(fleet);
   const leader = await startHub(fleet, "hub", undo);
   await leader.line(({ msg }) => msg === "ready", SLOWLY.withinMs);
+  const standby = await startHub(fleet, "standby", undo);
   await fleet.connect(online);
   for (const site of online) Object.assign(site.backoff, RECONNECT);
   await untilStarted({ ...fleet, hub: { ...fleet.hub, pid: () => leader.pid } }, online);
-  const standby = await startHub(fleet, "standby", undo);
   await waitUntil(() => hasStandby(fleet), "the standby is ready", SLOWLY);
   say("the standby is ready");
 

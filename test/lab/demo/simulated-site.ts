@@ -2,7 +2,7 @@ import type { ReconnectDelays } from "../../../agent/hub-link/backoff.ts";
 import type { Link } from "../../../agent/hub-link/link.ts";
 import { mqttLink } from "../../../agent/hub-link/mqtt.ts";
 import { connectPassword } from "../../../shared/crypto/connect-password.ts";
-import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
+import { durationMs, formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { NewEvent } from "../../../shared/messages/event.ts";
 import type { SiteFacts } from "../../../shared/messages/facts.ts";
 import { type Answer, type Ask, parseTopic, type TopicKind, topicOf } from "../../../shared/messages/protocol.ts";
@@ -206,7 +206,9 @@ export class SimulatedSite extends FakeSite {
     clearTimeout(this.#timer);
     if (this.#connection.link === null) return;
     void this.report();
-    const delay = this.applies ? this.#options.applyMs : this.verifies ? VERIFY_MS : this.#options.reportEveryMs;
+    const asked = this.set?.items.flatMap(({ reportEvery }) => (reportEvery ? durationMs(reportEvery) : [])) ?? [];
+    const everyMs = Math.min(this.#options.reportEveryMs, ...asked);
+    const delay = this.applies ? this.#options.applyMs : this.verifies ? VERIFY_MS : everyMs;
     this.#timer = setTimeout(() => {
       if (this.applies) this.applies = false;
       else this.verifies = false;
