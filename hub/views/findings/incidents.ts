@@ -36,6 +36,8 @@ function ofWholeFleet(faults: readonly Fault[], sites: ReadonlyMap<string, Fleet
 
 /** Silence is also an incident if it begins at half of the sites with one label. */
 export function incidentsOf(faults: readonly Fault[], sites: ReadonlyMap<string, FleetMember>): Incident[] {
+  // The labels of a large fleet take long to count.
+  if (faults.length < MIN_SITES) return [];
   const incidents = ofWholeFleet(faults, sites);
   const taken = new Set(incidents.flatMap((incident) => incident.faults));
   const totals = [...countLabels([...sites.values()])].toSorted(([, a], [, b]) => b - a);

@@ -52,21 +52,23 @@ export function runForecast(
   const completed = completions(fleet).filter(({ digest }) => digest === target.digest);
   const needsClock = fleet.wrongClock !== undefined && spec.windows !== undefined && spec.lane !== "emergency";
   const from = needsClock ? "person" : goesOnAt(seen, [...completed, ...expected], fleet.now);
-  const sites: CourseSite[][] = plan.waves.map(() => []);
-  let lacksTakeover = false;
-  for (const [id, progress] of typeof from === "number" ? run.sites : []) {
-    const member = fleet.members.get(id);
-    lacksTakeover ||= awaitsApproval(progress);
-    if (member !== undefined && progress.wave >= open && !NEVER_COUNTED.has(progress.outcome))
-      sites[progress.wave]?.push(courseSite(member, progress, run, { isStable: completed.length > 0, now: fleet.now }));
-  }
   const waves = plan.waves.map((wave, index) => ({
     ...wave,
     soakSeconds: soakOf(run, wave),
-    sites: sites[index] ?? [],
+    sites: [] as CourseSite[],
     lacksApproval: missingApproval(run, index + 1) !== null,
     soaksSince: index === open ? run.soaksSince : undefined,
   }));
+  // A forecast ends at the first missing approval, so it needs no sites of later waves.
+  const end = waves.findIndex(({ lacksApproval }, index) => index >= open && lacksApproval) + 1 || waves.length;
+  const known = { isStable: completed.length > 0, now: fleet.now };
+  let lacksTakeover = false;
+  for (const [id, progress] of typeof from === "number" ? run.sites : []) {
+    const { wave, outcome } = progress;
+    lacksTakeover ||= awaitsApproval(progress);
+    const member = wave >= open && wave < end && !NEVER_COUNTED.has(outcome) && fleet.members.get(id);
+    if (member) waves[wave]?.sites.push(courseSite(member, progress, run, known));
+  }
   const forecast = forecastOf(
     {
       ...spec,

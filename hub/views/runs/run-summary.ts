@@ -76,13 +76,16 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
   };
 }
 
+export function hasEnded({ phase }: Run): boolean {
+  return ["completed", "reverted", "aborted"].includes(phase.kind);
+}
+
 /** `olderValues` names the sites that lack the newest values of their site records. */
 export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: readonly string[] = []): RunSummary {
   const { run, status } = seen;
   const heldBy = seen.heldBy.map((reason) => withPresentFailures(reason, status, run));
   const [first] = heldBy;
-  const hasEnded = ["completed", "reverted", "aborted"].includes(run.phase.kind);
-  const lacksValues = hasEnded && olderValues.length > 0;
+  const lacksValues = hasEnded(run) && olderValues.length > 0;
   const health = runHealth(run, fleet);
   const details = detailsOf(run, health, fleet);
   const opensAt = fleet.wrongClock ? null : nextOpening(run, fleet.members, fleet.now);

@@ -14,7 +14,7 @@ import { describeStatus } from "../../rollout/status/run-status.ts";
 import { failureReasons } from "../failures/failure-reasons.ts";
 import { failureTraits } from "../failures/failure-traits.ts";
 import type { RunSnapshot } from "../snapshot.ts";
-import { describeSuperseded, type FleetFacts, runSummary } from "./run-summary.ts";
+import { describeSuperseded, type FleetFacts, hasEnded, runSummary } from "./run-summary.ts";
 import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
 
 const WITHOUT_DETAILS = {
@@ -29,13 +29,22 @@ const WITHOUT_DETAILS = {
 };
 
 export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
+  const [{ run }, { members }] = [snapshot, fleet];
+  const suspended = isFinal(run) ? [] : suspendedSites(run, members);
+  return viewWith(snapshot, fleet, { suspended, olderValues: sitesWithOlderValues(run, members) });
+}
+
+/** Each of the two lists takes a pass over the whole fleet. */
+function viewWith(
+  snapshot: RunSnapshot,
+  fleet: FleetFacts,
+  { suspended = [], olderValues = [] }: Pick<RunView, "suspended" | "olderValues">,
+): RunView {
   const { members } = fleet;
   const { run, openWave, verbs, preview, blockers } = snapshot;
   const noteOf: NoteOf = isFinal(run) ? () => ({}) : siteNotes(run.target.bundle, fleet);
   const outlook = withNotes(snapshot, noteOf);
   const waves = wavesOf(snapshot, noteOf);
-  const suspended = isFinal(run) ? [] : suspendedSites(run, members);
-  const olderValues = sitesWithOlderValues(run, members);
   const inCommon = failureTraits(run, members);
   return {
     ...headOf(run),
@@ -60,6 +69,8 @@ export function runView(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
 /** Most runs have completed, and the status says nothing about their thousands of sites. */
 export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   const { run, status, verbs } = snapshot;
+  // The status names older values only once a run has ended, and has its own entry for suspensions.
+  if (!hasEnded(run)) return viewWith(snapshot, fleet, {});
   if (run.phase.kind !== "completed" || status.kind !== "completed") return runView(snapshot, fleet);
   return {
     ...headOf(run),
