@@ -76,7 +76,7 @@ export function fleetFacts(snapshot: Snapshot, known = new Map<string, Health | 
   };
 }
 
-export function hasEnded({ phase }: Run): boolean {
+export function isFinished({ phase }: Run): boolean {
   return ["completed", "reverted", "aborted"].includes(phase.kind);
 }
 
@@ -85,7 +85,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
   const { run, status } = seen;
   const heldBy = seen.heldBy.map((reason) => withPresentFailures(reason, status, run));
   const [first] = heldBy;
-  const lacksValues = hasEnded(run) && olderValues.length > 0;
+  const lacksValues = isFinished(run) && olderValues.length > 0;
   const health = runHealth(run, fleet);
   const details = detailsOf(run, health, fleet);
   const opensAt = fleet.wrongClock ? null : nextOpening(run, fleet.members, fleet.now);

@@ -14,7 +14,7 @@ import { describeStatus } from "../../rollout/status/run-status.ts";
 import { failureReasons } from "../failures/failure-reasons.ts";
 import { failureTraits } from "../failures/failure-traits.ts";
 import type { RunSnapshot } from "../snapshot.ts";
-import { describeSuperseded, type FleetFacts, hasEnded, runSummary } from "./run-summary.ts";
+import { describeSuperseded, type FleetFacts, isFinished, runSummary } from "./run-summary.ts";
 import { type NoteOf, siteNotes, withNotes } from "./site-notes.ts";
 
 const WITHOUT_DETAILS = {
@@ -70,7 +70,7 @@ function viewWith(
 export function runViewForStatus(snapshot: RunSnapshot, fleet: FleetFacts): RunView {
   const { run, status, verbs } = snapshot;
   // The status names older values only once a run has ended, and has its own entry for suspensions.
-  if (!hasEnded(run)) return viewWith(snapshot, fleet, {});
+  if (!isFinished(run)) return viewWith(snapshot, fleet, {});
   if (run.phase.kind !== "completed" || status.kind !== "completed") return runView(snapshot, fleet);
   return {
     ...headOf(run),
