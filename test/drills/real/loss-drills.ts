@@ -84,7 +84,7 @@ export const LOSS_DRILLS: readonly RealDrill[] = [
     released: pos(...web("til")),
     works: leadsToTill,
     expected: REVERTED,
-    namedBy: /pos 2.0.0 is paused.*Service shop\/till no longer selects any Pod/,
+    namedBy: /pos 2.0.0 is paused.*Service shop\/till no longer selects any Pod.*has lost something.*If that is a/,
   },
   {
     name: "Has a wrong `targetPort` and Ingress backend",
