@@ -121,7 +121,7 @@ export class LeaderLease {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.lost = promise;
     this.#resolveLost = resolve;
-    this.#renewLater();
+    this.#renewAfter(until - options.ms);
   }
 
   get epoch(): number {
@@ -173,9 +173,10 @@ export class LeaderLease {
     this.#isLost = true;
   }
 
-  #renewLater(): void {
+  /** The wait counts from the last request, because a busy hub may need seconds for a renewal. */
+  #renewAfter(lastRequestedAt: number): void {
     const { clock, log, ms } = this.#options;
-    this.#cancel = clock.after(ms / 3, () => {
+    this.#cancel = clock.after(Math.max(lastRequestedAt + ms / 3 - clock.monotonic(), 0), () => {
       const requestedAt = clock.monotonic();
       this.#watchExpiry();
       this.#detectLoss(this.#writer.renew(ms))
@@ -191,7 +192,7 @@ export class LeaderLease {
           },
         )
         .finally(() => {
-          if (!this.#isLost) this.#renewLater();
+          if (!this.#isLost) this.#renewAfter(requestedAt);
         });
     });
   }

@@ -128,6 +128,31 @@ test("stands by until the other hub has ended, or a signal", async () => {
   expect((await waiting)?.epoch).toBe(2);
 });
 
+test.each([
+  ["each renewal takes 4 s", () => ({ takesMs: 4_000, fails: false })],
+  // PostgreSQL ends a transaction if the hub is too busy to finish it.
+  [
+    "every other renewal fails after 5 s",
+    (count: number) => ({ takesMs: count % 2 ? 5_000 : 0, fails: count % 2 === 1 }),
+  ],
+])("a busy hub keeps a lease of 9 s if %s", async (_, renewal) => {
+  const { clock, store, pass, options } = world();
+  const writer = await writerOf(store, "a", 9_000);
+  let count = 0;
+  const renew = async (ms: number): Promise<void> => {
+    const { takesMs, fails } = renewal((count += 1));
+    if (takesMs > 0) await new Promise<void>((resolve) => clock.after(takesMs, resolve));
+    if (fails) throw new AppError("unreachable", "terminating connection due to idle-in-transaction timeout");
+    await writer.renew(ms);
+  };
+  const lead = await leading({ ...options, store: { ...store, acquireLease: async () => ({ ...writer, renew }) } });
+  for (let turn = 0; turn < 600; turn += 1) {
+    await pass(100);
+    expect([lead.isValid(), await store.acquireLease("b", 1)]).toEqual([true, null]);
+  }
+  expect(count).toBeLessThanOrEqual(20);
+});
+
 test("the end of the lease is reported while a renewal gets no answer", async () => {
   const { store, pass, options } = world();
   const writer = await writerOf(store, "a", 9_000);
