@@ -202,7 +202,9 @@ it("adopts an object of another API version, and keeps fields that the bundle do
   await end();
 });
 
-it("installs a version that ignores the size of a claim that cannot grow", { timeout: 120_000 }, async () => {
+it("keeps the size of a claim that cannot grow, with and without a rule to ignore it", {
+  timeout: 120_000,
+}, async () => {
   await begin();
   const claim = (storage: string): KubeObject => ({
     apiVersion: "v1",
@@ -227,12 +229,15 @@ it("installs a version that ignores the size of a claim that cannot grow", { tim
   };
   await ctl(["create", "-f", "-"], { input: JSON.stringify(storageClass) + JSON.stringify(volume) });
   await site.take(1, [claim("1Gi")]);
-  await site.take(2, [claim("2Gi")], {}, "");
-  await site.until("rolled back", () => site.state() === "reverted 1.0.0");
+  const live = async () => (await kube.get(refOf(placed(claim(""), namespace)))) ?? {};
+  const uid = at(await live(), "metadata", "uid");
+  const kept = { metadata: { uid }, spec: { resources: { requests: { storage: "1Gi" } } } };
+  await site.take(2, [claim("2Gi")]);
+  expect(await live()).toMatchObject(kept);
+  expect(site.events("files")).toEqual([expect.stringContaining("keeps its data and its resources")]);
   const ignore = [{ kind: "PersistentVolumeClaim", paths: ["/spec/resources/requests/storage"] }];
   await site.take(3, [claim("2Gi"), CONFIG], { drift: { mode: "correct", ignore } });
-  const found = (await kube.get(refOf(placed(claim(""), namespace)))) ?? {};
-  expect(at(found, "spec", "resources", "requests", "storage")).toBe("1Gi");
+  expect(await live()).toMatchObject(kept);
   await ctl(["delete", "--wait=false", `storageclass/${namespace}`, `pv/${namespace}`]);
   await end();
 });
