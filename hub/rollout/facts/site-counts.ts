@@ -122,7 +122,7 @@ export class SiteCounts {
   }
 
   update(index: number, progress: SiteProgress, member: FleetMember | undefined, bundle: string): void {
-    if (index >= this.#kinds.length) this.#grow();
+    if (index >= this.#kinds.length) this.#growFor(index);
     const { wave, outcome } = progress;
     const counts = this.#waves[wave];
     if (counts === undefined) throw new RangeError(`the run has no wave with the index ${wave}`);
@@ -205,8 +205,8 @@ export class SiteCounts {
     }
   }
 
-  #grow(): void {
-    const size = Math.max(this.sites.size, 2 * this.#kinds.length, 64);
+  #growFor(index: number): void {
+    const size = Math.max(this.sites.size, 2 * index, 64);
     this.#kinds = copyInto(new Uint8Array(size).fill(NOT_COUNTED), this.#kinds);
     this.#waveOf = copyInto(new Uint16Array(size), this.#waveOf);
     this.#soakStepOf = copyInto(new Int16Array(size), this.#soakStepOf);
