@@ -7,7 +7,7 @@ import type { Clock, Log } from "../../shared/ports.ts";
 import { lostDecisions } from "../fleet/lost-decisions.ts";
 import { notice } from "./notice.ts";
 import type { Postgres, PostgresQuery } from "./postgres-connection.ts";
-import { type PostgresLease, readUsableLease } from "./postgres-lease.ts";
+import { type PostgresLease, readUsableLease, SERVER_TIME } from "./postgres-lease.ts";
 import { type OriginChange, readOriginChange, writeOrigin } from "./postgres-origin.ts";
 import { LAST_AUDIT } from "./queries.ts";
 import { writeUpdate } from "./write-postgres.ts";
@@ -66,7 +66,7 @@ export class PostgresWitness {
   }
 
   /**
-   * Marks a database that may have lost changes as restored, and ends the lease of its leader.
+   * Marks a database that may have lost changes as restored, and fences its leader.
    * Returns false while this hub must not take the lease, because it waits for the last leader.
    */
   async check(postgres: Postgres): Promise<boolean> {
@@ -149,8 +149,12 @@ export class PostgresWitness {
   async #settle(query: PostgresQuery, change: OriginChange | null): Promise<Position | null> {
     const lease = await readUsableLease(query, "FOR UPDATE");
     // The position is read again, because another hub may already have marked the loss.
-    if ((await this.read(query)) === null) await this.#markRestored(query, lease, LOST);
-    else if (change !== null && !this.#canConfirm(change, lease)) {
+    if ((await this.read(query)) === null) {
+      await this.#markRestored(query, lease, LOST);
+      // The leader may have renewed its lease in the lost changes. It is ready until it finds that it
+      // is fenced, so other hubs wait for a whole lease. The leader itself can take it again at once.
+      await query(`UPDATE lease SET until = ${SERVER_TIME} + ms`);
+    } else if (change !== null && !this.#canConfirm(change, lease)) {
       if (this.#waitsForLeader(lease)) return null;
       await this.#markRestored(query, lease, UNCONFIRMED);
     }

@@ -87,6 +87,20 @@ describe("a database that is restarted or replaced", NEEDS_POSTGRES, () => {
     expect((await hub.load()).meta).toEqual(resumed);
   });
 
+  test("a standby that finds a loss pauses at once, but does not lead next to the running leader", async () => {
+    const { url, leader, standby } = await twoHubs();
+    // The replica is so far behind that its lease has expired.
+    await server.sql("UPDATE lease SET until = 1, ms = 3600000", url);
+    const promote = server.copy("replica");
+    await leader.renew(3_600_000);
+    await leader.commit("pause", PAUSE);
+    expect(await askForLease(standby)).toBeNull();
+    await promote();
+    expect(await askForLease(standby)).toBeNull();
+    expect((await standby.load()).meta.restored).toContain("the database has lost changes");
+    await expect(leader.commit("pause", PAUSE)).rejects.toMatchObject({ code: "fenced" });
+  });
+
   test("a leader that stops does not hand over a copy as complete", async () => {
     const { leader, start } = await twoHubs();
     const replace = server.copy("folder");

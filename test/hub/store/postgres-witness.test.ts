@@ -90,11 +90,13 @@ describe("a failover to a replica", NEEDS_POSTGRES, () => {
   });
 
   test("pauses if a standby hub takes over", async () => {
-    const { writer, open, failOver, meta } = await fleet();
+    const { postgres, writer, open, failOver, meta } = await fleet();
     await writer.commit("pause", command("pause"));
     const standby = await open();
     await standby.acquireLease("b", 1_000);
     await failOver();
+    // The standby waits for the duration of the lease.
+    await server.sql("UPDATE lease SET ms = 1", postgres);
     await waitFor(() => writerOf(standby, "b"));
     expect(await meta()).toEqual(PAUSED);
   });
