@@ -10,6 +10,7 @@ import type * as blockerOf from "../../hub/rollout/facts/blockers.ts";
 import type * as factsOf from "../../hub/rollout/facts/bundle-facts.ts";
 import type * as historyOf from "../../hub/rollout/facts/history.ts";
 import type * as gateOf from "../../hub/rollout/gates/passed-gate.ts";
+import type * as troubleOf from "../../hub/rollout/gates/trouble-gate.ts";
 import type * as changeOf from "../../hub/rollout/requests/file-change.ts";
 import type * as startOf from "../../hub/rollout/requests/start-run.ts";
 import type * as successionOf from "../../hub/rollout/requests/succession.ts";
@@ -45,7 +46,11 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: "a wave that has passed is not looked at again",
     promise: 10,
     sequence: "half way, pause: canary breaks",
-    functions: replacing<typeof gateOf.brokenGate>("hub/rollout/gates/passed-gate.ts brokenGate", () => () => []),
+    // Each of the two gates alone holds this run.
+    functions: {
+      ...replacing<typeof gateOf.brokenGate>("hub/rollout/gates/passed-gate.ts brokenGate", () => () => []),
+      ...replacing<typeof troubleOf.troubleGate>("hub/rollout/gates/trouble-gate.ts troubleGate", () => () => []),
+    },
   },
   {
     name: "hub and agent do not look at suspensions",
