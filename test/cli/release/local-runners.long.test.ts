@@ -35,10 +35,11 @@ test.each(["github", "gitlab"] as const)(
       variables: { SKERRY_PACKAGE: packageInGit(join(fleet.base, "package"), builds), SKERRY_SIGNS_SITES: "true" },
       keys: { SKERRY_RELEASE_KEY: join(fleet.base, "bob"), SKERRY_SITE_KEY: join(fleet.base, "ada") },
     };
-    const run = async (event: Pipeline["event"], branch: string, passes: boolean): Promise<string> => {
+    const run = async (event: Pipeline["event"], branch: string, passes: boolean, postsPlan = false): Promise<string> => {
       const { passed, log } = await LOCAL_RUNNERS[kind]({
         ...settings,
         event,
+        postsPlan,
         clone: host.clone(`--branch=${branch}`),
       });
       expect(passed, log).toBe(passes);
@@ -52,9 +53,11 @@ test.each(["github", "gitlab"] as const)(
     const built = readFileSync(builds, "utf8");
     await run("pull_request", branch, true);
     expect(readFileSync(builds, "utf8"), "the second check uses the cache").toBe(built);
+    await run("pull_request", branch, true, true);
+    const builtByChecks = readFileSync(builds, "utf8");
     host.merge(branch);
     await run("push", "main", true);
-    expect(readFileSync(builds, "utf8"), "a job with a key does not").not.toBe(built);
+    expect(readFileSync(builds, "utf8"), "a job with a key does not").not.toBe(builtByChecks);
     expect([versionIn(), ...comments.map(({ body }) => body)]).toEqual([
       "1.4.4",
       expect.stringContaining("/spec/replicas: 3 -> 2"),

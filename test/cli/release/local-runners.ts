@@ -15,6 +15,8 @@ const TOOLS = ["gitlab-ci-local@4.75.1", "npm@12.2.3"];
 
 export interface Pipeline {
   event: "pull_request" | "push" | "schedule";
+  /** In `gitlab-ci-local`, a check has either its cache or a plan to post, but not both. */
+  postsPlan: boolean;
   /** This clone is at the commit that starts the pipeline. */
   clone: Clone;
   /** This folder stays between pipelines. */
@@ -99,7 +101,7 @@ git config remote.origin.pushurl https://oauth2:\${{ inputs.token }}@git.example
 }
 
 function runInGitLabCiLocal(pipeline: Pipeline) {
-  const { event, scratch, clone, api, variables, keys } = pipeline;
+  const { event, postsPlan, scratch, clone, api, variables, keys } = pipeline;
   const isRequest = event === "pull_request";
   const all = {
     ...variables,
@@ -124,7 +126,8 @@ function runInGitLabCiLocal(pipeline: Pipeline) {
   clone.edit(".gitlab/skerry.yml", / {2}image: .*\n/, "");
   const args = Object.entries(all).flatMap(([name, value]) => ["--variable", `${name}=${value}`]);
   // Only an isolated job has a cache. But unlike GitLab, it loses its files before `after_script`.
-  return run("gitlab-ci-local", [...(isRequest ? [] : ["--shell-isolation"]), ...args], pipeline);
+  if (!postsPlan) clone.edit(".gitlab/skerry.yml", / {2}after_script:\n( {4}.*\n)+/, "");
+  return run("gitlab-ci-local", [...(postsPlan ? [] : ["--shell-isolation"]), ...args], pipeline);
 }
 
 export const LOCAL_RUNNERS = { github: runInAct, gitlab: runInGitLabCiLocal };
