@@ -33,7 +33,9 @@ async function warningsOf(fleet: ReleaseFleet, objects: string, lines = ""): Pro
   await fleet.write("bundles/pos/bundle.yaml", BUNDLE_YAML + lines);
   const { code, err } = await fleet.skerry("release", "pos", ...ADA);
   expect(code, err.join("\n")).toBe(0);
-  return err.filter((line) => line.includes("no wave tests")).map((line) => line.replace("warning: apps/v1 ", ""));
+  return err
+    .filter((line) => /no wave tests|this version deletes/.test(line))
+    .map((line) => line.replace("warning: apps/v1 ", ""));
 }
 
 test("a release names the workloads that will not see a changed file, overlay or default", async () => {
