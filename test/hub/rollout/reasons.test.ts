@@ -1,12 +1,13 @@
 import { expect, it } from "vitest";
 import { runFromRow, runToRow } from "../../../hub/old-releases/run-row.ts";
+import type { Reason, ReasonKind } from "../../../hub/rollout/model/reason.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
 import { apiReason, reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
-import { judgeRun } from "../../../hub/rollout/status/reasons.ts";
+import { findingOf, judgeRun } from "../../../hub/rollout/status/reasons.ts";
 import { describeStatus } from "../../../hub/rollout/status/run-status.ts";
 import type { RunState } from "../../../hub/rollout/step.ts";
 import type { PauseReason } from "../../../shared/api/run-status.ts";
-import { memberOf, runOf } from "./samples.ts";
+import { ALL_COUNTED, memberOf, runOf, sampleOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 const SOAKING_ALONE =
@@ -53,4 +54,30 @@ it.each<PauseReason>([
   const { pauses } = runFromRow<Run>(JSON.parse(JSON.stringify(runToRow(runFromRow<Run>(row)))));
   expect(pauses).toEqual([{ kind: "gate", verdict: reasonOfPause(because) }]);
   expect(apiReason(reasonOfPause(because))).toEqual(because);
+});
+
+const SITES = { wave: "lab", sites: sampleOf("failed", "a", "b") };
+const reasonWith = (kind: ReasonKind, figures: object = {}) => ({ kind, ...SITES, ...figures }) as Reason;
+const quorum = (deferred: string[]) =>
+  reasonWith("quorum", {
+    counted: 1,
+    needed: 2,
+    absent: { ...ALL_COUNTED, deferred: sampleOf("deferred", ...deferred) },
+  });
+const suspect = (trouble: string) => reasonWith("suspect", { trouble });
+
+it.each<[string, Reason[], finding: string | null, hasFailed: boolean, needsPerson: boolean]>([
+  ["harm to another bundle", [suspect("harm")], "run-harms", false, false],
+  ["suspect silence", [suspect("silence")], "run-silent", false, false],
+  ["suspect restarts", [suspect("restarts")], "run-suspect", false, false],
+  ["a missing quorum", [quorum([])], "run-quorum", false, false],
+  ["a quorum that the next window will bring", [quorum(["c"])], null, false, false],
+  ["a missing approval", [reasonWith("approval")], "approval", false, true],
+  ["a conflict", [reasonWith("conflict")], "run-conflict", true, true],
+  ["a freeze, and then failures", [reasonWith("freeze"), reasonWith("failures")], "run-failed", true, true],
+  ["a person's pause, and then failures", [reasonWith("person"), reasonWith("failures")], "run-failed", true, true],
+])("the finding and the verdict for %s", (_, heldBy, finding, hasFailed, needsPerson) => {
+  expect(findingOf(heldBy)).toBe(finding);
+  const { status } = stateAfter(SOAKING_ALONE);
+  expect(judgeRun({ status, heldBy })).toEqual({ hasFailed, needsPerson });
 });
