@@ -29,6 +29,16 @@ export const CASES: readonly Case[] = [
     ends: { others: "v3" },
   },
   {
+    name: "a person lets a run go on in spite of its broken canary",
+    sequence: "half way, pause: canary breaks, resume",
+    ends: { others: "v3" },
+  },
+  {
+    name: "the end of a person's pause does not accept a broken canary",
+    sequence: "half way, pause: pause, canary breaks, resume",
+    ends: { offline: "v2", held: "v2", last: "v2", late: "v2", others: "v3" },
+  },
+  {
     name: "a fix reaches a broken canary, and then all other sites",
     sequence: "half way, pause: canary breaks, release",
     ends: { canary: "v3 > v4", others: "v4" },

@@ -1,7 +1,7 @@
 /** Where the fleet must be when all sites are back, and have had more time than they need. */
 import { isRevertedInStaging } from "./admission.ts";
 import { mayBeStuckBelow } from "./climbing.ts";
-import { type Breach, type Held, isSame, name } from "./facts.ts";
+import { type Breach, type Held, isBroken, isSame, name } from "./facts.ts";
 import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { isAboveRecordFloor, rollbacksOf, rollbackTarget } from "./rollbacks.ts";
@@ -105,7 +105,13 @@ function waitsFor(past: Past, wish: Wish): RegExp[] {
   const unfinished = [...rivals].filter(({ phase }) => !["completed", "reverted", "aborted"].includes(phase));
   const isUnapproved =
     file.needsApproval && !past.deeds("approve").some(({ at }) => at >= wish.plannedAt && wish.isApproved);
+  // Nothing pauses a rollback run for a broken site, but its open wave still needs that site.
+  const broken = sites.filter((site) => {
+    const held = past.history(site, file.bundle).at(-1);
+    return wish.isDown && held !== undefined && isSame(held, file) && isBroken(held, past.now, past.now);
+  });
   return [
+    ...broken.map((site) => new RegExp(` rolling:.*waits for ${site}\\b`)),
     ...(file.after !== undefined && !isStaged ? [new RegExp(`rollout ${file.after}`)] : []),
     ...unfinished.map(({ rollout }) => new RegExp(`\\S+ \\S+ \\S+ .*\\b${rollout}\\b`)),
     ...(isUnapproved ? [/approv/] : []),

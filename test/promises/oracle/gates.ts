@@ -26,9 +26,10 @@ function waveOf({ file }: Wish, site: string): number {
 
 /** The site was healthy on the release in this run, is not any more, and the hub has heard that. */
 function hasBroken(past: Past, wish: Wish, site: string): boolean {
-  const { file, plannedAt } = wish;
+  const { file, plannedAt, troubleAcceptedAt } = wish;
   const held = past.history(site, file.bundle).at(-1);
   if (held === undefined || !isSame(held, file) || !isBroken(held, past.now - IN_FLIGHT_MS, past.now)) return false;
+  if (troubleAcceptedAt !== undefined && isBroken(held, troubleAcceptedAt, past.now)) return false;
   // The first wave cannot pass without its only site, but a later wave can leave one out.
   const isOfThisRun = held.at >= plannedAt || (site === canaryOf(file) && file.soakMs !== undefined);
   const isHeard = !held.isUnreported && past.lastAt(site, "lose disk") < held.at;

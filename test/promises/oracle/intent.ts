@@ -30,6 +30,8 @@ export interface Wish {
   badFile: { refused: RolloutFile | null; isPassed?: true; isEnded?: true } | null;
   /** The pauses of the fleet that a person has let the rollout pass, and when. */
   passes: Map<FleetPause, number>;
+  /** When a person last resumed the run in spite of the sites that were broken then. */
+  troubleAcceptedAt?: number;
   /** The run had begun when staging took its version back, and a person has resumed it. */
   passesStaging?: true;
   /** A new hub has planned the run, before any site had reported. */
