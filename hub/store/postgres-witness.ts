@@ -151,8 +151,8 @@ export class PostgresWitness {
     // The position is read again, because another hub may already have marked the loss.
     if ((await this.read(query)) === null) {
       await this.#markRestored(query, lease, LOST);
-      // The leader may have renewed its lease in the lost changes. It is ready until it finds that it
-      // is fenced, so other hubs wait for a whole lease. The leader itself can take it again at once.
+      // The leader may have renewed its lease in the lost changes. It is ready until it finds that
+      // it is fenced, so other hubs wait for a whole lease. The leader itself need not wait.
       await query(`UPDATE lease SET until = ${SERVER_TIME} + ms`);
     } else if (change !== null && !this.#canConfirm(change, lease)) {
       if (this.#waitsForLeader(lease)) return null;

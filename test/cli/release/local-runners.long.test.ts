@@ -35,7 +35,12 @@ test.each(["github", "gitlab"] as const)(
       variables: { SKERRY_PACKAGE: packageInGit(join(fleet.base, "package"), builds), SKERRY_SIGNS_SITES: "true" },
       keys: { SKERRY_RELEASE_KEY: join(fleet.base, "bob"), SKERRY_SITE_KEY: join(fleet.base, "ada") },
     };
-    const run = async (event: Pipeline["event"], branch: string, passes: boolean, postsPlan = false): Promise<string> => {
+    const run = async (
+      event: Pipeline["event"],
+      branch: string,
+      passes: boolean,
+      postsPlan = false,
+    ): Promise<string> => {
       const { passed, log } = await LOCAL_RUNNERS[kind]({
         ...settings,
         event,
