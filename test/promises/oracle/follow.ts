@@ -248,14 +248,17 @@ function command(past: Past, { did, rollout, isLimited }: RunCommand): void {
 function resume(past: Past, wish: Wish, isLimited: boolean): void {
   const { intent, now } = past;
   if (wish.pauses.delete("person")) return;
-  wish.troubleAcceptedAt = now;
-  if (wish.pauses.delete("failure")) return;
+  if (wish.pauses.delete("failure")) {
+    wish.troubleAcceptedAt = now;
+    return;
+  }
   if (wish.pauses.has("restore")) return isLimited && intent.isRestored ? undefined : endRestore(past, [wish]);
   const holding = firstKindOf(intent.fleetPausesAt(now).filter((pause) => !wish.passes.has(pause)));
   if (!isLimited) for (const pause of holding) wish.passes.set(pause, now);
   if (holding.length > 0) return;
   if (wish.badFile !== null && !wish.badFile.isPassed) wish.badFile.isPassed = true;
   else if (wish.beganAt !== null && isRevertedInStaging(past, wish)) wish.passesStaging = true;
+  else wish.troubleAcceptedAt = now;
 }
 
 /** Pauses without dates end before freezes do. */
