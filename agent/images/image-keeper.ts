@@ -4,7 +4,8 @@ import type { AsJson } from "../../shared/kubernetes/api-types.ts";
 import { FIELD_MANAGER, type KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
 import { imagesOf } from "../../shared/render/images.ts";
-import { type Kube, KubeError, type KubeErrorClass } from "../kube/kube.ts";
+import { type Kube, KubeError, type KubeErrorClass, type Servers } from "../kube/kube.ts";
+import { DiskMeter } from "./disk-meter.ts";
 import { DiskWaits } from "./disk-waits.ts";
 import {
   HOLDER_LABEL,
@@ -54,14 +55,12 @@ export interface WantedImages {
 }
 
 export interface ImageKeeperDeps {
-  kube: Pick<Kube, "get" | "list" | "apply" | "remove">;
+  kube: Pick<Kube, "get" | "list" | "apply" | "remove"> & Pick<Servers, "kubeletStats">;
   clock: Pick<Clock, "monotonic">;
   /** Name of the agent's own Deployment. */
   deployment: string;
   mirror: Pick<SiteMirror, "want" | "stateOf" | "wasAskedFor">;
   registries: Pick<RegistryProbe, "answerFor" | "hasProxy">;
-  /** Returns the free space on a node's disk in percent, as it was last measured. */
-  freeDiskOf(node: string): number | undefined;
 }
 
 const POD = { apiVersion: "v1", kind: "Pod" };
@@ -82,10 +81,11 @@ export class ImageKeeper {
   private complete = new Set<string>();
   /** Namespaces in which a holder can have a ConfigMap. */
   private readonly withConfigMaps = new Set<string>();
-  readonly diskWaits = new DiskWaits();
+  readonly diskWaits: DiskWaits;
 
   constructor(deps: ImageKeeperDeps) {
     this.deps = deps;
+    this.diskWaits = new DiskWaits(new DiskMeter(deps.kube, deps.clock));
   }
 
   /**
@@ -122,11 +122,11 @@ export class ImageKeeper {
     const states = new Map<string, ImageState>();
     const active: Holder[] = [];
     for (const holder of holders.values()) {
-      if (!needed.has(holder.name) && this.diskWaits.givesUp(holder, this.deps.freeDiskOf(holder.node.name))) continue;
+      if (!needed.has(holder.name) && (await this.diskWaits.givesUp(holder))) continue;
       const obstacle =
         this.checkMirror(holder, kept) ??
         closed.get(holder.namespace) ??
-        this.checkDisk(holder, kept, urgent.has(holder.name));
+        (await this.checkDisk(holder, kept, urgent.has(holder.name)));
       if (obstacle === null) active.push(holder);
       states.set(holder.name, obstacle ?? (await this.apply(holder).catch(unprotected)));
     }
@@ -241,16 +241,12 @@ export class ImageKeeper {
    * Returns null if the holder may run. `kept` has the names of the holders of versions that have
    * started.
    */
-  private checkDisk(holder: Holder, kept: ReadonlySet<string>, isUrgent: boolean): ImageState | null {
-    const { name, node } = holder;
+  private async checkDisk(holder: Holder, kept: ReadonlySet<string>, isUrgent: boolean): Promise<ImageState | null> {
+    const { name } = holder;
     const keeping = this.live.filter((pod) => kept.has(pod.name));
     if (kept.has(name) || missingImages(holder, keeping).length === 0) return null;
     const pod = this.live.find((each) => each.name === name && !each.isDeleting);
-    return this.diskWaits.check(holder, pod, {
-      free: this.deps.freeDiskOf(node.name),
-      now: this.deps.clock.monotonic(),
-      isUrgent,
-    });
+    return await this.diskWaits.check(holder, pod, this.deps.clock.monotonic(), isUrgent);
   }
 
   private async apply(holder: Holder): Promise<ImageState> {

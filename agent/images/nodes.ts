@@ -1,6 +1,7 @@
 import { NO_AGENT_LABEL } from "../../shared/kubernetes/agent-failover.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition } from "../observe/conditions.ts";
+import { kubeletOf, type ObservedNode } from "../observe/node-facts.ts";
 
 /**
  * This annotation marks a node whose containerd asks the agent for images. Its value is the node's
@@ -20,6 +21,7 @@ export interface ClusterNode {
   taints: readonly JsonObject[];
   isReady: boolean;
   hasDiskPressure: boolean;
+  kubelet: ObservedNode["kubelet"];
   /** An example is `linux/arm64`. */
   platform: string;
   asksAgent: boolean;
@@ -37,6 +39,7 @@ export function clusterNode(node: KubeObject): ClusterNode {
     ),
     isReady: isTrue("Ready"),
     hasDiskPressure: isTrue("DiskPressure"),
+    kubelet: kubeletOf(node),
     platform: `${String(operatingSystem)}/${String(architecture)}`,
     asksAgent: MIRROR_ANNOTATION in objectAt(node.metadata, "annotations"),
   };

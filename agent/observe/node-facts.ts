@@ -33,8 +33,6 @@ export function observeNode(node: KubeObject): ObservedNode {
   const ready = condition(status, "Ready");
   const since = Date.parse(String(ready?.["lastTransitionTime"] ?? node.metadata["creationTimestamp"]));
   const pressure = PRESSURES.filter((type) => isTrue(condition(status, type)));
-  const host = objectsAt(status, "addresses").find(({ type }) => type === "InternalIP")?.["address"];
-  const port = numberAt(objectAt(objectAt(status, "daemonEndpoints"), "kubeletEndpoint"), "Port");
   return {
     facts: {
       name: factText(node.metadata.name),
@@ -45,9 +43,16 @@ export function observeNode(node: KubeObject): ObservedNode {
       kernel: factText(info["kernelVersion"]),
       architecture: factText(info["architecture"]),
     },
-    kubelet: typeof host === "string" && port > 0 ? { host, port } : null,
+    kubelet: kubeletOf(node),
     cores: Number(objectAt(status, "capacity")["cpu"]),
   };
+}
+
+export function kubeletOf(node: KubeObject): ObservedNode["kubelet"] {
+  const status = objectAt(node, "status");
+  const host = objectsAt(status, "addresses").find(({ type }) => type === "InternalIP")?.["address"];
+  const port = numberAt(objectAt(objectAt(status, "daemonEndpoints"), "kubeletEndpoint"), "Port");
+  return typeof host === "string" && port > 0 ? { host, port } : null;
 }
 
 /**

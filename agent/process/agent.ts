@@ -411,8 +411,7 @@ export class Agent {
     const { dataDir, images: limits = {} } = this.config;
     const mirror = new SiteMirror({ ...this.site, dataDir, limits, onChange: () => loop.wake() });
     const registries = new RegistryProbe(this.site.clock, this.site.connector);
-    const freeDiskOf = (node: string) => this.facts.freeDiskOf(node);
-    const keeper = new ImageKeeper({ ...this.site, deployment, mirror, registries, freeDiskOf });
+    const keeper = new ImageKeeper({ ...this.site, deployment, mirror, registries });
     const loop: ImageLoop = new ImageLoop({ ...this.site, keeper, onChange: this.wake });
     return { mirror, keeper, loop };
   }

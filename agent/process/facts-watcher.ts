@@ -120,11 +120,6 @@ export class FactsWatcher {
     return this.facts;
   }
 
-  /** Returns the free space on a node's disk in percent, as it was last measured. */
-  freeDiskOf(node: string): number | undefined {
-    return this.measured.get(node);
-  }
-
   /**
    * Runs again every minute, so that an agent that may list but not watch nodes still sees changes.
    */

@@ -37,6 +37,8 @@ const node = (name: string, conditions = ["Ready"], taints: JsonObject[] = []) =
     status: {
       conditions: conditions.map((type) => ({ type, status: "True" })),
       nodeInfo: { operatingSystem: "linux", architecture: "amd64" },
+      addresses: [{ type: "InternalIP", address: "192.0.2.1" }],
+      daemonEndpoints: { kubeletEndpoint: { Port: 10250 } },
     },
   });
 
@@ -60,6 +62,7 @@ function cluster(...present: KubeObject[]) {
   const faults = new Map<string, Error>();
   const clock = new FakeClock(0);
   let uids = 0;
+  const disk = { free: 20, reads: 0, isSilent: false };
   const kube: ImageKeeperDeps["kube"] = {
     get: async ({ kind, name }) => objects.get(`${kind} ${name}`) ?? null,
     list: async ({ kind }) => ({ objects: all(kind), resourceVersion: "1" }),
@@ -71,6 +74,11 @@ function cluster(...present: KubeObject[]) {
       return { object, created: true, warnings: [] };
     },
     remove: async ({ kind, name }) => (objects.delete(`${kind} ${name}`) ? "gone" : "deleting"),
+    kubeletStats: async () => {
+      disk.reads += 1;
+      if (disk.isSilent) throw new KubeError("unreachable", "no answer", { status: 0, reason: "Timeout" });
+      return { summary: { node: { fs: { availableBytes: disk.free, capacityBytes: 100 } } }, certificate: null };
+    },
   };
   const mirror = {
     images: new Map<string, MirroredImage>(),
@@ -85,9 +93,7 @@ function cluster(...present: KubeObject[]) {
     hasProxy: false,
     answerFor: (): RegistryAnswer | null => registries.answer,
   };
-  const disk = { free: 20 };
-  const freeDiskOf = () => disk.free;
-  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries, freeDiskOf });
+  const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries });
   let keeper = start();
   for (const object of [agentDeployment({ name: "skerry-agent", image: "agent:1" }), node("a"), ...present])
     put(object);
@@ -105,6 +111,11 @@ function cluster(...present: KubeObject[]) {
     registries,
     clock,
     disk,
+    /** The kubelet needs ten seconds to see the change. */
+    setFreeDisk: (percent: number) => {
+      disk.free = percent;
+      clock.advance(10_000);
+    },
     retry: () => keeper.diskWaits.endPauses(),
     restart: () => {
       keeper = start();
@@ -203,7 +214,7 @@ describe("a version", () => {
 
   it.each<[string, (site: ReturnType<typeof cluster>) => unknown]>([
     ["an hour", (site) => site.clock.advance(HOUR)],
-    ["more free space", (site) => (site.disk.free = 40)],
+    ["more free space", (site) => site.setFreeDisk(40)],
     ["a request", (site) => site.retry()],
   ])("goes on when disk pressure ends, and after a second pressure only after %s", async (_, endWait) => {
     const site = cluster();
@@ -224,23 +235,54 @@ describe("a version", () => {
   });
 
   it.each<[string, (site: ReturnType<typeof cluster>) => unknown, WantedImages]>([
-    ["more free space", (site) => (site.disk.free = 15), NEXT],
+    ["more free space", (site) => site.setFreeDisk(15), NEXT],
     ["a request", (site) => site.retry(), NEXT],
     ["it has become urgent", () => {}, { ...NEXT, isUrgent: true }],
   ])("starts a download below 15 percent of free disk only after %s, and completes it", async (_, endWait, next) => {
     const site = cluster();
-    site.disk.free = 11;
+    site.setFreeDisk(11);
     expect(await site.sync(OLD, NEXT)).toMatch(/^downloading waiting for disk space on node a.*15 %.* true$/);
     expect(site.holders()).toEqual(["a till:1"]);
     await endWait(site);
     await site.sync(OLD, next);
-    site.disk.free = 8;
+    site.setFreeDisk(8);
     expect(await site.sync(OLD, next)).toBe("downloading till:2 to node a");
+  });
+
+  it.each<[string, (site: ReturnType<typeof cluster>) => unknown]>([
+    ["the disk has filled since the last download", () => {}],
+    ["the agent has just started", (site) => site.restart()],
+  ])("measures the disk right before a download, if %s", async (_, happen) => {
+    const site = cluster();
+    await site.sync(revision("next", app("till:1")));
+    site.kubelet("a till:1", RUNS);
+    site.setFreeDisk(11);
+    happen(site);
+    await site.sync(OLD, NEXT);
+    expect(site.holders()).toEqual(["a till:1"]);
+  });
+
+  it("goes on waiting for disk space while the kubelet does not answer", async () => {
+    const site = cluster();
+    site.setFreeDisk(11);
+    await site.sync(OLD, NEXT);
+    site.disk.isSilent = true;
+    site.clock.advance(HOUR);
+    await site.sync(OLD, NEXT);
+    expect(site.holders()).toEqual(["a till:1"]);
+  });
+
+  it("downloads if it may never ask the kubelet, and asks nothing while it is at rest", async () => {
+    const site = cluster();
+    site.disk.isSilent = true;
+    await site.sync(OLD);
+    expect(site.disk.reads).toBe(0);
+    expect(await site.sync(OLD, NEXT)).toBe("downloading till:2 to node a");
   });
 
   it("needs no free disk for the images that the node has", async () => {
     const site = cluster();
-    site.disk.free = 11;
+    site.setFreeDisk(11);
     await site.sync(OLD);
     site.kubelet("a till:1", RUNS);
     expect(await site.sync(OLD, revision("next", app("till:1")))).toBe("present");
@@ -258,7 +300,7 @@ describe("a version", () => {
     expect(await holders()).toEqual(["a till:1"]);
     site.put(node("a"));
     expect(await holders()).toEqual(["a till:1"]);
-    site.disk.free = 30;
+    site.setFreeDisk(30);
     expect(await holders()).toEqual(["a till:1", "a till:0"]);
   });
 

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { useShop } from "../shop.ts";
 import { eventually } from "../wait.ts";
@@ -104,4 +105,26 @@ test("a prepared version is downloaded and kept before its window opens", async 
   await node.collectImages();
   expect(await node.hasImage(image)).toBe(true);
   await shop.untilAnswers("till", "1.1.0");
+});
+
+test("a disk that has just become nearly full gets no download until there is room", async () => {
+  await node.restore();
+  await shop.deploy(
+    "app-scale",
+    "1.0.0",
+    webApp("scale", await registry.pushApp("scale:1.0.0"), { container: { securityContext: RESTRICTED } }),
+  );
+  // Packed and unpacked, this image takes about 8 % of the disk, so the kubelet would evict Pods.
+  const large = await registry.pushApp("scale:2.0.0", { megabytes: 160 });
+  await node.fillDisk(89);
+  // The kubelet measures every ten seconds, and the agent keeps its answer as long.
+  await sleep(30_000);
+  await fleet.release("app-scale", "2.0.0", webApp("scale", large, { container: { securityContext: RESTRICTED } }));
+  await eventually(async () =>
+    expect(await fleet.skerry("site", "show", "s-1")).toMatch(/waiting\s+for\s+disk\s+space/),
+  );
+  expect(await node.hasImage(large)).toBe(false);
+  await shop.untilAnswers("scale", "1.0.0");
+  await node.freeDisk();
+  await shop.untilAnswers("scale", "2.0.0");
 });
