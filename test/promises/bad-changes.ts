@@ -16,6 +16,7 @@ class Play {
   readonly accepted = new Set<Fault>();
   pausedAt: number | null = null;
   labOffSince: number | null = null;
+  isLabOffAccepted = false;
   /** A wave whose machines are switched off while it is open times out, which pauses its run. */
   mayHaveTimedOut = false;
   isBackendDown = false;
@@ -54,6 +55,7 @@ class Play {
     this.version = this.publish(faults);
     if (author !== "pipeline") this.pausedAt = null;
     this.accepted.delete("fails in the south");
+    this.isLabOffAccepted = false;
     this.mayHaveTimedOut = this.labOffSince !== null;
     this.commitNorth(author);
     this.commitSouth(this.version);
@@ -93,6 +95,7 @@ class Play {
   switchLab(isOn: boolean): void {
     this.labOffSince = isOn ? null : (this.labOffSince ?? this.world.now);
     this.mayHaveTimedOut ||= !isOn;
+    this.isLabOffAccepted &&= !isOn;
     for (const site of WAVES[0]) {
       this.world.site(site).agent.darken(!isOn);
       if (isOn) this.world.site(site).agent.reconnect();
@@ -147,7 +150,10 @@ const ACTIONS = {
   resume: async (play) => {
     if (!(await play.command("resume", "north"))) return;
     // A person's pause is the first that `resume` ends.
-    if (play.pausedAt === null) for (const fault of play.faultsOfFile()) play.accepted.add(fault);
+    if (play.pausedAt === null) {
+      for (const fault of play.faultsOfFile()) play.accepted.add(fault);
+      play.isLabOffAccepted = play.labOffSince !== null;
+    }
     play.pausedAt = null;
   },
   "the lab is switched off": (play) => play.switchLab(false),

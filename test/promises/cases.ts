@@ -39,6 +39,12 @@ export const CASES: readonly Case[] = [
     ends: { offline: "v2", held: "v2", last: "v2", late: "v2", others: "v3" },
   },
   {
+    name: "an edit of a completed rollout waits for its broken canary, and names it",
+    sequence: "completed, pause: canary breaks, comment",
+    ends: { others: "v3" },
+    shows: /The run waits for canary/,
+  },
+  {
     name: "a fix reaches a broken canary, and then all other sites",
     sequence: "half way, pause: canary breaks, release",
     ends: { canary: "v3 > v4", others: "v4" },

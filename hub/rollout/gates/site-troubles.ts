@@ -96,9 +96,12 @@ export function peersOf({ trouble, bundle }: Kind, from: number, { run, fleet, u
     const silentSince = presence === "online" ? undefined : presence === "offline" ? offlineAt : heardAt;
     const progress = run.sites.get(id);
     const exposedAt = progress?.exposedAt ?? progress?.updatedAt ?? Number.POSITIVE_INFINITY;
-    // Another rollout may be doing the same damage, which is no reason to excuse this one.
-    const hasItElsewhere = progress?.updatedAt === undefined && itemOf(site, run.target.bundle)?.digest === digest;
-    if (retired || report === null || report.imported || hasItElsewhere || (silentSince ?? now) < from) continue;
+    if (retired || report === null || report.imported || (silentSince ?? now) < from) continue;
+    // Another rollout may be doing the same damage, with this version or with another one. That is
+    // no reason to excuse this one.
+    const item = itemOf(site, run.target.bundle);
+    if (progress?.updatedAt === undefined && item?.digest === digest) continue;
+    if (progress === undefined && item !== undefined && stateSince(site, run.target.bundle, false) >= from) continue;
     if (trouble === "silence") peers.push({ exposedAt, onset: usual.silentAsUsual.has(id) ? undefined : silentSince });
     else if (trouble === "restarts") peers.push({ exposedAt, onset: repeatedRestarts(site, 0, now)?.since });
     else if (itemOf(site, bundle ?? "") !== undefined) {

@@ -219,6 +219,9 @@
     - rule: The same harm in another rollout excuses nothing
       when: each of def moves south, south names v2, north names v2 three-soaking, sites follow, each of abcdef sees base unhealthy
       expect: { north is held by: suspect soaking }
+    - rule: Neither does the harm of another version there
+      when: each of def moves south, south names v3, north names v2 three-soaking, sites follow, each of abcdef sees base unhealthy
+      expect: { north is held by: suspect soaking }
     - rule: A completed run leaves no trouble to the next one
       when: north completes v2, each of ab sees base unhealthy, north names v3 canary, sites follow
       expect: { north is: completed }

@@ -22,6 +22,8 @@ export interface Moment {
   pausedAt: number | null;
   /** Says when the machines of the first wave were switched off, while they are off. */
   labOffSince: number | null;
+  /** Is true if a person has resumed the run while these machines were off. */
+  isLabOffAccepted: boolean;
   /** Says for each version when it failed in the south's cluster. */
   failedAt: ReadonlyMap<string, number>;
   /** Is true if `base` is down in all clusters of the first wave, and works in the last wave. */
@@ -33,11 +35,12 @@ export function judgeStart(site: string, version: string, moment: Moment): strin
   const { now, pausedAt, labOffSince, failedAt } = moment;
   const wave = WAVES.findIndex((sites: readonly string[]) => sites.includes(site));
   const has = (fault: Fault): boolean => moment.faults.get(version)?.has(fault) === true && !moment.accepted.has(fault);
+  const isLabMissed = !moment.isLabOffAccepted && now > (labOffSince ?? now) + DEADLINE_MS + SLACK_MS;
   const breaches: [isBroken: boolean, promise: string][] = [
     [now > (pausedAt ?? now), "a pause outlasts a merge"],
     [wave > 0 && has("harms base") && moment.isLabHarmed, "a wave judges the whole site"],
     [wave > 0 && has("has no Pods"), "a version without Pods proves nothing"],
-    [wave > 1 && now > (labOffSince ?? now) + DEADLINE_MS + SLACK_MS, "a wave that has passed must stay alive"],
+    [wave > 1 && isLabMissed, "a wave that has passed must stay alive"],
     [has("fails in the south") && now > (failedAt.get(version) ?? now) + SLACK_MS, "the version is the unit"],
   ];
   const [, promise] = breaches.find(([isBroken]) => isBroken) ?? [];

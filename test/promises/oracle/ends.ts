@@ -105,10 +105,12 @@ function waitsFor(past: Past, wish: Wish): RegExp[] {
   const unfinished = [...rivals].filter(({ phase }) => !["completed", "reverted", "aborted"].includes(phase));
   const isUnapproved =
     file.needsApproval && !past.deeds("approve").some(({ at }) => at >= wish.plannedAt && wish.isApproved);
-  // Nothing pauses a rollback run for a broken site, but its open wave still needs that site.
+  // Nothing pauses a rollback run for a broken site, nor a run whose version had completed before it
+  // broke. But the open wave still needs that site.
+  const isExempt = wish.isDown || intent.completionsOf(file).some(({ at }) => at <= wish.plannedAt);
   const broken = sites.filter((site) => {
     const held = past.history(site, file.bundle).at(-1);
-    return wish.isDown && held !== undefined && isSame(held, file) && isBroken(held, past.now, past.now);
+    return isExempt && held !== undefined && isSame(held, file) && isBroken(held, past.now, past.now);
   });
   return [
     ...broken.map((site) => new RegExp(` rolling:.*waits for ${site}\\b`)),
