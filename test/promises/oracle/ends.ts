@@ -105,9 +105,14 @@ function waitsFor(past: Past, wish: Wish): RegExp[] {
   const unfinished = [...rivals].filter(({ phase }) => !["completed", "reverted", "aborted"].includes(phase));
   const isUnapproved =
     file.needsApproval && !past.deeds("approve").some(({ at }) => at >= wish.plannedAt && wish.isApproved);
-  // Nothing pauses a rollback run for a broken site, nor a run whose version had completed before it
-  // broke. But the open wave still needs that site.
-  const isExempt = wish.isDown || intent.completionsOf(file).some(({ at }) => at <= wish.plannedAt);
+  const hadVersionAt = (site: string, time: number): boolean =>
+    past.history(site, file.bundle).some((held) => isSame(held, file) && held.at <= time);
+  // A broken site pauses no rollback run, no new run of a completed version, and no run of a new hub
+  // that has not seen the update. But the open wave still needs that site.
+  const isExempt =
+    wish.isDown ||
+    intent.completionsOf(file).some(({ at }) => at <= wish.plannedAt) ||
+    past.deeds("new hub").some(({ at }) => sites.some((site) => hadVersionAt(site, at)));
   const broken = sites.filter((site) => {
     const held = past.history(site, file.bundle).at(-1);
     return isExempt && held !== undefined && isSame(held, file) && isBroken(held, past.now, past.now);
