@@ -1,7 +1,7 @@
 /** Where the fleet must be when all sites are back, and have had more time than they need. */
 import { isRevertedInStaging } from "./admission.ts";
 import { mayBeStuckBelow } from "./climbing.ts";
-import { type Breach, type Held, isBroken, isSame, name } from "./facts.ts";
+import { type Breach, canaryOf, type Held, isBroken, isSame, name } from "./facts.ts";
 import type { Wish } from "./intent.ts";
 import type { Past } from "./past.ts";
 import { isAboveRecordFloor, rollbacksOf, rollbackTarget } from "./rollbacks.ts";
@@ -105,20 +105,8 @@ function waitsFor(past: Past, wish: Wish): RegExp[] {
   const unfinished = [...rivals].filter(({ phase }) => !["completed", "reverted", "aborted"].includes(phase));
   const isUnapproved =
     file.needsApproval && !past.deeds("approve").some(({ at }) => at >= wish.plannedAt && wish.isApproved);
-  const hadVersionAt = (site: string, time: number): boolean =>
-    past.history(site, file.bundle).some((held) => isSame(held, file) && held.at <= time);
-  // A broken site pauses no rollback run, no new run of a completed version, and no run of a new hub
-  // that has not seen the update. But the open wave still needs that site.
-  const isExempt =
-    wish.isDown ||
-    intent.completionsOf(file).some(({ at }) => at <= wish.plannedAt) ||
-    past.deeds("new hub").some(({ at }) => sites.some((site) => hadVersionAt(site, at)));
-  const broken = sites.filter((site) => {
-    const held = past.history(site, file.bundle).at(-1);
-    return isExempt && held !== undefined && isSame(held, file) && isBroken(held, past.now, past.now);
-  });
   return [
-    ...broken.map((site) => new RegExp(` rolling:.*waits for ${site}\\b`)),
+    ...waitsForBrokenSites(past, wish),
     ...(file.after !== undefined && !isStaged ? [new RegExp(`rollout ${file.after}`)] : []),
     ...unfinished.map(({ rollout }) => new RegExp(`\\S+ \\S+ \\S+ .*\\b${rollout}\\b`)),
     ...(isUnapproved ? [/approv/] : []),
@@ -193,4 +181,30 @@ export function* judgeRecovery(past: Past): Generator<Breach> {
       kind: "5: a repaired fleet does not get the version",
       detail: `${name(file)} is not at ${behind.join(", ")}`,
     };
+}
+
+/** A run may wait for a site that is broken now, unless that site must have paused it. */
+function waitsForBrokenSites(past: Past, { file, isDown, plannedAt }: Wish): RegExp[] {
+  const { intent, now } = past;
+  const sites = past.selected(file);
+  const wasUpdatedAt = (time: number): boolean =>
+    sites.some((site) => past.history(site, file.bundle).some((held) => isSame(held, file) && held.at <= time));
+  // A broken site pauses no rollback run, no new run of a completed version, and no run of a new
+  // hub that has not seen the update. But the open wave still needs that site.
+  const isExempt =
+    isDown ||
+    intent.completionsOf(file).some(({ at }) => at <= plannedAt) ||
+    past.deeds("new hub").some(({ at }) => wasUpdatedAt(at));
+  return sites.flatMap((site) => {
+    const own = past.history(site, file.bundle).at(-1);
+    if (own === undefined || !isSame(own, file)) return [];
+    const all = [...past.facts.clusters.keys()].flatMap((bundle) => past.history(site, bundle).at(-1) ?? []);
+    const isOwnBroken = isBroken(own, now, now);
+    // Without a day of history, only a first wave that the version itself has broken pauses a run.
+    const mayBeSuspect = all.some((held) => isBroken(held, now, now)) && !(isOwnBroken && site === canaryOf(file));
+    return [
+      ...(isOwnBroken && isExempt ? [new RegExp(` rolling:.*waits for ${site}\\b`)] : []),
+      ...(mayBeSuspect ? [new RegExp(` rolling: The run waits, because .* still lasts at [^.]*\\b${site}\\b`)] : []),
+    ];
+  });
 }
