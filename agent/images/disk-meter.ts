@@ -20,7 +20,7 @@ export class DiskMeter {
     this.clock = clock;
   }
 
-  /** Returns a percentage. The last one stays while the kubelet does not answer, if there is one. */
+  /** Returns a percentage. The last one stays while the kubelet does not answer. */
   async freeOn({ name, kubelet, isReady }: ClusterNode): Promise<number | undefined> {
     const last = this.last.get(name);
     const isFresh = last !== undefined && this.clock.monotonic() - last.at < FRESH_MS;

@@ -1,4 +1,3 @@
-import type { DiskMeter } from "./disk-meter.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
 import type { ImageState } from "./image-state.ts";
 
@@ -7,6 +6,14 @@ const HOUR_MS = 3_600_000;
 const FREED_PERCENT = 5;
 /** k3s evicts Pods when 5 % of the disk are free, and ends the pressure only at this percentage. */
 const RECOVERY_PERCENT = 15;
+
+/** What the agent knows about a node's disk now. `now` is a monotonic time in ms. */
+interface Disk {
+  /** The free space in percent, if it has been measured. */
+  free: number | undefined;
+  now: number;
+  isUrgent: boolean;
+}
 
 interface Download {
   /** The UIDs of the holder Pods that were given up under disk pressure. */
@@ -30,33 +37,24 @@ export class DiskWaits {
   /** The key is the name of the holder. */
   private readonly downloads = new Map<string, Download>();
   private readonly givenUp = new Set<string>();
-  private readonly meter: DiskMeter;
-
-  constructor(meter: DiskMeter) {
-    this.meter = meter;
-  }
 
   /**
    * Returns true if a holder that keeps images only for a revert must not run. After disk pressure,
    * its images may be gone, and must not fill the disk again.
    */
-  async givesUp({ name, node }: Holder): Promise<boolean> {
+  givesUp({ name, node }: Holder, free = 0): boolean {
     if (node.hasDiskPressure) this.givenUp.add(name);
-    else if (this.givenUp.has(name) && ((await this.meter.freeOn(node)) ?? 0) >= 2 * RECOVERY_PERCENT)
-      this.givenUp.delete(name);
+    else if (free >= 2 * RECOVERY_PERCENT) this.givenUp.delete(name);
     return this.givenUp.has(name);
   }
 
-  /** Returns null if the holder may run. `pod` is its Pod, and `now` a monotonic time in ms. */
-  async check(
-    { name, node }: Holder,
-    pod: LiveHolder | undefined,
-    now: number,
-    isUrgent: boolean,
-  ): Promise<ImageState | null> {
-    // The free space decides only whether a download starts.
-    const measured = pod === undefined && !node.hasDiskPressure ? await this.meter.freeOn(node) : undefined;
-    const free = measured ?? 0;
+  hasGivenUp({ name }: Holder): boolean {
+    return this.givenUp.has(name);
+  }
+
+  /** Returns null if the holder may run. `pod` is its Pod, if it has one. */
+  check({ name, node }: Holder, pod: LiveHolder | undefined, disk: Disk): ImageState | null {
+    const { free = 0, now, isUrgent } = disk;
     const download: Download = this.downloads.get(name) ?? {
       abandoned: new Set(),
       pauseMs: 0,
@@ -73,7 +71,7 @@ export class DiskWaits {
     }
     const isPaused = now < download.until && free < mostFree + FREED_PERCENT;
     if (!node.hasDiskPressure && !isPaused) {
-      const isTooFull = (measured ?? 100) < RECOVERY_PERCENT;
+      const isTooFull = (disk.free ?? 100) < RECOVERY_PERCENT && pod === undefined;
       if (isTooFull && !isUrgent && !download.isRequested) {
         const message = `waiting for disk space on node ${node.name}; the download starts when ${RECOVERY_PERCENT} % are free, or after \`skerry site retry\``;
         return { state: "downloading", message, needsDiskSpace: true };

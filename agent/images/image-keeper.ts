@@ -81,11 +81,12 @@ export class ImageKeeper {
   private complete = new Set<string>();
   /** Namespaces in which a holder can have a ConfigMap. */
   private readonly withConfigMaps = new Set<string>();
-  readonly diskWaits: DiskWaits;
+  private readonly meter: DiskMeter;
+  readonly diskWaits = new DiskWaits();
 
   constructor(deps: ImageKeeperDeps) {
     this.deps = deps;
-    this.diskWaits = new DiskWaits(new DiskMeter(deps.kube, deps.clock));
+    this.meter = new DiskMeter(deps.kube, deps.clock);
   }
 
   /**
@@ -122,7 +123,7 @@ export class ImageKeeper {
     const states = new Map<string, ImageState>();
     const active: Holder[] = [];
     for (const holder of holders.values()) {
-      if (!needed.has(holder.name) && (await this.diskWaits.givesUp(holder))) continue;
+      if (!needed.has(holder.name) && (await this.givesUp(holder))) continue;
       const obstacle =
         this.checkMirror(holder, kept) ??
         closed.get(holder.namespace) ??
@@ -242,11 +243,18 @@ export class ImageKeeper {
    * started.
    */
   private async checkDisk(holder: Holder, kept: ReadonlySet<string>, isUrgent: boolean): Promise<ImageState | null> {
-    const { name } = holder;
+    const { name, node } = holder;
     const keeping = this.live.filter((pod) => kept.has(pod.name));
     if (kept.has(name) || missingImages(holder, keeping).length === 0) return null;
     const pod = this.live.find((each) => each.name === name && !each.isDeleting);
-    return await this.diskWaits.check(holder, pod, this.deps.clock.monotonic(), isUrgent);
+    // The free space decides only whether a download starts.
+    const free = pod === undefined && !node.hasDiskPressure ? await this.meter.freeOn(node) : undefined;
+    return this.diskWaits.check(holder, pod, { free, now: this.deps.clock.monotonic(), isUrgent });
+  }
+
+  private async givesUp(holder: Holder): Promise<boolean> {
+    const free = this.diskWaits.hasGivenUp(holder) ? await this.meter.freeOn(holder.node) : undefined;
+    return this.diskWaits.givesUp(holder, free);
   }
 
   private async apply(holder: Holder): Promise<ImageState> {
