@@ -43,7 +43,7 @@ export function apiServerFlags(port: number, etcd: string, prefix: string, files
     `--service-account-signing-key-file=${files.serviceAccountKey}`,
     // The API server calls webhooks and aggregated APIs at these addresses, which are on this
     // machine.
-    "--service-cluster-ip-range=127.77.0.0/24",
+    "--service-cluster-ip-range=127.77.0.0/16",
     "--profiling=false",
   ];
 }

@@ -151,7 +151,7 @@ export function signedBundle(
     objects.map((object, index) => {
       // The MAC of SOPS depends on the order of the fields.
       const text = "sops" in object ? JSON.stringify(object) : stringifySorted(object);
-      return [`${index}-${object.metadata.name}.json`, Buffer.from(text)];
+      return [`${index}-${object.metadata.name.replaceAll(":", "-")}.json`, Buffer.from(text)];
     }),
   );
   const document = sign(bundleDocument(files, changes), BUNDLE_NAMESPACE, signers);

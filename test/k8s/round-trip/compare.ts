@@ -33,8 +33,11 @@ export async function readSamples(kube: Kube, unique: string, kinds = /./): Prom
   return [...claims.objects, ...found.filter((object) => object !== null)];
 }
 
-/** Maps each field of a site's objects to its value. The Pods of workloads count with what they run. */
-export async function fieldsOf(kube: Kube, unique: string): Promise<Map<string, string>> {
+/** Maps each field of these named values to its value, after `normalize` has edited their JSON. */
+export function fieldsOfValues(
+  values: readonly (readonly [string, Json])[],
+  normalize: (text: string) => string,
+): Map<string, string> {
   const fields = new Map<string, string>();
   const add = (path: string, value: Json): void => {
     if (!Array.isArray(value) && !isJsonObject(value)) return void fields.set(path, String(value));
@@ -43,16 +46,16 @@ export async function fieldsOf(kube: Kube, unique: string): Promise<Map<string, 
       if (!isChosen) add(`${path}/${key}`, key === "env" ? byName(inner) : (inner ?? null));
     }
   };
-  const addNamed = (name: string, value: Json): void =>
-    add(
-      name.replaceAll(unique, "u"),
-      JSON.parse(
-        JSON.stringify(value)
-          .replaceAll(unique, "u")
-          .replaceAll(/kube-api-access-\w+/g, "token"),
-      ),
-    );
-  for (const object of await readSamples(kube, unique)) addNamed(`${formatRef(refOf(object))} `, object);
+  for (const [name, value] of values) {
+    const text = normalize(JSON.stringify(value)).replaceAll(/kube-api-access-\w+/g, "token");
+    add(`${normalize(name)} `, JSON.parse(text));
+  }
+  return fields;
+}
+
+/** Maps each field of a site's objects to its value. The Pods of workloads count with what they run. */
+export async function fieldsOf(kube: Kube, unique: string): Promise<Map<string, string>> {
+  const values = (await readSamples(kube, unique)).map((object): [string, Json] => [formatRef(refOf(object)), object]);
   const { objects } = await kube.list(
     { apiVersion: "v1", kind: "Pod" },
     { namespace: `${unique}-shop`, labels: "app" },
@@ -63,9 +66,9 @@ export async function fieldsOf(kube: Kube, unique: string): Promise<Map<string, 
       const containers = objectsAt(objectAt(pod, "spec"), "containers").map(({ name, env }) => [name, byName(env)]);
       return JSON.stringify([hostname, hostNetwork, serviceAccountName, containers]);
     });
-    addNamed(`Pods of ${app} `, runs.toSorted());
+    values.push([`Pods of ${app}`, runs.toSorted()]);
   }
-  return fields;
+  return fieldsOfValues(values, (text) => text.replaceAll(unique, "u"));
 }
 
 /** Each rule stands for one entry of "What stays" in docs/reference/update-rules.md. */

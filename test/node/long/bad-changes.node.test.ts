@@ -53,6 +53,37 @@ test("a site rolls back a healthy version that cuts its link", async () => {
   await untilSays("rollout status app-vpn", /paused/i);
 });
 
+test("without its link, a site finds a loss, and completes a revert that recreates the workload", async () => {
+  const bundle = { health: { holdFor: "30s", deadline: "5m" } };
+  const selector = () => node.kubectl("-n", "shop", "get", "deployment/menu", "-o", "jsonpath={.spec.selector}");
+  await shop.deploy("app-menu", "1.0.0", webApp("menu", await registry.pushApp("menu:1.0.0")), { bundle });
+  const before = await selector();
+
+  // The Pods get a new label and an immutable selector for it, but the Service keeps the old one.
+  const labels = { app: "card" };
+  const relabelled = webApp("menu", await registry.pushApp("menu:2.0.0"), {
+    spec: { selector: { matchLabels: labels } },
+  }).replace(/(labels:\s+app:) menu/, "$1 card");
+  await fleet.release("app-menu", "2.0.0", relabelled, { bundle: { ...bundle, recreate: [{ kind: "Deployment" }] } });
+  await shop.untilBundle("app-menu", { version: "2.0.0", state: "verifying" });
+  await node.cut();
+  await shop.untilBundle("app-menu", { version: "2.0.0", state: "committed" });
+  expect(await shop.pods("app=card")).toMatchObject([{ status: { phase: "Running" } }]);
+  expect(await shop.pods("app=menu")).toEqual([]);
+  await node.restore();
+  await untilSays("rollout status app-menu", /Paused because .* Service shop\/menu no longer selects any Pod/);
+
+  await fleet.skerry("rollout", "revert", "app-menu", "--reason", "the menu is gone");
+  await shop.untilBundle("app-menu", { version: "1.0.0" });
+  await node.cut();
+  await shop.untilBundle("app-menu", { version: "1.0.0", state: "committed" });
+  await shop.untilAnswers("menu", "1.0.0");
+  expect(await selector()).toBe(before);
+  await eventually(async () => expect(await shop.pods("app=card")).toEqual([]));
+  await node.restore();
+  await untilSays("rollout ls", /app-menu 2\.0\.0 \S+ reverted/);
+});
+
 test("a healthy version that breaks the cluster's DNS holds its run, and a revert reaches the site", async () => {
   const dns = (targetPort: number) =>
     stringify({
