@@ -12,6 +12,9 @@
       when: south completes v2, north names v2 after-south, e opens in the west, e installs v1 by USB, south names v2
         western, e fails
       expect: { north is blocked by: elsewhere }
+    - rule: A loss is no failure, so it pauses no other rollout
+      when: north names v2, south names v2, c has lost web, c commits
+      expect: { south is: paused, north is blocked by: nothing }
     - rule: Failures of a rollback run pause no other rollout
       when: south completes v2, south completes v3, north names v2, south names v2, each of cd fails
       expect: { south is: paused, north is blocked by: nothing }

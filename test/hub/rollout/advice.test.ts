@@ -77,3 +77,20 @@ it.each([
   fleet.play("resume north");
   expectToGoOn(fleet);
 });
+
+describe("the way past a suspect version", () => {
+  it.each([
+    [
+      "`resume` if the open wave is healthy",
+      "each of ab sees base unhealthy, 30m pass",
+      /revert north.* go on anyway, run `skerry rollout resume/,
+    ],
+    [
+      "`promote` if the open wave lacks healthy sites",
+      "a falls ill",
+      /without these sites, run `skerry rollout promote/,
+    ],
+  ])("is %s", (_, events, advice) => {
+    expect(adviceOf(fleetAfter(`${LAB}, ${events}`))).toMatch(advice);
+  });
+});

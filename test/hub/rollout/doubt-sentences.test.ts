@@ -1,6 +1,7 @@
 /** These tests check how a run explains harm, silence, missing Pods and failures elsewhere. */
 import { expect, it } from "vitest";
-import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
+import type { Reason } from "../../../hub/rollout/model/reason.ts";
+import { apiStatus, reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { describeStatus, describeSuccessor } from "../../../hub/rollout/status/run-status.ts";
 import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { adviceFor, outlookOf } from "./outlook.ts";
@@ -56,4 +57,36 @@ it("an updated wave that waits for a harmed bundle is at its gate", () => {
     "a runs base, a sees base healthy, b opens, north completes v1, 2h pass, north names v2 soaking, a commits, a sees base unhealthy",
   );
   expect(hub.run("north").phase).toMatchObject({ kind: "rolling", step: "gating" });
+});
+
+it.each([
+  [
+    "all of them",
+    2,
+    undefined,
+    /shop\/s1 no longer selects any Pod\. Also, Service shop\/s2 no longer selects any Pod\. That/,
+  ],
+  [
+    "eight of many, and their number",
+    9,
+    undefined,
+    /shop\/s8 no longer selects any Pod\. The sites report 9 losses in all\./,
+  ],
+  [
+    "its own to a limited role",
+    2,
+    true,
+    /in the update\. Service shop\/s1 no longer selects any Pod\. Service shop\/s2 /,
+  ],
+] as const)("a pause for losses names %s", (_, count, partial, sentence) => {
+  const losses = Array.from({ length: count }, (_each, index) => ({
+    kind: "pods" as const,
+    object: `v1 Service shop/s${index + 1}`,
+    what: "",
+    site: "a",
+  }));
+  const heldBy: [Reason] = [
+    { kind: "losses", wave: "lab", sites: GATE.waitingFor, losses, ...(partial && { partial }) },
+  ];
+  expect(describeStatus({ status: apiStatus({ kind: "held", heldBy }), heldBy })).toMatch(sentence);
 });

@@ -6,7 +6,7 @@ import { type Kind, peersOf, troublesAt } from "../../../hub/rollout/gates/site-
 import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { ReportedState } from "../../../shared/messages/report.ts";
-import { memberOf, reportOf, runOf } from "./samples.ts";
+import { digestOf, memberOf, reportOf, runOf } from "./samples.ts";
 
 /** All times are hours of one day, and it is now noon. */
 const at = (hour: number): number => Date.parse("2026-01-01T00:00:00Z") + hour * 3_600_000;
@@ -98,6 +98,18 @@ describe("a site without the version", () => {
     ["only another bundle is unhealthy", HARM, { outages: [outage("till", 3)] }, undefined],
   ])("is compared with its own trouble if %s", (_, kind, site, onset) => {
     expect(onsets(kind, shop(site))).toEqual([onset]);
+  });
+
+  it.each<[string, boolean, States, digest?: string]>([
+    ["has not been updated in the period", true, { ...SETTLED, pos: ["committed", 1] }],
+    ["does not run the bundle", true, { base: ["committed", 1] }],
+    ["has got another version in the period", false, { ...SETTLED, pos: ["committed", 3] }],
+    ["has long run the version itself", false, { ...SETTLED, pos: ["committed", 1] }, digestOf(2).slice(0, 32)],
+  ])("in another rollout that %s is compared: %s", (_, isCompared, states, digest) => {
+    const member = { ...shop({ outages: [outage("base", 4)] }, states), id: "south" };
+    const item = member.site.report?.body.items.find(({ bundle }) => bundle === "pos");
+    if (item !== undefined && digest !== undefined) item.digest = digest;
+    expect(onsets(HARM, member)).toEqual(isCompared ? [at(4)] : []);
   });
 
   it("has no trouble in a usual silence", () => {
