@@ -87,23 +87,18 @@ test("the fleet moves to two hubs with PostgreSQL, and the Service reaches only 
   await untilServedBy();
   expect((await hubs()).map(({ nodeName }) => nodeName)).toEqual(["box", "box2"]);
   await kubectl("exec", "skerry-hub-0", "--", "sh", "-c", "test ! -e /var/run/secrets");
+  await skerry("release", "--all");
+  await untilBothHubsHaveImage();
 });
 
-test("a rollout survives the loss of the leader's Pod", async () => {
+test("the standby copies an uploaded image, and a rollout survives the loss of the leader's Pod", async () => {
   await duringRollout(async () => {
+    // Only a standby copies images, so it must have done that before it takes over.
+    await untilBothHubsHaveImage();
     const leader = await untilServedBy();
     await kubectl("delete", "pod", leader);
     await untilServedBy(leader === "skerry-hub-0" ? "skerry-hub-1" : "skerry-hub-0");
   });
-});
-
-test("the hubs copy uploaded images from each other", async () => {
-  const blobsOf = (pod: string) =>
-    kubectl("exec", pod, "--", "busybox", "ls", "/etc/skerry/data/mirror/images/blobs/sha256");
-  const image = await node.kubectl("--namespace=shop", "get", "deployment/till", "--output=jsonpath={..image}");
-  for (const pod of ["skerry-hub-0", "skerry-hub-1"]) {
-    await eventually(async () => expect((await blobsOf(pod)).split("\n")).toContain(image.split("@sha256:")[1]));
-  }
 });
 
 test("a rollout survives an upgrade of the hubs", async () => {
@@ -226,6 +221,15 @@ async function untilServedBy(expected: string = expect.any(String)): Promise<str
     await askService();
     return String(leaders[0]);
   });
+}
+
+/** Looks into each hub's mirror for the image that the site runs. */
+async function untilBothHubsHaveImage(): Promise<void> {
+  const image = await node.kubectl("--namespace=shop", "get", "deployment/till", "--output=jsonpath={..image}");
+  for (const pod of ["skerry-hub-0", "skerry-hub-1"]) {
+    const blobs = () => kubectl("exec", pod, "--", "busybox", "ls", "/etc/skerry/data/mirror/images/blobs/sha256");
+    await eventually(async () => expect((await blobs()).split("\n")).toContain(image.split("@sha256:")[1]));
+  }
 }
 
 /** The first node has the control plane and the site's Pods, so it must stay. */
