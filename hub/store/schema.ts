@@ -261,6 +261,9 @@ CREATE INDEX IF NOT EXISTS faults_by_end ON faults (usual, at);
 /** A hub of 0.10.0 would misread the runs of 0.11.0, so it must refuse this schema. */
 const VERSION_0_11 = "";
 
+/** A hub of 0.11.0 would misread the runs of 0.12.0, so it must refuse this schema. */
+const VERSION_0_12 = "";
+
 /** The index is the number in the column `unconverted`. */
 export const STORED_BEFORE = [undefined, "0.6.0", "0.7.0", "0.10.0"] as const;
 
@@ -285,4 +288,5 @@ export const MIGRATIONS: readonly string[] = [
   VERSION_0_10,
   FAULTS,
   VERSION_0_11,
+  VERSION_0_12,
 ];

@@ -28,6 +28,7 @@ export const RELEASE_COMMITS: Readonly<Record<string, string>> = {
   "0.8.0": "4af5fedfd9b343001623be1f2ab82e7cc5d68838",
   "0.9.0": "1d24f7e8c7a3a634c8abf4ca5e01d0b1214c5610",
   "0.10.0": "6920ce2803be0526a096cf982bb085b499328e58",
+  "0.11.0": "607986e4b5b348f4b1fcb0dd2d6c2e615782535a",
 };
 
 /** Returns a temporary folder with the programs of a release, ready to run. */
