@@ -22,6 +22,7 @@ export function apiStatus(status: GateStatus): RunStatus {
   const { kind: _, heldBy, excused, ...ofPause } = status;
   const [first, ...others] = heldBy;
   const also = others.filter(isPause);
+  const wait = releasedWait(heldBy);
   const shown: RunStatus = isPause(first)
     ? {
         kind: "paused",
@@ -30,8 +31,15 @@ export function apiStatus(status: GateStatus): RunStatus {
         ...ofPause,
         ...([first, ...also].some(countsOwnSites) && { partial: true }),
       }
-    : { ...apiWait(first), ...(countsOwnSites(first) && { partial: true }) };
+    : { ...apiWait(wait), ...(countsOwnSites(wait) && { partial: true }) };
   return excused !== undefined && namesExcusedSites(shown) ? { ...shown, excused } : shown;
+}
+
+/** Scripts rely on the fields `broken` and `conflict`, so a suspicion must not hide them. */
+function releasedWait(heldBy: readonly [Reason, ...Reason[]]): Reason {
+  const [first] = heldBy;
+  const hasNoField = first.kind === "rolling-back" || (first.kind === "suspect" && first.trouble !== "harm");
+  return (hasNoField && heldBy.find(({ kind }) => kind === "broken" || kind === "conflict")) || first;
 }
 
 /** These kinds only hide a name from a limited role, and were released without `partial`. */
