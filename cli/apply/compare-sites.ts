@@ -44,5 +44,6 @@ export async function compareSites(
     if (row === undefined || record.retired === true) return [];
     return isNew && !equalJson(row.labels, record.labels) ? [] : { record, row };
   });
-  for (const text of siteDifferences(wanted, sites, unread)) notice("waiting", [], text);
+  for (const { text, isDecided } of siteDifferences(wanted, sites, unread))
+    notice(isDecided ? "warning" : "waiting", [], text);
 }

@@ -35,14 +35,21 @@ interface Difference {
   cause: string;
   advice: string;
   isPause?: true;
+  /** Is true if a person has decided that the site stays behind, so that nothing is left to do. */
+  isDecided?: boolean;
 }
 
 /** These blockers end by themselves. */
 const WAITS: ReadonlySet<string> = new Set(["freeze", "mirror", "after", "queued"]);
 const HELD_OR_FAILED: ReadonlySet<string> = new Set(["held", "failed", "step-failed", "no-rollback"]);
+const DECISIONS: ReadonlySet<string> = new Set(["pinned", "skipped"]);
 
 /** `unread` says why the hub may not have read `main`. */
-export function siteDifferences(all: readonly Wanted[], sites: readonly ComparedSite[], unread?: string): string[] {
+export function siteDifferences(
+  all: readonly Wanted[],
+  sites: readonly ComparedSite[],
+  unread?: string,
+): { text: string; isDecided: boolean }[] {
   const found = sites.flatMap(({ record, row }) => {
     if (isAway(row)) return [];
     const byBundle = Map.groupBy(
@@ -60,9 +67,10 @@ export function siteDifferences(all: readonly Wanted[], sites: readonly Compared
     );
     return [...differences, ...left.map(leftBehind)].map((each) => ({ ...each, site: record.id }));
   });
-  return [...Map.groupBy(found, ({ cause }) => cause)].map(
-    ([cause, same]) => `at ${someOf(same.map(({ site }) => site).toSorted())}, ${cause}. ${same[0]?.advice}`,
-  );
+  return [...Map.groupBy(found, ({ cause }) => cause)].map(([cause, same]) => ({
+    text: `at ${someOf(same.map(({ site }) => site).toSorted())}, ${cause}. ${same[0]?.advice}`,
+    isDecided: same.every(({ isDecided }) => isDecided),
+  }));
 }
 
 function isAway({ connection, stale, visitedAt, held, barred }: SiteRow): boolean {
@@ -98,11 +106,14 @@ function differenceAt(
     unread === undefined ? `To bring it, run ${command(`rollout start ${name}`)}.` : `Repair the hub. ${unread}`;
   const noRun = { cause: `${lacks}, and no run brings it`, advice: start };
   if (run?.digest !== published.digest || hashValues(run.values) !== values) return noRun;
-  const pause = run.blockers?.find(({ kind }) => !WAITS.has(kind));
-  if (pause !== undefined) {
-    const resume = command(pause.kind === "fleet" ? "fleet resume" : `rollout resume ${name}`);
-    const advice = (pause.kind !== "fleet" && run.next) || `To go on, run ${resume}.`;
+  const pauses = run.blockers?.filter(({ kind }) => !WAITS.has(kind)) ?? [];
+  if (pauses.some(({ kind }) => kind !== "fleet")) {
+    const advice = run.next || `To go on, run ${command(`rollout resume ${name}`)}.`;
     return { cause: `${lacks}, because the run ${run.id} is paused`, advice, isPause: true };
+  }
+  if (pauses.length > 0) {
+    const advice = `To go on, run ${command("fleet resume")}.`;
+    return { cause: `${lacks}, because the fleet is paused`, advice, isDecided: true };
   }
   const { because } = run;
   if (because.kind === "after" && because.forSeconds === null) {
@@ -118,5 +129,6 @@ function differenceAt(
   return {
     cause: `${lacks} (${behind.reason})`,
     advice: `${row.id} ${behind.message}. ${behind.reason === "skipped" ? start : behind.next}`,
+    isDecided: DECISIONS.has(behind.reason),
   };
 }

@@ -406,10 +406,10 @@ test.each<[number, string]>([
   };
   const asAdvisedByJob = (text: string) =>
     person(...(/`skerry ([^`]*) --reason TEXT`/.exec(text)?.[1] ?? "").split(" "));
-  /** A trouble begins before or after the merges. Only one that `needsPerson` may be red. */
+  /** A trouble begins before or after the merges. Only one that `needsPerson` may be red, and the job names one that `isDecided`. */
   const troubles: Record<
     string,
-    { before?(): unknown; after?(): unknown; needsPerson?: true; end?(log: string): unknown }
+    { before?(): unknown; after?(): unknown; needsPerson?: true; isDecided?: true; end?(log: string): unknown }
   > = {
     none: {},
     window: { before: () => closeWindow(name), end: () => openWindow(name) },
@@ -420,7 +420,7 @@ test.each<[number, string]>([
     },
     pause: {
       before: () => person("fleet", "pause"),
-      needsPerson: true,
+      isDecided: true,
       end: (log) => (log === "" ? person("fleet", "resume") : asAdvisedByJob(log)),
     },
     selector: {
@@ -438,7 +438,7 @@ test.each<[number, string]>([
         await person("site", "revert", "s-2", name);
         await waitFor(async () => expect(await isOnMain()).toBe(false), SLOWLY);
       },
-      needsPerson: true,
+      isDecided: true,
       end: asAdvisedByJob,
     },
   };
@@ -446,7 +446,7 @@ test.each<[number, string]>([
   const merges: string[] = [];
   const log: string[] = [];
   for (const kind of shuffled(Object.keys(troubles).join(" "), random)) {
-    const { before, after, needsPerson, end } = troubles[kind] ?? {};
+    const { before, after, needsPerson, isDecided, end } = troubles[kind] ?? {};
     await before?.();
     for (let left = 1 + Math.floor(random() * 2); left > 0; left--) {
       const reverted = random() < 0.4 ? merges.pop() : undefined;
@@ -473,6 +473,12 @@ test.each<[number, string]>([
         ]);
       }, SLOWLY);
     else for (const _ of ["releases", "compares"]) await expectGreen();
+    if (isDecided)
+      await waitFor(async () => {
+        const { code, text } = await scheduledJob();
+        advice = /^warning: at .*/m.exec(text)?.[0] ?? "";
+        expect([code, advice === ""], log.join("; ")).toEqual([0, await isOnMain()]);
+      }, SLOWLY);
     await end?.(advice);
     await waitFor(async () => expect(await isOnMain(), log.join("; ")).toBe(true), SLOWLY);
     await waitFor(expectGreen, SLOWLY);

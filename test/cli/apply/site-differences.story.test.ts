@@ -8,7 +8,7 @@ import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import { BY_ADA, ShopLab, SOAKING } from "../../hub/views/shop-lab.ts";
 
 /** Compares the sites with the files that the hub has read, or with another `version` in them. */
-function differences(lab: ShopLab, version?: string): string {
+function compare(lab: ShopLab, version?: string): ReturnType<typeof siteDifferences> {
   const snapshot = lab.hub.read();
   const { runs } = rolloutList(snapshot, { last: 1 });
   const wanted = [...(snapshot.rolloutFiles ?? [])].flatMap(([name, file]): Wanted[] => {
@@ -23,7 +23,13 @@ function differences(lab: ShopLab, version?: string): string {
     record: { id, labels, bundles } as SiteRecord,
     row: lab.row(id) as SiteRow,
   }));
-  return siteDifferences(wanted, sites).join("\n");
+  return siteDifferences(wanted, sites);
+}
+
+function differences(lab: ShopLab, version?: string): string {
+  return compare(lab, version)
+    .map(({ text }) => text)
+    .join("\n");
 }
 
 type Situation = (lab: ShopLab) => Promise<unknown>;
@@ -90,10 +96,12 @@ test.each<[string, Situation]>([
       await lab.pass(30);
     },
   ],
-])("%s is a difference, which its command mends", async (_name, arrange) => {
+])("%s is a difference, which its command mends", async (name, arrange) => {
   const lab = await ShopLab.running();
   await arrange(lab);
   const text = differences(lab);
+  // Only a paused run fails the scheduled job. The others are decisions like a hold.
+  expect(compare(lab).map(({ isDecided }) => isDecided)).toEqual([name !== "a paused run"]);
   expect([lab.site("s-2").version("pos"), text]).toEqual(["1.0.0", expect.stringMatching(/^at .*s-2.*1.1.0/)]);
   if (text.includes("`skerry fleet resume ")) await lab.hub.actOnFleet({ verb: "resume", ...BY_ADA });
   else if (text.includes("`skerry site retry s-2 ")) await atSite(lab, "retry");
