@@ -191,6 +191,16 @@ export function isTimeZone(zone: string): boolean {
   }
 }
 
+/** Matches `BST`, `GB` and `EST5EDT`. Names such as `Cuba` mean what they say. */
+const ABBREVIATION = /^(?!UTC$)[a-z]{2,3}(?:\d[a-z]*)?$/i;
+
+/** An abbreviation can mean an unexpected zone. For example, `BST` stands for Bangladesh. */
+export function abbreviationWarning(zone: string, place: string, example = "Europe/London"): string | null {
+  if (!ABBREVIATION.test(zone)) return null;
+  const { timeZone } = dateFormat(zone).resolvedOptions();
+  return `the time zone ${zone} in ${place} is an abbreviation, which stands for ${timeZone}. Write the full name of the zone that you mean, such as ${example}`;
+}
+
 /** Formats are cached because they are slow to create, and there are few time zones. */
 const formats = new Map<string, Intl.DateTimeFormat>();
 

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { abbreviationWarning } from "../../shared/cron.ts";
 import { durationMs, formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { descriptionOf } from "../../shared/documents/site-details.ts";
 import { freeDiskPercent, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
@@ -147,6 +148,8 @@ export class Agent {
       maxHoldMs: () => this.loop.longestHoldMs(),
       onChange: this.wake,
     });
+    for (const warning of config.owner?.windows?.map(({ zone }) => abbreviationWarning(zone, "owner.windows")) ?? [])
+      if (warning !== null) log.warn({}, warning);
     this.owner =
       config.owner &&
       new SiteOwner(config.owner, {

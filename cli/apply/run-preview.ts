@@ -17,6 +17,7 @@ import { checkHubValues } from "../../shared/waves/hub-values.ts";
 import type { Plan, Target } from "../../shared/waves/plan.ts";
 import { planForecast, plannedTarget } from "../../shared/waves/plan-forecast.ts";
 import { spreadWarnings } from "../../shared/waves/stratify.ts";
+import { zoneWarnings } from "../../shared/waves/time-zone.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
 import { explainError } from "../error-details.ts";
 import { type PublishedVersion, versionOrder } from "../git/bundle-history.ts";
@@ -106,7 +107,7 @@ export class RunPreview {
       spec,
     );
     const plan = createPlan(spec, target, members, sha256Hex(withVersion(text, version)));
-    return { target, plan, warnings: spreadWarnings(spec, plan, members) };
+    return { target, plan, warnings: [...spreadWarnings(spec, plan, members), ...zoneWarnings(spec, members)] };
   }
 
   /** Returns the sites that would refuse the version until their merged values are published. */

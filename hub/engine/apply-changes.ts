@@ -1,5 +1,6 @@
 import { releaseName } from "../../shared/texts/labels.ts";
 import { approvalWarnings } from "../../shared/waves/approvals.ts";
+import { zoneWarnings } from "../../shared/waves/time-zone.ts";
 import type { Fleet } from "../fleet/site.ts";
 import type { HubFacts } from "../rollout/facts/bundle-facts.ts";
 import { jobsOfRollbackRun, keepsVersions } from "../rollout/model/purpose.ts";
@@ -51,7 +52,9 @@ export function applyChanges(
 
 export function startNotices(run: Run): Notice[] {
   const { id, spec, plan, startedAt, startedBy } = run;
-  const warnings = approvalWarnings(spec, plan).map((warning) => notice(startedAt, "run", `${id}: ${warning}`));
+  const warnings = [...approvalWarnings(spec, plan), ...zoneWarnings(spec)].map((warning) =>
+    notice(startedAt, "run", `${id}: ${warning}`),
+  );
   return [notice(startedAt, "run", describeStart(run), { who: startedBy }), ...warnings];
 }
 

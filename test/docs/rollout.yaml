@@ -79,7 +79,7 @@ keys:
   windows[].for: >-
     How long the window stays open. Sites that have started may finish later. This is elapsed time, so a window
     from 22:00 for `8h` ends at 07:00 when the clocks go forward that night, and at 05:00 when the clock goes back.
-  windows[].zone: "The time zone of `cron`. `site`: the label `zone` of each site, as in `Europe.Berlin`."
+  windows[].zone: "The time zone of `cron`. `site`: the label `zone` of each site, as in `Europe.Berlin`. An abbreviation other than `UTC` gets a warning, because `BST`, for example, means Bangladesh."
   after[].rollout: The first wave starts only after this other rollout has completed with the same version.
   after[].soak: How long ago the other rollout must have completed.
   lane: >-

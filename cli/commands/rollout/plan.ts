@@ -23,6 +23,7 @@ import { planForecast, plannedTarget } from "../../../shared/waves/plan-forecast
 import { remoteSiteNotes } from "../../../shared/waves/remote-sites.ts";
 import { spreadWarnings } from "../../../shared/waves/stratify.ts";
 import { strictWaveWarnings } from "../../../shared/waves/strict-waves.ts";
+import { zoneWarnings } from "../../../shared/waves/time-zone.ts";
 import type { CliContext } from "../../context.ts";
 import { HubClient } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
@@ -64,6 +65,7 @@ export function rolloutPlanCommand(context: CliContext): Command {
         ...approvalWarnings(spec, plan),
         ...spreadWarnings(spec, plan, members),
         ...strictWaveWarnings(plan),
+        ...zoneWarnings(spec, members),
       ]);
       const ahead = sitesWithHigherVersion(plan, members, target, fleet.versions).map(({ id }) => id);
       if (ahead.length > 0) context.printNotes("warning", [downgradeWarning(ahead, spec, removes)]);
