@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { delegationFor } from "../../shared/documents/root.ts";
-import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { formatTimestamp, matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import { AppError, allErrorsIn } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
 import { readBundle } from "../build/build-bundle.ts";
@@ -72,7 +72,7 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
     if (!signing.dryRun) await requireClean(checkout.repository, sources);
     const tracked = await trackRollouts(checkout.repository.folder, path, rollouts, versions);
     const digests = earlierDigests(tracked, versions);
-    const build = () => buildFolder(comparison, path, sources, digests);
+    const build = () => buildFolder(comparison, folder, sources, digests, runs);
     const release = await context.progress.during(`building ${path}`, build, { mayPrompt: true });
     if (release === null) return;
     const { faults } = await checkContent(comparison.signing, release);
@@ -168,17 +168,22 @@ async function lockAsMerged({ checkout }: SigningContext, { draft, history }: Bu
 /** Returns null if the bundle needs a new root, which `skerry apply` never signs. */
 async function buildFolder(
   { signing, roots, notice }: Comparison,
-  path: string,
+  { path, source }: SourceFolder,
   sources: readonly string[],
   digests: ReadonlyMap<string, string>,
+  { records }: RunPreview,
 ): Promise<BuiltRelease | null> {
   const folder = path.slice("bundles/".length);
   const waitForRoot = (needs: string, options = ""): null => {
-    const command = `skerry release ${folder} --delegate${options} --branch NAME --no-publish`;
+    const isListed = [...records.values()].some(({ record }) => matchesAnyPattern(record.bundles, source.name));
+    const commands = [
+      ...(isListed || records.size === 0 ? [] : [`bundle add ${folder}`]),
+      `release ${folder} --delegate${options}`,
+    ].map((command) => `\`skerry ${command} --branch NAME --no-publish\``);
     notice(
       "waiting",
       sources,
-      `${path} is not released, because the root does not allow ${needs}. A holder of the root key runs \`${command}\``,
+      `${path} is not released, because the root does not allow ${needs}. A holder of the root key runs ${commands.join(", and then ")}`,
     );
     return null;
   };

@@ -35,8 +35,8 @@ export async function compareSites(
       (commit?.read === true
         ? commit.changedSince.includes(name) || !seen.rollouts.some((each) => each.name === name)
         : isRecent(1000 * (await lastChange(repository, [file])).committedAt));
-    const isCompared = !isLeftOut && refusalOf(hub, rollout) === null;
-    wanted.push({ name, spec, published, isCompared, run: runs.findLast((run) => run.rollout === name) });
+    const run = runs.findLast((each) => each.rollout === name);
+    wanted.push({ name, spec, published, isCompared: !isLeftOut, refusal: refusalOf(seen, rollout), run });
   }
   const sites = [...preview.records.values()].flatMap(({ before, record }) => {
     const row = rows.get(record.id);

@@ -56,7 +56,7 @@ export async function describeMove(
   if (move.by !== "rollback")
     return { schedule: await runs.describe(rollout, target, paths), changes, rollsBack: undefined };
   const { version } = target.manifest;
-  const preview = await previewRollback(comparison, rollout, version);
+  const preview = await previewRollback(comparison, rollout, version, paths);
   return {
     schedule: await runs.describe(rollout, target, paths, preview),
     changes: [...changes, ...(preview === null ? [] : await describeLateSites(comparison, preview, move))],

@@ -3,10 +3,12 @@
  * file names. This file says what each site really gets, according to the hub.
  */
 
+import { setTimeout as pause } from "node:timers/promises";
 import { type FilePreview, filePreview } from "../../shared/api/file-preview.ts";
 import { AppError } from "../../shared/errors.ts";
 import { withVersion } from "../checkout/edit-yaml.ts";
 import type { BundleHistory } from "../git/bundle-history.ts";
+import type { HubClient } from "../hub-client.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { type ChangeLine, weighted } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
@@ -14,23 +16,40 @@ import { describeVersion } from "../release/describe-version.ts";
 import { type Comparison, someOf } from "./comparison.ts";
 import type { OpenRollout } from "./fleet-files.ts";
 
+/** A hub that has just started needs some seconds to read the fleet repository. */
+const START_SECONDS = 30;
+
 /** Returns null if the hub cannot say what it would do. */
 export async function previewRollback(
   { hub, notice, signing }: Comparison,
   { name, file, text }: OpenRollout,
   version: string,
+  paths: readonly string[],
 ): Promise<FilePreview | null> {
   if (hub === null) return null;
   try {
-    const query = { file: withVersion(text, version) };
-    const preview = await hub.client.get(filePreview, `/api/v1/rollouts/${name}/preview`, query);
-    if (preview.refused !== null) notice("waiting", [file], `the hub starts no run for ${file}: ${preview.refused}`);
+    const preview = await askForPreview(hub.client, name, withVersion(text, version));
+    // After a restart, a hub of 0.11.0 refuses an earlier version here, but not after the merge.
+    if (preview.refused?.startsWith("unreachable")) throw new AppError("unreachable", "the hub cannot tell yet");
+    if (preview.refused !== null) notice("waiting", paths, `the hub starts no run for ${file}: ${preview.refused}`);
     return preview;
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     // `apply` does the same without the preview, so an older hub must not fail the scheduled job.
     if (signing.dryRun) notice("not checked", [], `where the sites of ${name} roll back to: ${error.message}`);
     return null;
+  }
+}
+
+async function askForPreview(client: HubClient, name: string, file: string, second = 0): Promise<FilePreview> {
+  try {
+    return await client.get(filePreview, `/api/v1/rollouts/${name}/preview`, { file });
+  } catch (error) {
+    // An error of the connection names the hub's address, and is not worth the wait.
+    const isStarting = error instanceof AppError && error.code === "unreachable" && !error.where;
+    if (!isStarting || second === START_SECONDS) throw error;
+    await pause(1000);
+    return await askForPreview(client, name, file, second + 1);
   }
 }
 

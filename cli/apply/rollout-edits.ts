@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { RolloutList } from "../../shared/api/fleet.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { isHigherVersion } from "../../shared/semver.ts";
@@ -145,8 +146,15 @@ async function compareRollout(
     await comparison.step({ ...(await versionStep(comparison, rollout, history, runs)), ...authorization });
     return;
   }
+  // The hub was asked before this job published the version.
+  if (runs.planned.has(`${rollout.spec.bundle}@${rollout.spec.version}`)) return;
   const refusal = refusalOf(comparison.hub, rollout);
-  if (refusal !== null) comparison.notice("waiting", [rollout.file], refusal);
+  // The sites keep a stable version that another rollout has stopped. The scheduled job goes on to
+  // compare each site, so it fails only if one of them lacks the version.
+  const seen = comparison.hub?.rollouts.find(({ name }) => name === rollout.name);
+  const isKept = seen?.refused === null && seen.candidate === null && seen.stable?.version === rollout.spec.version;
+  if (refusal !== null)
+    comparison.notice(isKept || comparison.catchesUp ? "warning" : "waiting", [rollout.file], refusal);
 }
 
 /** A new file is compared with the bundle's newest version. */
@@ -248,7 +256,7 @@ async function authorizationStep(
 }
 
 /** Returns null unless the hub has read the file's version, and gives it to no further site. */
-export function refusalOf(hub: Comparison["hub"], { name, file, spec }: OpenRollout): string | null {
+export function refusalOf(hub: Pick<RolloutList, "rollouts"> | null, { name, file, spec }: OpenRollout): string | null {
   const seen = hub?.rollouts.find((each) => each.name === name && each.version === spec.version);
   if (seen?.isStopped)
     return `${file} names ${spec.version}, which is stopped at the hub. Revert or correct its change in a pull request, or run \`skerry rollout start ${name} --reason TEXT\``;

@@ -36,6 +36,8 @@ export type PreviewedVersion = Pick<PublishedVersion, "manifest" | "digest">;
 export class RunPreview {
   /** These rollouts get a new run from the steps so far. */
   readonly starting = new Set<string>();
+  /** Holds the versions of these runs, each as `BUNDLE@VERSION`. */
+  readonly planned = new Set<string>();
   readonly #comparison: Comparison;
   readonly records: ReadonlyMap<string, RecordState>;
   #known: { bundle: string | undefined; fleet: FleetExport } | undefined;
@@ -155,6 +157,7 @@ export class RunPreview {
   ): Promise<string> {
     const { name, file, where } = rollout;
     this.starting.add(name);
+    this.planned.add(`${version.manifest.name}@${version.manifest.version}`);
     if ((await this.fleet(version.manifest.name)).sites.length === 0) return `${name}: the fleet has no site yet`;
     try {
       const { plan, target, warnings } = await this.#plan(rollout, version);

@@ -20,8 +20,10 @@ export interface Wanted {
   name: string;
   spec: Rollout;
   published: PublishedVersion | undefined;
-  /** Is false if the hub has other content of the file, or if the job has already reported it. */
+  /** Is false if the hub has other content of the file, or if the job starts a run for it. */
   isCompared: boolean;
+  /** Says why the hub gives the file's version to no further site. */
+  refusal?: string | null;
   run: RunView | undefined;
 }
 
@@ -92,7 +94,7 @@ function leftBehind({ bundle }: { bundle: string }): Difference {
 /** Returns null if the site follows this file. */
 function differenceAt(
   row: SiteRow,
-  { name, spec, published, isCompared, run }: Wanted,
+  { name, spec, published, isCompared, refusal, run }: Wanted,
   all: readonly Wanted[],
   unread: string | undefined,
 ): Difference | null {
@@ -102,6 +104,7 @@ function differenceAt(
   const hasNothing = (item?.digest ?? null) === null || item?.removes === true;
   if (published.manifest.remove === true ? hasNothing : item?.digest === digest && item.values === values) return null;
   const lacks = `${spec.bundle} ${spec.version} of rollouts/${name}.yaml is missing`;
+  if (refusal) return { cause: lacks, advice: `No run brings it, because ${refusal}.` };
   const start =
     unread === undefined ? `To bring it, run ${command(`rollout start ${name}`)}.` : `Repair the hub. ${unread}`;
   const noRun = { cause: `${lacks}, and no run brings it`, advice: start };

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { parseDocument } from "yaml";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { dnsLabel, type LabelSelector } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
@@ -7,7 +8,7 @@ import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
 import { remembered } from "../git/git-session.ts";
 import { findBlobs } from "../git/repository.ts";
-import { gitText } from "../git/run-git.ts";
+import { gitText, gitTextOrNull } from "../git/run-git.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import type { Checkout } from "./checkout.ts";
 
@@ -128,24 +129,48 @@ export interface NamedVersion {
   commit: string;
 }
 
-/** Returns the versions that a file has named up to the current commit, newest first. */
+/** Returns the versions that a file has named, also under its earlier names, newest first. */
 export async function namedVersions(folder: string, file: string): Promise<NamedVersion[]> {
-  const list = await gitText(folder, ["rev-list", "--first-parent", `-${SEARCHED_EDITS}`, "HEAD", "--", file]);
-  const commits = list.split("\n").filter((commit) => commit !== "");
-  const texts = await findBlobs(
-    folder,
-    commits.map((commit) => `${commit}:${file}`),
-  );
   const named: NamedVersion[] = [];
-  for (const [index, commit] of commits.entries()) {
-    const document = parseDocument(String(texts[index] ?? ""), { schema: "failsafe" });
-    const version = document.get("version");
+  for (const { commit, text } of await editsOf(folder, file, "HEAD")) {
+    const version = parseDocument(text, { schema: "failsafe" }).get("version");
     if (typeof version !== "string") continue;
     const later = named.at(-1);
     if (later?.version === version) later.commit = commit;
     else named.push({ version, commit });
   }
   return named;
+}
+
+/** Git's own `--follow` would also follow a copy, and a new rollout file often begins as one. */
+async function editsOf(folder: string, file: string, tip: string): Promise<{ commit: string; text: string }[]> {
+  const list = await gitText(folder, ["rev-list", "--first-parent", `-${SEARCHED_EDITS}`, tip, "--", file]);
+  const commits = list.split("\n").filter((commit) => commit !== "");
+  const texts = await findBlobs(
+    folder,
+    commits.map((commit) => `${commit}:${file}`),
+  );
+  const edits = commits.map((commit, index) => ({ commit, text: String(texts[index] ?? "") }));
+  // The file was added by its oldest edit, or by the first one after its last deletion.
+  const count = texts.includes(null) ? texts.indexOf(null) : edits.length;
+  const added = edits[count - 1];
+  const former = added && (await formerName(folder, added.commit, added.text));
+  return former ? [...edits.slice(0, count), ...(await editsOf(folder, former, `${added.commit}^`))] : edits;
+}
+
+/** Returns the file for the same bundle and sites that the commit has deleted, if there is one. */
+async function formerName(folder: string, commit: string, text: string): Promise<string | undefined> {
+  const diff = ["diff-tree", "-r", "--name-only", "--diff-filter=D", `${commit}^`, commit, "--", "rollouts"];
+  const deleted = await remembered([folder, ...diff], () => gitTextOrNull(folder, diff));
+  const taskOf = (yaml: unknown): unknown[] => {
+    const { bundle = null, sites = null } = parseDocument(String(yaml), { schema: "failsafe" }).toJSON() ?? {};
+    return [bundle, sites];
+  };
+  for (const file of deleted ? deleted.split("\n") : []) {
+    const [old] = await findBlobs(folder, [`${commit}^:${file}`]);
+    if (equalJson(taskOf(old), taskOf(text))) return file;
+  }
+  return undefined;
 }
 
 /** Returns true if the file on `main` has ever named this version. */

@@ -1,4 +1,5 @@
 import type { FilePreview } from "../../shared/api/file-preview.ts";
+import { AppError } from "../../shared/errors.ts";
 import { itemOf } from "../rollout/facts/evidence.ts";
 import { isProvenWave, isRollbackRun } from "../rollout/model/purpose.ts";
 import { type Step, step } from "../rollout/step.ts";
@@ -12,8 +13,15 @@ type Desired = NonNullable<ReturnType<Step["desired"]["get"]>>;
 
 /** Takes the same step as after a push of the file, and stores nothing. */
 export function previewFile({ name, ...draft }: DraftFile, state: EngineState, now: number): FilePreview {
-  const { members: fleet, bundles, mainCommits } = state;
-  const { bundle } = draft.spec;
+  const { members: fleet, mainCommits } = state;
+  const { bundle, version } = draft.spec;
+  if (state.rolloutFiles === null)
+    throw new AppError("unreachable", "the hub has not read the fleet repository since it started");
+  // The hub checks the files of a version once a rollout file names it, so that holds up no push.
+  const versions = new Map(state.bundles.get(bundle));
+  const named = versions.get(version);
+  if (named?.kind === "accepted") versions.set(version, { ...named, filesChecked: true });
+  const bundles = named === undefined ? state.bundles : new Map(state.bundles).set(bundle, versions);
   const last = [...state.runs.values()].findLast((run) => run.rollout === name && run.purpose.kind !== "records");
   const context = { bundles, mainCommits, seen: state.rollouts.get(name), last, isRenamedBack: false, people: [] };
   const change = changeOf(name, { ...draft, kind: "read", commit: "", author: null, move: null }, context);
@@ -22,7 +30,8 @@ export function previewFile({ name, ...draft }: DraftFile, state: EngineState, n
   const after = step({ bundle, runs, hub, fleet, reconnecting: null, now });
   const run = after.runs.findLast((each) => each.run.rollout === name)?.run;
   const groups = new Map<string, FilePreview["groups"][number]>();
-  for (const [id, desired] of after.desired) {
+  // The order of the sites in memory changes with a restart.
+  for (const [id, desired] of [...after.desired].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
     const member = fleet.get(id);
     if (member === undefined || desired.owner?.run.rollout !== name) continue;
     const outcome = outcomeAt(desired, hub.published.get(itemOf(member.site, bundle)?.digest ?? "")?.version ?? null);
@@ -34,7 +43,7 @@ export function previewFile({ name, ...draft }: DraftFile, state: EngineState, n
     refused: hub.files.get(name)?.refused ?? null,
     isRollbackRun: run !== undefined && isRollbackRun(run),
     provenWaves: run?.plan.waves.flatMap((wave, index) => (isProvenWave(run, index) ? wave.name : [])) ?? [],
-    groups: Array.from(groups.values(), (group) => ({ ...group, sites: group.sites.toSorted() })),
+    groups: [...groups.values()],
   };
 }
 

@@ -381,6 +381,28 @@ test("the plan of a revert shows what the sites get that have skipped the versio
   await untilTexts(name, "skipped", "skipped");
 });
 
+test("after a reverted promotion, the scheduled job is green while staging keeps the version", LONG, async () => {
+  const name = "team-promo";
+  await ship((clone) => {
+    addApplication(clone, name, "good", `rollouts: [${name}-staging]\n`);
+    clone.write(`rollouts/${name}-staging.yaml`, rolloutYaml(name, "env: staging"));
+    clone.write(`rollouts/${name}.yaml`, rolloutYaml(name, "env: prod"));
+  });
+  await ship(setText(name, "bad"));
+  const promotion = await ship((clone) => clone.edit(`rollouts/${name}.yaml`, "1.4.2", "1.4.3"));
+  host.merge(host.revert(promotion.commit));
+  await untilTexts(name, "bad", "good");
+  expect(await scheduledJob()).toEqual({ code: 0, text: expect.stringContaining("1.4.3, which is stopped") });
+
+  // Once staging has left the version that its file names, a person must act.
+  await succeed(host.clone(), "rollout", "revert", `${name}-staging`, "--reason", "it is bad here too");
+  await untilTexts(name, "good", "good");
+  await waitFor(async () => {
+    expect(await scheduledJob()).toEqual({ code: 3, text: expect.stringMatching(/waiting: at s-1, .*is stopped/) });
+  }, SLOWLY);
+  await ship(setText(name, "fixed"));
+});
+
 const SEED = Number(process.env["SKERRY_SEED"] ?? 1);
 
 function shuffled(cards: string, random: () => number): string[] {

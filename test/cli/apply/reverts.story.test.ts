@@ -228,3 +228,16 @@ test("a hotfix that was reverted before the upgrade stays until a person names a
   await ship((clone) => clone.edit("rollouts/pos.yaml", "1.4.3-hotfix.1", "1.4.2"));
   expect([await apply(), versionIn()]).toEqual([expect.not.stringContaining("deleted folder"), "1.4.2"]);
 });
+
+test("a revert rolls back after its rollout file was renamed, but a copied file has no past", async () => {
+  const { host, ship, versionIn } = await team();
+  const bad = await ship(replicas(3));
+  await ship((clone) => clone.git("mv", "rollouts/pos.yaml", "rollouts/shops.yaml"));
+  await ship((clone) => clone.git("mv", "rollouts/shops.yaml", "rollouts/stores.yaml"));
+  await ship((clone) => {
+    clone.write("rollouts/copy.yaml", clone.read("rollouts/stores.yaml"));
+    clone.edit(SOURCE, /^/, "rollouts: [stores, copy]\n");
+  });
+  const { text } = await ship(host.revert(bad.commit));
+  expect([versionIn("stores"), versionIn("copy")], text).toEqual(["1.4.2", "1.4.4"]);
+});

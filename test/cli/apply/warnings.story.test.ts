@@ -110,3 +110,24 @@ test("a release prints a long addition as one line with its command, and its war
   const [, command = ""] = /\+ \(\d+ lines, which `skerry (.*)` shows\)/.exec(lines.join("\n")) ?? [];
   expect((await laptop.skerry(...command.split(" "))).text).toContain("key499");
 });
+
+test("the commands for a new application work where the site records list each bundle", async () => {
+  const { host, ship, key, fleet } = await team();
+  const branch = host.open((clone) => {
+    clone.write("bundles/menu/bundle.yaml", SOURCE_YAML.replace("name: pos", "name: menu"));
+    clone.write(
+      "bundles/menu/manifests/menu.yaml",
+      "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: menu, namespace: shop }\n",
+    );
+    clone.write("rollouts/menu.yaml", rolloutYaml("menu"));
+  });
+  const laptop = host.clone();
+  laptop.git("switch", branch);
+  for (const command of (await host.check(branch)).text.match(/(?<=`skerry )[^`]*--no-publish/g) ?? []) {
+    const { code, text } = await laptop.skerry(...command.replace("NAME", branch).split(" "), ...key("ada"));
+    expect(code, text).toBe(0);
+  }
+  expect(await host.check(branch)).toMatchObject({ code: 0, text: expect.stringContaining("menu: 3 sites") });
+  await ship(branch);
+  expect(fleet.newest("menu").version).toBe("1.4.2");
+});

@@ -51,3 +51,21 @@ test("the preview of a file says why it would start no run, and needs a role for
   for (const limits of [{ bundles: ["menu"] }, { sites: { ring: "lab" } }])
     expect(() => preview(limits)).toThrow("needs a role");
 });
+
+test.each<[string, object]>([
+  ["an open window", {}],
+  ["a closed window", CLOSED],
+  ["a soak", SOAKING],
+])("with %s, a restart of the hub does not change the preview of a step back", async (_name, settings) => {
+  const lab = await ShopLab.running();
+  await lab.release("1.1.0", SOAKING);
+  await lab.release("1.2.0");
+  const previews = () => ["1.0.0", "1.1.0"].map((version) => lab.hub.previewFile(draftOf(version, settings)));
+  const before = previews();
+  await lab.kill();
+  lab.beforeStart = async () => expect(previews).toThrow("has not read the fleet repository");
+  await lab.start();
+  expect(previews()).toEqual(before);
+  await lab.pass(8);
+  expect(previews()).toEqual(before);
+});
