@@ -40,6 +40,7 @@ const CHANGES: Record<Release, { underWay: string[]; waiting: string[] }> = {
   "0.8.0": { underWay: [], waiting: [] },
   "0.9.0": { underWay: [], waiting: [] },
   "0.10.0": { underWay: [], waiting: [] },
+  "0.11.0": { underWay: [], waiting: [] },
 };
 
 const undo = new Undo();

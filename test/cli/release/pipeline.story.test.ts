@@ -36,8 +36,10 @@ async function propose(fleet: ReleaseFleet, branch: string, file: string, text: 
 test.each([
   ["github", "this release", ""],
   ["gitlab", "this release", ""],
-  ["github", "0.10.0", ""],
-  ["gitlab", "0.10.0", ""],
+  ["github", "0.11.0", ""],
+  ["gitlab", "0.11.0", ""],
+  ["github", "0.10.0", " @long"],
+  ["gitlab", "0.10.0", " @long"],
   ["github", "0.9.0", " @long"],
   ["gitlab", "0.9.0", " @long"],
   ["github", "0.8.0", " @long"],
@@ -64,9 +66,9 @@ test.each([
     SKERRY_PACKAGE: PACKAGE,
     SKERRY_RELEASE_KEY: keyOf(fleet, "ada"),
     SKERRY_RELEASE_TOKEN: token,
-    ...(release === "this release" || release === "0.10.0"
-      ? { DOCKER_AUTH_COMMAND: `echo '${login}'` }
-      : { DOCKER_AUTH_CONFIG: login }),
+    ...(release === "0.8.0" || release === "0.9.0"
+      ? { DOCKER_AUTH_CONFIG: login }
+      : { DOCKER_AUTH_COMMAND: `echo '${login}'` }),
   };
   const run = (job: Job) => RUNNERS[kind](fleet, { ...job, env: { SKERRY_HUB: hub.url } });
   await fleet.ok("release", "pos", ...ADA);

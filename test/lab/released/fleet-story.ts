@@ -117,6 +117,13 @@ export class FleetStory {
     );
   }
 
+  async isHeldBy(id: string, reason: string): Promise<void> {
+    await eventually(async () => {
+      const run = (await this.get<FleetView>("fleet")).runs.find((found) => found.id === id);
+      expect(run?.heldBy, id).toContainEqual(expect.objectContaining({ reason }));
+    });
+  }
+
   async expectStoredEventsAndAudit(): Promise<void> {
     const stored = JSON.parse(this.fleet.read("events.json")) as EventView[];
     // A hub that has just started answers before it knows the names of all versions.

@@ -23,7 +23,7 @@ import { eventually, FleetStory } from "./fleet-story.ts";
 import { startReceivers } from "./receivers.ts";
 import { fleetIn } from "./stored-fleet.ts";
 
-const RELEASE = "0.10.0";
+const RELEASE = "0.11.0";
 const ARCHIVE = join(import.meta.dirname, `../../golden/released/${RELEASE}.tar.gz`);
 const ONLINE = ["s-1", "s-2", "s-3"];
 const SITES = [...ONLINE, "s-4", "ship"];
@@ -64,6 +64,11 @@ spec:
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+`;
+const serviceFor = (app: string): string => `apiVersion: v1
+kind: Service
+metadata: { name: app, namespace: scale }
+spec: { selector: { app: ${app} }, ports: [{ port: 80 }] }
 `;
 
 try {
@@ -106,6 +111,7 @@ async function play(): Promise<void> {
   await harmAnotherBundle();
   await loseLinkDuringUpdate();
   await failInOneRollout();
+  await loseAService();
 
   await release("pos", "1.2.0", "24h");
   await approve("pos@1.2.0");
@@ -114,7 +120,7 @@ async function play(): Promise<void> {
   expect(readdirSync(join(dir, "drive/assignments"))).toContain("ship.record-3.zst");
   await story.runIs("pos-3", "rolling");
   // An alert about sites waits five minutes for further sites.
-  for (const kind of ["paused", "offline", "stuck"])
+  for (const kind of ["paused", "offline", "stuck", "suspect"])
     await waitFor(() => expect(receivers.received().webhook.join()).toContain(`"kind":"${kind}"`), {
       withinMs: 900_000,
       everyMs: 1_000,
@@ -136,7 +142,18 @@ async function harmAnotherBundle(): Promise<void> {
   }
   await story.stopPods(["s-1", "s-3"], "stock");
   await story.isUnhealthy(["s-1", "s-3"], "stock");
-  await story.runIs("dns-2", "paused");
+  await story.isHeldBy("dns-2", "suspect");
+}
+
+async function loseAService(): Promise<void> {
+  for (const version of ["1.0.0", "1.1.0"]) {
+    writeBundle("scale", version);
+    writeRollout("scale", { bundle: "scale", version, sites: "{ region: north }", waves: "[{ name: all }]" });
+    await run(`skerry release scale --version ${version} --delegate`);
+    await story.runs(["s-1"], "scale", `${version} spring`);
+    if (version === "1.0.0") await story.runIs("scale-1", "completed");
+  }
+  await story.isHeldBy("scale-2", "losses");
 }
 
 /** `s-4` goes offline while it verifies one version, and runs another one that is then reverted. */
@@ -156,7 +173,7 @@ async function loseLinkDuringUpdate(): Promise<void> {
   }
   await eventually(async () => expect(await story.inCluster("s-4", "printer", "pods")).toEqual(["1.1.0 spring"]));
   await running.get("s-4")?.kill();
-  await story.runIs("printer-2", "paused");
+  await eventually(async () => expect(await run("skerry site ls --state offline")).toContain("s-4"));
   await run("skerry rollout revert kiosk --reason wrong");
 }
 
@@ -272,6 +289,8 @@ spec:
   );
   if (failsInSouth) write("fleet/bundles/menu/south.yaml", NEVER_READY);
   if (bundle === "stock") write("fleet/bundles/stock/manifests/db.yaml", DATABASE);
+  if (bundle === "scale")
+    write("fleet/bundles/scale/manifests/service.yaml", serviceFor(version === "1.0.0" ? "scale" : "scales"));
   if (!hasSecret) return;
   write(
     `fleet/bundles/${bundle}/manifests/db.yaml`,
@@ -307,6 +326,10 @@ async function startHub(): Promise<void> {
   );
   const token = await story.run("skerry-hub token create --config ../hub.yaml --name ada --role admin");
   for (const file of ["token", "tokens/ada"]) write(file, token.trim());
+  write(
+    "tokens/eve",
+    (await story.run("skerry-hub token create --config ../hub.yaml --name eve --role auditor")).trim(),
+  );
   running.set("hub", await fleet.startHub());
 }
 
@@ -373,12 +396,12 @@ async function store(): Promise<void> {
 
 /** Returns the objects that Skerry has created in a cluster, by their paths. */
 async function objectsOf(site: string): Promise<Record<string, JsonObject>> {
-  const ours = ["s-1", "s-3"].includes(site) ? ["dns", "menu", "stock"] : [];
+  const ours = ["s-1", "s-3"].includes(site) ? ["dns", "menu", "stock", ...(site === "s-1" ? ["scale"] : [])] : [];
   const namespaces = [...(site === "s-4" ? ["kiosk", "printer"] : ["pos", "signage", ...ours]), "skerry-system"];
   const paths = namespaces.map((name) => `/api/v1/namespaces/${name}`);
   for (const name of namespaces) {
     const lists = [
-      ...["secrets", "persistentvolumeclaims"].map((kind) => `/api/v1/namespaces/${name}/${kind}`),
+      ...["secrets", "services", "persistentvolumeclaims"].map((kind) => `/api/v1/namespaces/${name}/${kind}`),
       ...["deployments", "statefulsets"].map((kind) => `/apis/apps/v1/namespaces/${name}/${kind}`),
     ];
     for (const list of lists) {

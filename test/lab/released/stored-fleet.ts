@@ -25,6 +25,7 @@ export const OPENED_AT = {
   "0.8.0": "2027-01-01T01:12:14Z",
   "0.9.0": "2027-01-02T00:48:38Z",
   "0.10.0": "2027-01-03T13:11:50Z",
+  "0.11.0": "2027-01-04T20:46:48Z",
 } as const;
 export type Release = keyof typeof OPENED_AT;
 

@@ -82,6 +82,20 @@ const SINCE_0_8_0 = [
   ...csv("skerry rollout resume pos --reason x"),
 ];
 
+const EARLIER_SIGNAGE = encodeURIComponent(
+  "{ kind: Rollout/v1, bundle: signage, version: 1.0.0, sites: {}, waves: [{ name: all }] }",
+);
+
+const SINCE_0_10_0 = [
+  ...gets("rollouts/menu-south/runs/menu-south-2", "rollouts/dns/runs/dns-2", "rollouts/printer/runs/printer-2"),
+  ...gets("rollouts/kiosk/runs/kiosk-2", "rollouts/pos/runs/pos-3/changes", "bundles/menu", "sites/s-3"),
+  ...gets("sites/s-4", "sites/s-4/past", "sites?name=MS%20Skerry", "status", "timeline", "commits?search=pos"),
+  ...json(...["menu-south", "dns", "printer", "kiosk"].map((name) => `skerry rollout status ${name}`)),
+  ...json("skerry rollout plan menu", "skerry site show s-4", "skerry site ls --cause offline-reverted"),
+  "skerry plan --exit-code",
+  ...SINCE_0_8_0,
+];
+
 /**
  * Requests and commands, in this order. Those that change the fleet come last. `site`: its agent
  * is asked, too.
@@ -212,16 +226,13 @@ const USES: Record<Release, { site: string; uses: readonly string[] }> = {
       ...SINCE_0_8_0,
     ],
   },
-  "0.10.0": {
+  "0.10.0": { site: "s-2", uses: SINCE_0_10_0 },
+  "0.11.0": {
     site: "s-2",
     uses: [
-      ...gets("rollouts/menu-south/runs/menu-south-2", "rollouts/dns/runs/dns-2", "rollouts/printer/runs/printer-2"),
-      ...gets("rollouts/kiosk/runs/kiosk-2", "rollouts/pos/runs/pos-3/changes", "bundles/menu", "sites/s-3"),
-      ...gets("sites/s-4", "sites/s-4/past", "sites?name=MS%20Skerry", "status", "timeline", "commits?search=pos"),
-      ...json(...["menu-south", "dns", "printer", "kiosk"].map((name) => `skerry rollout status ${name}`)),
-      ...json("skerry rollout plan menu", "skerry site show s-4", "skerry site ls --cause offline-reverted"),
-      "skerry plan --exit-code",
-      ...SINCE_0_8_0,
+      ...gets("rollouts/scale/runs/scale-2", `rollouts/signage/preview?file=${EARLIER_SIGNAGE}`, "audit?who=ada"),
+      ...json("skerry rollout status scale"),
+      ...SINCE_0_10_0,
     ],
   },
 };
