@@ -8,6 +8,8 @@ export interface Problem extends Pick<Alert, "kind" | "isIncident" | "severity">
   faults: readonly Fault[];
   /** An alert about sites waits this long for further ones. For other subjects, this is 0. */
   gatherMs: number;
+  /** Is true if the alert of a paused run names these sites, so that only metrics count them. */
+  isCovered?: boolean;
   /** Returns the labels and the texts of an alert about some of the faults. */
   describe(faults: readonly Fault[]): Pick<Alert, "cause" | "bundle" | "title" | "lines" | "path">;
 }
@@ -54,7 +56,7 @@ export function nextAlerts(state: AlertState, problems: Problems, now: number): 
   );
   const pending = new Map(Object.entries(state.pending).map(([kind, times]) => [kind, hidden(kind, times, problems)]));
   const alerted = alertedFaults(alerts);
-  for (const problem of problems.list) {
+  for (const problem of problems.list.filter(({ isCovered }) => !isCovered)) {
     const { kind, severity } = problem;
     const times = pending.get(kind) ?? new Map<string, number>();
     pending.set(kind, times);

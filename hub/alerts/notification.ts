@@ -32,6 +32,13 @@ export interface Notification extends Pick<Alert, "kind" | "severity" | "cause" 
 
 const SHOWN_SUBJECTS = 20;
 const MAX_LINE = 500;
+/**
+ * With this many lines of `MAX_LINE` characters, a message fits the 28 KB of Teams in any script,
+ * and the 50 blocks of Slack.
+ */
+const MAX_LINES = 12;
+/** The last lines of an alert say what to do. */
+const LAST_LINES = 3;
 
 export interface NotificationContext {
   fleet: string;
@@ -49,7 +56,7 @@ export function notificationOf(alert: Alert, { fleet, page, health, nameOf }: No
   const lines = [
     describeHealth(health),
     ...(names ? [state === "open" ? names : `Not yet: ${names}`] : []),
-    ...(state === "open" ? alert.lines : []),
+    ...(state === "open" ? shortened(alert.lines) : []),
     `Since ${formatTimestamp(since)}${endedAt === null ? "" : `, until ${formatTimestamp(endedAt)}`}`,
   ];
   return {
@@ -61,7 +68,8 @@ export function notificationOf(alert: Alert, { fleet, page, health, nameOf }: No
     state,
     fleet,
     title: oneLine(state === "open" ? title : `Resolved: ${title}`),
-    lines: lines.map(oneLine),
+    // Slack refuses a block without text.
+    lines: lines.map(oneLine).filter((line) => line !== ""),
     since: formatTimestamp(since),
     endedAt: endedAt === null ? null : formatTimestamp(endedAt),
     subjects: subjects.slice(0, SHOWN_SUBJECTS),
@@ -71,11 +79,18 @@ export function notificationOf(alert: Alert, { fleet, page, health, nameOf }: No
   };
 }
 
+function shortened(lines: readonly string[]): readonly string[] {
+  if (lines.length <= MAX_LINES) return lines;
+  const first = lines.slice(0, MAX_LINES - LAST_LINES - 1);
+  const leftOut = `${lines.length - first.length - LAST_LINES} more lines are left out. \`skerry fleet status\` shows them.`;
+  return [...first, leftOut, ...lines.slice(-LAST_LINES)];
+}
+
 /**
  * Replaces line breaks and invisible characters, with which a site's message could fake further
  * lines, and shortens a long text.
  */
 export function oneLine(text: string): string {
   const line = text.replaceAll(/[\s\p{C}]+/gu, " ").trim();
-  return line.length > MAX_LINE ? `${line.slice(0, MAX_LINE - 1)}…` : line;
+  return line.length > MAX_LINE ? `${line.slice(0, MAX_LINE - 1).toWellFormed()}…` : line;
 }

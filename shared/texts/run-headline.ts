@@ -28,7 +28,8 @@ export function runHeadline(run: RunView): { text: string; tone: Tone } | null {
   const text = isReverted(run)
     ? (trouble ?? `No site reports that ${bundle} is unhealthy`)
     : [progress, trouble ?? failures ?? []].flat().join(", and ");
-  const isDoubtful = hasFailed(run) || isReverted(run) || failed > 0 || run.crashes !== undefined;
+  const isInDoubt = run.heldBy?.some(({ effect }) => effect === "doubts");
+  const isDoubtful = hasFailed(run) || isReverted(run) || failed > 0 || run.crashes !== undefined || isInDoubt;
   if (own && !isElsewhere) return { text: `${text}.`, tone: "bad" };
   const isUnproven = done === 0 || (byDrive === undefined && 2 * (run.health?.silent ?? 0) > all);
   return { text: `${text}.`, tone: own || isDoubtful ? "warn" : isUnproven ? "none" : "good" };

@@ -96,7 +96,7 @@ meanings:
   kept: keeps objects that the bundle no longer has
   restarting: its agent has started four times within 45 minutes
   run-harms: a run waits, because another bundle has turned unhealthy at its sites
-  run-silent: a run waits, because updated sites have fallen silent
+  run-silent: a run waits, because updated sites have fallen silent. In a usual night, the cause is `run-quorum`
   run-suspect: a run waits, because unusually many updated sites are unhealthy or keep restarting
   run-broken: a run waits, because a wave needs sites that are unhealthy or silent
   approval: a run waits for an approval

@@ -10,7 +10,10 @@ export function slackMessage({ fleet, title, lines, link }: Notification): objec
     // Slack uses this text for notifications and screen readers.
     text: escapeSlack(`${fleet}: ${title}`),
     blocks: [
-      { type: "header", text: { type: "plain_text", text: escapeSlack(`${fleet}: ${title}`).slice(0, 150) } },
+      {
+        type: "header",
+        text: { type: "plain_text", text: escapeSlack(`${fleet}: ${title}`).slice(0, 150).toWellFormed() },
+      },
       ...lines.map(text),
       ...(link === null ? [] : [{ type: "section", text: { type: "mrkdwn", text: `<${link}|Open the hub>` } }]),
     ],

@@ -6,11 +6,11 @@ import type { Finding } from "../../../shared/findings/causes.ts";
 import { fleetFindings, upkeepFindings } from "../../../shared/findings/fleet-findings.ts";
 import { isFinal } from "../../rollout/model/run.ts";
 import { phaseSince } from "../../rollout/status/phase.ts";
-import { findingOf } from "../../rollout/status/reasons.ts";
 import { crashViews } from "../failures/crash-views.ts";
 import { fleetPauseView } from "../fleet/fleet-pause.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { lateSince } from "./late-runs.ts";
+import { findingOfRun } from "./run-findings.ts";
 
 /** These detectors read facts that only the hub has. */
 const DETECTORS: readonly ((snapshot: Snapshot) => readonly Finding[])[] = [
@@ -42,7 +42,7 @@ export function hubFindings(snapshot: Snapshot, rollouts: readonly RolloutView[]
         rollout: run.rollout,
         bundle: run.target.bundle,
         because: status,
-        cause: late === undefined ? findingOf(heldBy) : ("run-late" as const),
+        cause: late === undefined ? findingOfRun(seen, snapshot) : ("run-late" as const),
         blockers: [...blockers],
         since: formatTimestamp(late ?? (first?.kind === "suspect" ? first.since : phaseSince(run))),
       };

@@ -3,7 +3,7 @@ import type { FleetVerbPreview, PageView, RunPage, SitesBehind } from "../../../
 import { NOT_DONE_PER_PAGE } from "../../../shared/api/pages.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import { awaitsApproval } from "../../../shared/documents/rollout.ts";
-import { detailOf, siteRowOf } from "../../../shared/findings/causes.ts";
+import { detailOf, rowOf, siteRowOf } from "../../../shared/findings/causes.ts";
 import { worstFirst } from "../../../shared/findings/site-state.ts";
 import { isVerbAllowed } from "../../../shared/run-verbs.ts";
 import type { BehindGroup } from "../../../shared/texts/behind-groups.ts";
@@ -11,6 +11,7 @@ import { behindGroups } from "../../../shared/texts/behind-groups.ts";
 import { resultText, UNAPPROVED_TEXT } from "../../../shared/texts/code-text.ts";
 import { runHeadline } from "../../../shared/texts/run-headline.ts";
 import { fleetVerbEffect, resumesLateSites } from "../../../shared/texts/verb-effect.ts";
+import { hubFindings } from "../findings/hub-findings.ts";
 import { siteFindings } from "../findings/site-findings.ts";
 import { rolloutViews, runViews } from "../fleet/fleet-view.ts";
 import { runDetails } from "../runs/rollout-details.ts";
@@ -57,7 +58,7 @@ export function rolloutPage(
       run: runDetails(run, withoutSites(view)),
       file,
       isNewest: run === runs.at(-1),
-      headline: runHeadline(view),
+      headline: headlineOf(view, moment),
       parts: view.waves.map((wave) => waveParts(wave, crashing)),
       notDone: notDone(view, from, moment),
       leftOut: view.left.length,
@@ -65,6 +66,16 @@ export function rolloutPage(
       resumed: sampleOf(behind.filter(({ reason }) => resumed.includes(reason))),
     },
   };
+}
+
+/** A run about which the hub alerts has no green tick, even if its sites are healthy. */
+function headlineOf(run: RunView, { snapshot }: FleetMoment): RunPage["headline"] {
+  const headline = runHeadline(run);
+  if (headline?.tone !== "good") return headline;
+  const isAlerted = hubFindings(snapshot, rolloutViews(snapshot)).some(
+    (finding) => (finding.run ? finding.run === run.id : finding.rollout === run.rollout) && rowOf(finding).alert,
+  );
+  return isAlerted ? { ...headline, tone: "warn" } : headline;
 }
 
 export function fleetVerbPreview(moment: FleetMoment): FleetVerbPreview {

@@ -59,6 +59,7 @@ function stateOf(run: RunView, { warnings = [] }: RolloutView): StageState {
   if (because.kind === "approval") return "approval";
   if (because.kind === "after" || because.kind === "queued" || phase === "planned") return "waiting";
   if (run.heldBy?.[0]?.effect === "doubts") return "waiting";
-  if (phase === "completed") return warnings.some(({ code }) => code === "stable-stopped") ? "stopped" : "done";
+  const isStopped = warnings.some(({ code }) => code === "stable-stopped" || code === "catch-up-paused");
+  if (phase === "completed") return isStopped ? "stopped" : "done";
   return phase === "preparing" ? "rolling" : phase === "superseded" ? "aborted" : phase;
 }

@@ -11,7 +11,7 @@ export type ByKind = Record<(typeof KINDS)[number], Map<string, { afterMs: numbe
 /** Lists, by kind and subject, what would be sent if it lasted. `words` has title and lines. */
 export function byKind({ list }: Problems): ByKind {
   const found: Record<string, ByKind["stuck"]> = Object.fromEntries(KINDS.map((kind) => [kind, new Map()]));
-  for (const { kind, faults, describe } of list) {
+  for (const { kind, faults, describe } of list.filter(({ isCovered }) => !isCovered)) {
     const subjects = found[kind] ?? new Map();
     found[kind] = subjects;
     for (const fault of faults) {
