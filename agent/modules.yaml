@@ -1,6 +1,7 @@
-# These are the modules of agent/, each with its public files. A module may import only the public
-# files of the modules above it. docs/develop/architecture.md says what each module does.
+# These are the modules of agent/, each with its task and its public files. A module may import
+# only the public files of the modules above it.
 
+# REST client of the API server, and the meaning of its errors.
 kube:
   - admission-refusal.ts
   - circuit-breaker.ts
@@ -8,15 +9,18 @@ kube:
   - each-object.ts
   - kube.ts
 
+# The least RBAC rights that an agent needs under a root.
 rights:
   - delegations-for.ts
   - follow-root.ts
   - missing-rights.ts
   - rbac-rules.ts
 
+# Decrypt SOPS files in memory.
 secrets:
   - decrypt.ts
 
+# The agent's SQLite database: everything that a site needs after a restart without a network.
 store:
   - delete-old-versions.ts
   - open-store.ts
@@ -24,6 +28,7 @@ store:
   - sqlite.ts
   - store.ts
 
+# Watch live objects, and determine their health.
 observe:
   - ca-bundles.ts
   - conditions.ts
@@ -44,9 +49,11 @@ observe:
   - pod-status.ts
   - read-cause.ts
 
+# Run a bundle's checks of its application: HTTP requests and Prometheus queries.
 checks:
   - check-runner.ts
 
+# Count the crashes of each version, and keep the log of the last one.
 crashes:
   - crash-counter.ts
   - crash-file.ts
@@ -54,6 +61,8 @@ crashes:
   - crash-history.ts
   - crash-owners.ts
 
+# The network settings of the site: each connection gets its proxy and its trusted certificates
+# here, and signed settings are tried.
 network:
   - history-file.ts
   - lost-server.ts
@@ -63,6 +72,8 @@ network:
   - settings-trial.ts
   - site-connector.ts
 
+# Download the images of a version before it starts, serve those from a mirror to the nodes, and
+# keep them there.
 images:
   - holder-pod.ts
   - image-keeper.ts
@@ -74,6 +85,7 @@ images:
   - registry-probe.ts
   - site-mirror.ts
 
+# Pull documents and bundles, verify them, and store them.
 sources:
   - accept-version.ts
   - fetch-roots.ts
@@ -89,6 +101,7 @@ sources:
   - stored-manifest.ts
   - trust.ts
 
+# Decide which bundle owns an object, compare desired and live objects, and list the steps to apply.
 plan:
   - apply-plan.ts
   - apply-step.ts
@@ -107,12 +120,15 @@ plan:
   - stages.ts
   - unserved-objects.ts
 
+# People at the site ask the agent to start nothing new: by a file, a command or a Lease; and the
+# owner's approvals.
 hold:
   - approvals.ts
   - hold-files.ts
   - hold-tracker.ts
   - maintenance-hold.ts
 
+# Keys of the site, and the backup of keys and version marks in the cluster.
 identity:
   - backup-secret.ts
   - backup-sync.ts
@@ -120,6 +136,7 @@ identity:
   - site-backup.ts
   - site-keys.ts
 
+# Execute a plan with server-side apply.
 apply:
   - apply-object.ts
   - claim-guard.ts
@@ -141,6 +158,7 @@ apply:
   - unpinned-images.ts
   - write-exemptions.ts
 
+# Decide which revision a bundle should run, and when it may start.
 target:
   - active-adoption.ts
   - blocked.ts
@@ -155,11 +173,13 @@ target:
   - trial-state.ts
   - trusted-time.ts
 
+# Read the logs that the hub asks for, where a bundle allows that.
 logs:
   - log-source.ts
   - read-logs.ts
   - select-logs.ts
 
+# Try a prepared version on the API server, and describe what it would change.
 dry-run:
   - diff.ts
   - dry-run-bundle.ts
@@ -168,6 +188,7 @@ dry-run:
   - summary.ts
   - takeover.ts
 
+# MQTT session with the hub: reports and events up, assignments down.
 hub-link:
   - backoff.ts
   - describe-jobs.ts
@@ -182,6 +203,7 @@ hub-link:
   - waiting-on.ts
   - workload-pods.ts
 
+# Status page, metrics and the socket for the agent's own commands.
 status:
   - build-status.ts
   - client.ts
@@ -192,6 +214,8 @@ status:
   - status.ts
   - text.ts
 
+# The history and the limits of operations, which are the repairs and actions that a person asks the
+# site for.
 operations:
   - operable-bundle.ts
   - operable-bundles.ts
@@ -199,22 +223,27 @@ operations:
   - operation-history.ts
   - operation-tracker.ts
 
+# Restart workloads and suspend bundles.
 repair:
   - repair-site.ts
 
+# Run the Job of a bundle's action once, and keep its result.
 actions:
   - action-runner.ts
 
+# Find what an update has lost.
 losses:
   - loss-tracker.ts
   - update.ts
 
+# The loop that runs all this for each bundle.
 reconcile:
   - evaluate.ts
   - hub-contact.ts
   - loop.ts
   - waiting-updates.ts
 
+# Take versions and the site record from a USB drive or folder, or roll back, without the hub.
 adopt:
   - adoption-outlook.ts
   - request-files.ts
@@ -222,6 +251,7 @@ adopt:
   - send-to-pod.ts
   - unpack-mirror.ts
 
+# Ask a hub to make this machine a site.
 join:
   - join-access.ts
   - joining.ts
@@ -230,12 +260,14 @@ join:
   - read-config.ts
   - serve-joining.ts
 
+# Start the parts of an agent and connect them; memory, disk space and time of this machine.
 process:
   - agent.ts
   - memory-tuning.ts
   - site.ts
   - trial-host.ts
 
+# With several nodes: which node acts, the state in the cluster, and copies of content.
 failover:
   - copy-pods.ts
   - failover-lease.ts
@@ -244,10 +276,12 @@ failover:
   - open-failover.ts
   - state-secret.ts
 
+# Which of two agents acts, and trial and probation of a newer one.
 upgrade:
   - acting-lease.ts
   - run-as-leader.ts
 
+# What a cluster needs for the agent, and how to install, repair and remove it.
 install:
   - agent-image.ts
   - agent-objects.ts
@@ -270,6 +304,7 @@ install:
   - uninstall.ts
   - wait-until-up.ts
 
+# Commands of `skerry-agent` other than `run`.
 cli:
   - commands.ts
   - set-up-outside.ts

@@ -1,5 +1,5 @@
-# These are the modules of cli/, each with its public files. A module may import only the public
-# files of the modules above it. docs/develop/architecture.md says what each module does.
+# These are the modules of cli/, each with its task and its public files. A module may import
+# only the public files of the modules above it.
 
 bundle-version.ts: []
 
@@ -11,6 +11,7 @@ relative-path.ts: []
 
 system-authorities.ts: []
 
+# The examples and guides in `--help`, and the words of kubectl that `skerry` understands.
 help:
   - examples.ts
   - guides.ts
@@ -18,6 +19,7 @@ help:
 
 run-process.ts: []
 
+# Tables, colours and progress in a terminal.
 output:
   - added-columns.ts
   - confirm.ts
@@ -31,10 +33,12 @@ context.ts: []
 
 private-folder.ts: []
 
+# Convert the answers of older hubs, and read the drives of older releases.
 old-releases:
   - older-drive.ts
   - older-hub.ts
 
+# Run the user's `git`; read and write commits of the fleet repository.
 git:
   - bundle-history.ts
   - commit-files.ts
@@ -47,6 +51,7 @@ git:
   - run-git.ts
   - write-commit.ts
 
+# Keys of people; write and sign roots, site records and heads.
 sign:
   - check-drafts.ts
   - editor-schemas.ts
@@ -68,6 +73,7 @@ sign:
   - write-root.ts
   - write-site-records.ts
 
+# Sign in at a hub, and keep the token. `hub-client.ts` asks the hub with it.
 login:
   - code-listener.ts
   - credentials.ts
@@ -76,6 +82,7 @@ login:
 
 hub-client.ts: []
 
+# Turn the folder of a bundle into a version, and check it.
 build:
   - agent-bundle.ts
   - build-bundle.ts
@@ -122,15 +129,18 @@ build:
   - staged-bundle.ts
   - yaml-text.ts
 
+# Read values from encrypted files, with the user's `sops`.
 sops:
   - decrypt.ts
   - read-variables.ts
   - secret-sources.ts
 
+# Run kyverno and conftest on the objects that sites would get.
 policies:
   - enforce-policies.ts
   - policy-settings.ts
 
+# Fetch a commit of an application's repository, and select the files that a build needs.
 repositories:
   - commit-tree.ts
   - lock-commit.ts
@@ -138,6 +148,7 @@ repositories:
   - select-chart.ts
   - selection.ts
 
+# Check the signatures of images, and copy images into a mirror.
 images:
   - download-size.ts
   - hub-images.ts
@@ -148,6 +159,7 @@ images:
   - verify-signatures.ts
   - version-images.ts
 
+# Show and compare versions, sites and roots.
 inspect:
   - diff-bundles.ts
   - dry-run-results.ts
@@ -167,6 +179,7 @@ inspect:
   - versions.ts
   - wait-for-records.ts
 
+# Write signed versions and documents to Git or a mirror.
 publish:
   - bundle-branch.ts
   - publish-to-git.ts
@@ -174,6 +187,7 @@ publish:
   - trust-branches.ts
   - write-drive.ts
 
+# Join files, and which waiting machine becomes which site.
 join:
   - accept-plan.ts
   - candidates.ts
@@ -187,6 +201,8 @@ join:
   - spreadsheet.ts
   - value-cells.ts
 
+# A person's clone of the fleet repository: its rollout files, its root, their keys, and the commit
+# that a command makes.
 checkout:
   - checkout.ts
   - draft.ts
@@ -201,6 +217,7 @@ checkout:
   - second-key.ts
   - signing-context.ts
 
+# Ask the hub which agents the sites have, and say what a change needs of them.
 agents:
   - ask-hub.ts
   - old-agents.ts
@@ -208,6 +225,7 @@ agents:
   - rights-steps.ts
   - site-agents.ts
 
+# Find and lock the images, charts and commits that a bundle names.
 lock:
   - build-work-tree.ts
   - first-bundle-yaml.ts
@@ -217,12 +235,15 @@ lock:
   - update-lock.ts
   - update-repositories.ts
 
+# Change, sign and publish site records.
 records:
   - change-records.ts
   - label-effects.ts
   - named-sites.ts
   - relabel.ts
 
+# Change, build, sign, commit and push in one command. Its folders choose the version, collect
+# signatures, and check the change.
 release:
   - cause-commits.ts
   - checks/partial-removal.ts
@@ -241,10 +262,12 @@ release:
   - versions/rollback-warnings.ts
   - warnings-last.ts
 
+# Check the keys of a person, and the settings of their Git.
 doctor:
   - check-git.ts
   - check-keys.ts
 
+# Create a fleet repository, and the files of its hub.
 init:
   - check-start.ts
   - fleet-setup.ts
@@ -254,6 +277,7 @@ init:
   - ssh-settings.ts
   - write-fleet.ts
 
+# Seal values for sites.
 secrets:
   - change-values.ts
   - different-values.ts
@@ -269,22 +293,29 @@ secrets:
   - set-entry.ts
   - values-file.ts
 
+# Compare all files with what is published, for `skerry plan` and `skerry apply`.
 apply:
   - compare-fleet.ts
   - comparison.ts
   - fleet-files.ts
   - plan-text.ts
 
+# Render a repository of Flux or Argo CD (`old`, `flux`, `argo`), and turn each application into a
+# bundle with the same objects (`convert`). `fleet` decides which clusters there are, and how they
+# differ.
 import:
   - argo/cluster-list.ts
   - old/variables.ts
   - run-import.ts
 
+# Complete words in a shell.
 completion:
   - complete-words.ts
   - live-names.ts
   - shell-scripts.ts
 
+# The options and the output of each command, with a folder for each noun. `command-list.ts` loads
+# only the command that runs.
 commands:
   - agent.ts
   - apply.ts

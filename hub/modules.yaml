@@ -1,6 +1,7 @@
-# These are the modules of hub/, each with its public files. A module may import only the public
-# files of the modules above it. docs/develop/architecture.md says what each module does.
+# These are the modules of hub/, each with its task and its public files. A module may import
+# only the public files of the modules above it.
 
+# The ports of the hub, its certificate, and whether the root accepts that certificate.
 tls:
   - listen.ts
   - pin-check.ts
@@ -9,6 +10,7 @@ tls:
   - remote-address.ts
   - server-certificate.ts
 
+# The embedded MQTT broker, with and without TLS.
 broker:
   - bus.ts
   - embedded-broker.ts
@@ -18,6 +20,7 @@ broker:
   - return-to-cluster.ts
   - site-access.ts
 
+# The state of a site, computed from its messages.
 fleet:
   - apply-message.ts
   - blocked.ts
@@ -43,17 +46,20 @@ fleet:
   - values-since.ts
   - wrong-clock.ts
 
+# Join files, the machines that wait, and why a machine may not join with one.
 joins:
   - join-batch.ts
   - join-list.ts
   - join-port.ts
   - join-refusal.ts
 
+# Group sites by what a run would change there.
 preview:
   - diff-requests.ts
   - preview.ts
   - site-groups.ts
 
+# Start a run, evaluate its sites, open its waves.
 rollout:
   - desired/revert-destination.ts
   - desired/steps.ts
@@ -100,6 +106,7 @@ rollout:
   - status/wait-reasons.ts
   - step.ts
 
+# Compare the crashes of a version with each site's past, blame the version, and pause its runs.
 crashes:
   - accept-crashes.ts
   - counting-sites.ts
@@ -108,9 +115,11 @@ crashes:
   - follow-crashes.ts
   - rules.ts
 
+# The audit log, which records what people changed.
 audit:
   - document-entries.ts
 
+# Who people are, what they can ask for, and what they may see and change.
 people:
   - commands.ts
   - config.ts
@@ -124,6 +133,7 @@ people:
   - sign-in-flow.ts
   - token-owner.ts
 
+# The hub's database in SQLite or PostgreSQL, and the lease that lets only one hub write.
 store:
   - alert-state.ts
   - folder-roster.ts
@@ -141,11 +151,13 @@ store:
   - sqlite.ts
   - store.ts
 
+# Send requests to external servers, and retry until they succeed.
 sending:
   - json-client.ts
   - retrying-sender.ts
   - server-refusal.ts
 
+# Read and verify roots, site records, bundles and rollout files from the fleet repository.
 repository:
   - poll-result.ts
   - record-proof.ts
@@ -155,6 +167,7 @@ repository:
   - seen-history.ts
   - verify-stored-documents.ts
 
+# Keep the hub's own mirror up to date, find what it lacks, and delete what has expired.
 mirror:
   - find-damage.ts
   - may-site-read.ts
@@ -163,6 +176,7 @@ mirror:
   - repository-mirror.ts
   - small-file.ts
 
+# The heartbeat between the hubs of one store, and the mirror of a standby.
 standby:
   - credentials.ts
   - hub-group.ts
@@ -170,10 +184,12 @@ standby:
   - standby-facts.ts
   - standby-mirror.ts
 
+# Turn decisions into signed assignments for each site, and publish them.
 assignments:
   - assignment-sets.ts
   - outbox.ts
 
+# Compute the answers of the API from the hub's state, and limit them to what a person may see.
 views:
   - bundles/bundle-details.ts
   - bundles/bundle-history.ts
@@ -220,6 +236,7 @@ views:
   - sites/site-views.ts
   - snapshot.ts
 
+# Commands of `skerry-hub` for tokens and backups.
 admin:
   - backup-command.ts
   - doctor-checks.ts
@@ -231,10 +248,12 @@ admin:
   - server-store.ts
   - token-command.ts
 
+# Report results to the Git server, next to the commits.
 commit-status:
   - commit-status.ts
   - git-host.ts
 
+# Verify messages from sites, sign messages to them.
 messages:
   - ack-sender.ts
   - ask-site.ts
@@ -247,11 +266,13 @@ messages:
   - trust-frame.ts
   - trust-relay.ts
 
+# The only writer: it processes messages, files and commands one after the other.
 engine:
   - engine-state.ts
   - engine.ts
   - site-joins.ts
 
+# Send the entries of the status that need a person as alerts.
 alerts:
   - alerts.ts
   - config.ts
@@ -260,16 +281,19 @@ alerts:
   - receivers.ts
   - test-command.ts
 
+# What Prometheus reads.
 metrics:
   - counters.ts
   - hub-metrics.ts
 
+# The HTTP server: sign-in, routes, and the stream of changes.
 http:
   - auth/site-login.ts
   - monitoring-server.ts
   - options.ts
   - server.ts
 
+# Start the parts of a hub and connect them.
 process:
   - limit-memory.ts
   - monitoring-option.ts
@@ -277,4 +301,6 @@ process:
   - open-store.ts
   - run-with-failover.ts
 
+# The hub's web page, with a folder for each of its pages. It gets what it shows from `views/pages`,
+# through the private routes `/api/ui/`. `style/tokens.css` has its sizes and colours.
 ui: []

@@ -1,6 +1,8 @@
-# These are the modules of shared/, each with its public files. A module may import only the public
-# files of the modules above it. docs/develop/architecture.md says what each module does.
+# These are the modules of shared/, each with its task and its public files. A module may import
+# only the public files of the modules above it. The files directly in shared/ have what every
+# module needs: errors, the interfaces to clock and log, and the table of commands for a run.
 
+# Read regular files only, decode text, decompress, watch a folder.
 files:
   - config-path.ts
   - decode-text.ts
@@ -17,6 +19,7 @@ files:
   - write-durably.ts
   - zstd.ts
 
+# Schemas of all signed documents and of rollout files.
 documents:
   - action.ts
   - bundle-manifest.ts
@@ -40,6 +43,7 @@ documents:
   - validate.ts
   - variable.ts
 
+# Start, log, clock and identity of a process.
 process:
   - built-at.ts
   - check-machine.ts
@@ -58,10 +62,12 @@ process:
   - system-clock.ts
   - with-timeout.ts
 
+# The option `-o` of all three programs, and its formats.
 output:
   - formats.ts
   - option.ts
 
+# Open SQLite.
 database:
   - copy-database.ts
   - file-lock.ts
@@ -69,6 +75,7 @@ database:
   - rows.ts
   - sqlite.ts
 
+# Read YAML, with the line of each error.
 yaml:
   - config-file.ts
   - read-yaml.ts
@@ -77,6 +84,7 @@ yaml:
   - yaml-reader.ts
   - yaml-scalar.ts
 
+# References to objects, field managers, CEL.
 kubernetes:
   - admission.ts
   - agent-deployment.ts
@@ -104,6 +112,7 @@ kubernetes:
   - service-reservations.ts
   - sops-secret.ts
 
+# Schemas of all messages between agent and hub.
 messages:
   - action-refusal.ts
   - action-run.ts
@@ -133,6 +142,7 @@ messages:
   - site-operation.ts
   - suspension.ts
 
+# HTTP to one server that is not trusted, through a proxy where one is set.
 http:
   - check-server.ts
   - cluster-dns.ts
@@ -149,9 +159,11 @@ http:
   - user-agent.ts
   - verified-connection.ts
 
+# The schema of `agent.yaml`, with which `skerry` also checks the settings of join files.
 config:
   - agent-config.ts
 
+# SSH signatures, age, signed messages.
 crypto:
   - age-file.ts
   - age-key.ts
@@ -171,6 +183,7 @@ crypto:
   - ssh-wire.ts
   - sshsig.ts
 
+# Check that owners signed a document or bundle, and that it may do what it does.
 verify:
   - assignment.ts
   - bundle-file.ts
@@ -186,6 +199,7 @@ verify:
   - threshold.ts
   - upgrade-path.ts
 
+# Read a Git repository or a mirror.
 source:
   - bundle-delta.ts
   - cause-trailer.ts
@@ -203,6 +217,7 @@ source:
   - ssh-access.ts
   - with-credentials.ts
 
+# The parts of a container image in a mirror, and deltas between layers.
 images:
   - file-digest.ts
   - image-layout.ts
@@ -211,6 +226,7 @@ images:
   - rate-limit-text.ts
   - seekable-layer.ts
 
+# Create the objects of a bundle for one site, and check them against the delegation.
 render:
   - action-jobs.ts
   - config-readers.ts
@@ -242,13 +258,16 @@ render:
 
 # The modules from here on serve the hub and `skerry`. The agent cannot import them.
 
+# Entries of the audit log, and the check of their chain.
 audit:
   - chain.ts
   - entry.ts
 
+# Roles, and what they are limited to.
 grants:
   - grant.ts
 
+# Schemas of the HTTP API. The types of its answers come from them.
 api:
   - actions.ts
   - agents.ts
@@ -285,6 +304,7 @@ api:
   - timeline.ts
   - verb.ts
 
+# The sentences for these answers, on the page and in `skerry`.
 texts:
   - audit-text.ts
   - behind-groups.ts
@@ -314,6 +334,8 @@ texts:
   - verdict.ts
   - waiting-machines.ts
 
+# The table of causes: the severity, state, words, steps and alert of each finding. `status` turns
+# them into what `fleet status` and the first page show.
 findings:
   - behind-causes.ts
   - cards.ts
@@ -336,10 +358,12 @@ findings:
   - status/stage-text.ts
   - status/unusual-bundles.ts
 
+# Read rollout files, and find the signatures of documents.
 repository:
   - document-files.ts
   - open-rollout-file.ts
 
+# Plan which sites each wave of a rollout has.
 waves:
   - approvals.ts
   - create-plan.ts
@@ -358,9 +382,11 @@ waves:
   - time-zone.ts
   - undo-recreate.ts
 
+# Write certificates.
 tls:
   - certificate.ts
 
+# Write the folder of a mirror.
 mirror:
   - compare-versions.ts
   - deltas.ts

@@ -55,16 +55,10 @@ test("no guide names an old release of Skerry", () => {
   expect(named).toEqual([]);
 });
 
-test.each(Object.entries(LAYERS))(
-  "docs/develop/architecture.md lists the modules of %s in their order",
-  (program, modules) => {
-    const [, section = ""] = textOf("docs/develop/architecture.md").split(`## Modules of \`${program}/\``);
-    const [table = ""] = section.split("\n## ");
-    expect([...table.matchAll(/^\| `([\w-]+)` \|/gm)].map(([, module]) => module)).toEqual(
-      modules.filter((module) => !module.endsWith(".ts")),
-    );
-  },
-);
+test.each(Object.keys(LAYERS))("%s/modules.yaml says what each module does", (program) => {
+  const withoutTask = textOf(`${program}/modules.yaml`).match(/(?<!^# .*\n)^[\w-]+(?=:)/gm);
+  expect(withoutTask).toBeNull();
+});
 
 /** Messages of the programs that the pages quote, without their variable parts. */
 const QUOTED: Readonly<Record<string, readonly string[]>> = {
