@@ -70,6 +70,7 @@ rollout:
   - facts/history.ts
   - facts/lineage.ts
   - facts/passed-record.ts
+  - gates/gate-list.ts
   - model/archived-run.ts
   - model/progress-map.ts
   - model/purpose.ts

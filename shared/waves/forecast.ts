@@ -28,6 +28,8 @@ export interface CourseWave extends Omit<PlannedWave, "sites"> {
   lacksApproval: boolean;
   /** Is set if the wave's soak has begun. */
   soaksSince?: number | undefined;
+  /** Returns when a gate of the hub lets the wave open, if it could otherwise open at `time`. */
+  opensAt?: ((time: number) => number | ForecastWait) | undefined;
 }
 
 export interface CourseSite {
@@ -60,6 +62,9 @@ export function forecastOf(course: Course, onWave?: (wave: CourseWave, startsAt:
   if (!Number.isFinite(time)) return result(null, "person");
   const openingAt = openingsOf(course.lane === "emergency" ? [] : course.windows, freezes);
   for (const wave of waves) {
+    const opensAt = wave.opensAt?.(time) ?? time;
+    if (typeof opensAt !== "number") return result(null, opensAt);
+    time = opensAt;
     openings.push(time);
     onWave?.(
       wave,

@@ -4,7 +4,12 @@ import type { SiteCounts } from "../facts/site-counts.ts";
 import { type Reason, sampleOf } from "../model/reason.ts";
 import type { Run } from "../model/run.ts";
 import { missingApproval } from "../requests/approvals.ts";
-import type { GateInput } from "./gate.ts";
+import type { EntryInput, GateInput } from "./gate.ts";
+
+/** An emergency run needs approvals before its first wave. */
+export function startApprovalGate({ run, index }: EntryInput): Reason[] {
+  return index === 0 ? [missingApproval(run, 0) ?? []].flat() : [];
+}
 
 /** Waves pass without the sites whose takeover lacks an approval, but the run does not complete. */
 export function approvalGate({ run, open, counts, found }: GateInput): Reason[] {

@@ -7,8 +7,22 @@ import type { Reason } from "../model/reason.ts";
 import type { Run } from "../model/run.ts";
 
 /**
- * A gate returns the reasons why the next wave may not open. It returns a run instead if it must
- * first note something there, and is then asked again.
+ * Returns the reasons why a wave may not open. It gets no reports of sites, so that the forecast
+ * can ask it about the future. A reason that ends by itself says when, in `checkAt`.
+ */
+export type EntryGate = (input: EntryInput) => readonly Reason[];
+
+export interface EntryInput {
+  run: Run;
+  /** These are the index and the name of the wave that would open. */
+  index: number;
+  wave: string;
+  now: number;
+}
+
+/**
+ * Returns the reasons why the open wave may not end. It returns a run instead if it must first note
+ * something there, and is then asked again.
  */
 export type Gate = (input: GateInput) => readonly Reason[] | { run: Run };
 

@@ -1,7 +1,6 @@
 import { precedingOf } from "../facts/blockers.ts";
 import { NO_SITES, type Reason } from "../model/reason.ts";
-import { type Run, withPause } from "../model/run.ts";
-import type { GateInput } from "./gate.ts";
+import type { EntryInput, GateInput } from "./gate.ts";
 
 /**
  * A version without Pods is always healthy, so a person must say that the application may stop.
@@ -13,9 +12,9 @@ export function noPodsGate({ run, open, found, isBlocked }: GateInput): Reason[]
   return run.stopsPods && first && second && open === 0 && isUpdated ? [noPods(first.name)] : [];
 }
 
-/** With `after`, another rollout was the first wave. Returns null if the run may begin. */
-export function pausedBeforeFirstWave(run: Run): Run | null {
-  return run.stopsPods && precedingOf(run).length > 0 ? withPause(run, { kind: "gate", verdict: noPods(null) }) : null;
+/** With `after`, another rollout was the first wave. */
+export function noPodsAfterOtherRolloutGate({ run, index }: EntryInput): Reason[] {
+  return run.stopsPods && index === 0 && precedingOf(run).length > 0 ? [noPods(null)] : [];
 }
 
 function noPods(wave: string | null): Reason {

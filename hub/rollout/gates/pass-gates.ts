@@ -13,35 +13,15 @@ import { hasSafeguard } from "../model/purpose.ts";
 import type { Reason } from "../model/reason.ts";
 import { enterWave, hasPause, openWave, type Revert, type Run, withPause } from "../model/run.ts";
 import { NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
-import { missingApproval } from "../requests/approvals.ts";
 import { withRevert } from "../requests/record-revert.ts";
 import { apiReason } from "../status/api-status.ts";
 import { isPause, reasonOf } from "../status/reasons.ts";
-import { approvalGate, withTakeoversFirst } from "./approval-gate.ts";
 import { countByDrive } from "./drive-gate.ts";
 import type { Gate } from "./gate.ts";
-import { lossGate } from "./losses.ts";
-import { lostClaimGate } from "./lost-claims.ts";
-import { noPodsGate, pausedBeforeFirstWave } from "./no-pods.ts";
-import { brokenGate, silentGate } from "./passed-gate.ts";
+import { reasonsAgainstEnd, reasonsAgainstEntry } from "./gate-list.ts";
 import { readyGate } from "./ready-gate.ts";
-import { troubleGate } from "./trouble-gate.ts";
-import { failureGate, offlineGate, waveGate } from "./wave-gate.ts";
+import { offlineGate } from "./wave-gate.ts";
 import { waveSites } from "./wave-sites.ts";
-
-/** The next wave opens when no gate has a reason. People see the reasons in this order. */
-const GATES: readonly Gate[] = [
-  offlineGate,
-  failureGate,
-  troubleGate,
-  brokenGate,
-  waveGate,
-  lostClaimGate,
-  noPodsGate,
-  lossGate,
-  approvalGate,
-  silentGate,
-];
 
 /**
  * Holds either the run with one more fact, such as the next open wave, or the status in which the
@@ -61,11 +41,9 @@ export interface GateContext {
 
 /** Begins the run, or returns null if it may not begin yet. No report from a site is needed. */
 export function begin({ run, blockers }: RunFacts, { facts, reconnecting }: GateContext): Run | null {
-  const mayBegin = run.stage.kind === "planned" && blockers.length === 0;
-  if (!mayBegin || reconnecting !== null || missingApproval(run, 0) !== null) return null;
-  const paused = pausedBeforeFirstWave(run);
-  if (paused !== null) return paused;
   const { now } = facts;
+  const mayBegin = run.stage.kind === "planned" && blockers.length === 0 && reconnecting === null;
+  if (!mayBegin || reasonsAgainstEntry(run, 0, now).length > 0) return null;
   return preparesFirst(run) ? { ...run, begunAt: now, stage: { kind: "preparing" } } : enterWave(run, 0, now);
 }
 
@@ -97,21 +75,21 @@ export function passGate(seen: RunFacts, counts: SiteCounts, context: GateContex
   return { status: { ...held, ...(finishing.count > 0 && { finishing }), ...sitesKeeping(run, counts, facts) } };
 }
 
-function judge({ run, blockers }: RunFacts, counts: SiteCounts, { facts, fleet }: GateContext): ReturnType<Gate> {
+/** The gates of a wave's entry are asked once everything before that wave is done. */
+function judge(seen: RunFacts, counts: SiteCounts, context: GateContext): ReturnType<Gate> {
+  const { run, blockers } = seen;
+  const before = judgeStage(seen, counts, context);
+  if ("run" in before || before.length > 0) return before;
+  const reasons = reasonsAgainstEntry(run, (openWave(run) ?? -1) + 1, context.facts.now);
+  return blockers.length > 0 ? reasons.filter((reason) => !isPause(reason)) : reasons;
+}
+
+function judgeStage({ run, blockers }: RunFacts, counts: SiteCounts, { facts, fleet }: GateContext): ReturnType<Gate> {
   const { stage } = run;
   const isBlocked = blockers.length > 0;
-  if (stage.kind === "planned") return [missingApproval(run, 0) ?? []].flat();
-  if (stage.kind !== "rolling") {
-    if (isBlocked || countByDrive(run, counts, facts) !== null) return [];
-    return [...offlineGate({ run, counts, isBlocked }), ...readyGate(run, counts)];
-  }
-  const found: Reason[] = [];
-  for (const gate of GATES) {
-    const result = gate({ run, open: stage.wave, counts, facts, fleet, isBlocked, found });
-    if ("run" in result) return result;
-    found.push(...result);
-  }
-  return withTakeoversFirst(found);
+  if (stage.kind === "rolling") return reasonsAgainstEnd({ run, open: stage.wave, counts, facts, fleet, isBlocked });
+  if (stage.kind === "planned" || isBlocked || countByDrive(run, counts, facts) !== null) return [];
+  return [...offlineGate({ run, counts, isBlocked }), ...readyGate(run, counts)];
 }
 
 /**

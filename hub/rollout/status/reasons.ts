@@ -1,6 +1,6 @@
 /**
  * This is the table of everything that can hold a run. A new reason needs its figures in
- * `model/reason.ts`, a row in one part of this table, and a gate in `gates/pass-gates.ts`.
+ * `model/reason.ts`, a row in one part of this table, and a gate in `gates/gate-list.ts`.
  */
 import type { Verdict } from "../../../shared/api/fleet.ts";
 import type { RunStatus, SentenceView } from "../../../shared/api/run-status.ts";

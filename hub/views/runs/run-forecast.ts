@@ -1,4 +1,4 @@
-import type { Forecast } from "../../../shared/api/forecast.ts";
+import type { Forecast, ForecastWait } from "../../../shared/api/forecast.ts";
 import { awaitsApproval } from "../../../shared/documents/rollout.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { type Course, type CourseSite, forecastOf } from "../../../shared/waves/forecast.ts";
@@ -6,8 +6,9 @@ import { healthySeconds } from "../../fleet/healthy-time.ts";
 import { entryOf, type Freeze, isInEffect } from "../../fleet/pause-entry.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import { holdOfBundle, itemOf, valuesSince } from "../../rollout/facts/evidence.ts";
+import { reasonsAgainstEntry } from "../../rollout/gates/gate-list.ts";
 import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
-import { isFinal, type Run, soakOf } from "../../rollout/model/run.ts";
+import { isFinal, lastOpenedWave, type Run, soakOf } from "../../rollout/model/run.ts";
 import { NEVER_COUNTED, type SiteProgress } from "../../rollout/model/site-progress.ts";
 import { missingApproval } from "../../rollout/requests/approvals.ts";
 import { judgeRun, rowOf } from "../../rollout/status/reasons.ts";
@@ -58,6 +59,7 @@ export function runForecast(
     sites: [] as CourseSite[],
     lacksApproval: missingApproval(run, index + 1) !== null,
     soaksSince: index === open ? run.soaksSince : undefined,
+    opensAt: index > lastOpenedWave(run) ? (time: number) => entersAt(run, index, time) : undefined,
   }));
   // A forecast ends at the first missing approval, so it needs no sites of later waves.
   const end = waves.findIndex(({ lacksApproval }, index) => index >= open && lacksApproval) + 1 || waves.length;
@@ -92,10 +94,9 @@ export function completions(snapshot: Pick<Snapshot, "runs" | "archive">) {
 }
 
 function goesOnAt(seen: RunSnapshot, completed: readonly Completion[], now: number): Course["from"] {
-  const { run, status, heldBy } = seen;
+  const { status, heldBy } = seen;
   if (status.kind !== "approval" && judgeRun(seen).needsPerson) return "person";
   if (heldBy.some((reason) => rowOf(reason).effect === "doubts")) return "sites";
-  if (run.stage.kind === "planned" && missingApproval(run, 0) !== null) return "approval";
   let time = now;
   for (const wait of heldBy) {
     if (wait.kind === "mirror") return "mirror";
@@ -110,6 +111,15 @@ function goesOnAt(seen: RunSnapshot, completed: readonly Completion[], now: numb
     time = Math.max(time, at + wait.soakSeconds * 1000);
   }
   return time;
+}
+
+/** Asks the gates of a wave's entry again at each time that they name. */
+function entersAt(run: Run, wave: number, time: number): number | ForecastWait {
+  const [reason] = reasonsAgainstEntry(run, wave, time);
+  if (reason === undefined) return time;
+  const { kind, checkAt = time } = reason;
+  if (checkAt > time) return entersAt(run, wave, checkAt);
+  return kind === "approval" ? "approval" : "person";
 }
 
 /** A freeze that has begun does not hold a run that a person has allowed to pass it. */

@@ -9,18 +9,36 @@ const ROOT = join(import.meta.dirname, "../../..");
 const STEP = /`(\w+)` of\s`([\w/.-]+\.ts)`.*?```ts\n(.*?)```/gs;
 /** The clock of the tables begins on a Thursday at noon. */
 const PLAY = `
-import { TableFleet } from "./test/hub/rollout/tables/events.ts";
+import { runForecast } from "./hub/views/runs/run-forecast.ts";
+import { fleetAfter } from "./test/hub/rollout/tables/events.ts";
 import { answer } from "./test/hub/rollout/tables/questions.ts";
-const fleet = new TableFleet();
 const play = (events) => {
-  for (const event of events.split(", ")) fleet.play(event);
-  return ["north is held by", "north status", "north says", "north is"].map((each) => answer(fleet, each));
+  const fleet = fleetAfter("a opens, b opens, north completes v1, " + events);
+  const { now, decision, fleet: members } = fleet.hub;
+  const forecast = runForecast(decision.states.at(-1), { now, members, runs: [], archive: [] });
+  const ofSites = ["a runs", "b runs", "a gets", "a prepares"];
+  const questions = [...ofSites, "north is", "north is held by", "north status", "north says"];
+  return { ...Object.fromEntries(questions.map((each) => [each, answer(fleet, each)])), nextWave: forecast?.nextWave };
 };
-const onSunday = play("a opens, b opens, north completes v1, 3d pass, north names v2 canary, sites follow");
-console.log(JSON.stringify([onSunday, play("12h pass, sites follow")]));
+console.log(JSON.stringify(JSON.parse(process.argv[1]).map(play)));
 `;
 
-test("a new reason takes three files, holds a run, and reaches released programs as a known kind", () => {
+const HELD = {
+  "north is held by": "sunday",
+  "north status": "moving",
+  "north says": expect.stringContaining("No wave opens on a Sunday"),
+  nextWave: { at: expect.stringMatching(/-05T00:00:00/) },
+};
+const STORIES: [events: string, expected: object][] = [
+  ["3d pass, north names v2 canary, sites follow", { ...HELD, "a runs": "v1", "b runs": "v1" }],
+  ["3d pass, north names v2 canary, 12h pass, sites follow", { "a runs": "v2", "b runs": "v2" }],
+  ["3d pass, north names v2 canary prepared", { ...HELD, "a prepares": "nothing" }],
+  ["2d pass, north names v2 canary prepared, 1d pass, each of ab is ready", { ...HELD, "a gets": "nothing" }],
+  ["2d pass, north names v2 canary, 1d pass, sites follow", { ...HELD, "a runs": "v2", "b runs": "v1" }],
+  ["2d pass, north names v2 canary, a commits, 1d pass, sites follow", { "b runs": "v2", "north is": "completed" }],
+];
+
+test("a new reason takes three files, keeps the version from the sites, and reaches released programs as a known kind", () => {
   const cwd = temporaryFile("source");
   for (const path of ["agent", "cli", "hub", "shared", "test", "package.json", "tsconfig.json"])
     cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
@@ -36,9 +54,8 @@ test("a new reason takes three files, holds a run, and reaches released programs
   const types = spawnSync(join(ROOT, "node_modules/.bin/tsc"), ["-p", "check.json"], { cwd, encoding: "utf8" });
   expect([types.stdout, types.status]).toEqual(["", 0]);
 
-  const played = spawnSync(process.execPath, ["--input-type=module", "-e", PLAY], { cwd, encoding: "utf8" });
+  const events = JSON.stringify(STORIES.map(([each]) => each));
+  const played = spawnSync(process.execPath, ["--input-type=module", "-e", PLAY, events], { cwd, encoding: "utf8" });
   expect(played.stderr).toBe("");
-  const [onSunday, onMonday] = JSON.parse(played.stdout) as string[][];
-  expect(onSunday).toEqual(["sunday", "moving", expect.stringContaining("No wave opens on a Sunday"), "rolling"]);
-  expect(onMonday?.at(-1)).toBe("completed");
+  expect(JSON.parse(played.stdout)).toMatchObject(STORIES.map(([, expected]) => expected));
 });
