@@ -45,6 +45,8 @@ export const SINCE = {
   revertedVersions: "0.10.0",
   nodeLoad: "0.11.0",
   losses: "0.11.0",
+  /** The agent keeps its earlier versions with their site records, and reports `earlier`. */
+  pastVersions: "0.12.0",
 
   // `skerry` knows these values in the answers of the API.
   auditorRole: "0.11.0",

@@ -24,6 +24,7 @@ export type HubVersion = string | null;
 /** Returns `report` itself if the hub knows all of its fields. */
 export function reportForHub(report: UnnumberedReport, hub: HubVersion): UnnumberedReport {
   let known = hub === null ? withUntestedAsVerifying(report) : report;
+  if (!supports(hub, "pastVersions")) known = withoutItemField(known, "earlier");
   if (!supports(hub, "nodeLoad")) known = withoutNodeLoad(known);
   if (!supports(hub, "losses")) known = withoutItemField(known, "losses");
   if (!isAtLeast(hub ?? "", "0.9.0")) known = withoutItemField(known, "lostClaim");
@@ -138,7 +139,7 @@ function before040(report: UnnumberedReport): UnnumberedReport {
 
 function withoutItemField(
   report: UnnumberedReport,
-  field: "awaitedNode" | "crashes" | "lostClaim" | "losses",
+  field: "awaitedNode" | "crashes" | "earlier" | "lostClaim" | "losses",
 ): UnnumberedReport {
   if (report.items.every((item) => item[field] === undefined)) return report;
   const items = report.items.map((item) => {

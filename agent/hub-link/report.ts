@@ -189,7 +189,7 @@ export function withoutHealth(items: readonly ReportItem[], problem: AgentProble
 function itemOf(input: BundleReportInput, failedBefore: FailedEntry | undefined): ReportItem {
   const { bundleState, marks, flags, summary, drifted, healthyForMs, waitingOn, awaitedNode, crashes } = input;
   const scaled = input.scaled?.slice(0, MAX_SCALED_WORKLOADS) ?? [];
-  const { running, previous, lostClaim, losses, admitted } = bundleState;
+  const { running, previous, earlier, lostClaim, losses, admitted } = bundleState;
   // While a revision is being retried, its earlier failure is not reported.
   const isMoving = bundleState.state === "applying" || bundleState.state === "verifying";
   // Without its content, a version has no objects to count. "0 of 0" would be read as healthy.
@@ -209,6 +209,7 @@ function itemOf(input: BundleReportInput, failedBefore: FailedEntry | undefined)
     ...(marks === null ? {} : { marks: [marks.pair, marks.floor] as [typeof marks.pair, typeof marks.floor] }),
     ...(previous === null ? {} : { previous: shortenDigest(previous.digest) }),
     ...(previous === null || previous.values === "" ? {} : { previousValues: previous.values }),
+    ...(earlier && { earlier: shortenDigest(earlier.digest) }),
     ...(last === undefined ? {} : { failed: failedOf(last) }),
     ...(waitingOn === null ? {} : { waitingOn: cutWaitingText(waitingOn) }),
     ...(awaitedNode != null && { awaitedNode: awaitedNode.slice(0, FACT_MAX_LENGTH) }),

@@ -14,11 +14,13 @@ export function neededDigests(store: AgentStore, assignments: AssignmentSet | nu
 }
 
 /**
- * Returns the numbers of the site records that the revisions in use are rendered with, and the
+ * Returns the numbers of the site records of the revisions in use and of past versions, and the
  * number of the newest record.
  */
 export function neededRecords(store: AgentStore, assignments: AssignmentSet | null): Set<number> {
-  const revisions = store.bundleStates().flatMap(({ running, committed, previous }) => [running, committed, previous]);
+  const revisions = store
+    .bundleStates()
+    .flatMap(({ running, committed, previous, past = [] }) => [running, committed, previous, ...past]);
   const needed = [...revisions, ...(assignments?.items ?? [])].flatMap((revision) => revision?.record ?? []);
   const adopted = [...store.adoptions().values()].flatMap(({ record }) => record ?? []);
   return new Set([...needed, ...adopted, store.latestRecord()?.number ?? 0]);

@@ -289,6 +289,11 @@ export interface BundleState {
    * before both, with the record of `committed`.
    */
   earlier?: Revision;
+  /**
+   * The versions that were committed before and that the floor still allows, each with its last
+   * site record, the oldest first. The site keeps both on disk, so that it can roll back to them.
+   */
+  past?: readonly Pick<Revision, "digest" | "pair" | "record">[];
   /** A failed revision starts again only if an assignment sets `retry`. */
   failed: readonly FailedRevision[];
   /**

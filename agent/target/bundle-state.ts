@@ -1,3 +1,4 @@
+import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import type { ErrorCode } from "../../shared/errors.ts";
 import type { BundleState, FailedRevision, FailureCause, Revision } from "../store/store.ts";
 import { jobRecordsAtStart } from "./job-records.ts";
@@ -9,6 +10,8 @@ import { jobRecordsAtStart } from "./job-records.ts";
 
 /** A hub can assign new values without end, so only the last failures are kept. */
 const MAX_FAILED_REVISIONS = 64;
+/** The hub remembers the last eight commits of a site, so it asks for no older version. */
+const MAX_PAST_VERSIONS = 7;
 
 export interface GiveUpReason {
   code: ErrorCode;
@@ -57,6 +60,7 @@ export function startUpdate(
   const jobs = jobRecordsAtStart(before, running, up);
   const kept = {
     ...(earlier && { earlier }),
+    ...(before?.past && { past: before.past }),
     ...(passed && { passed }),
     ...(pruned && { pruned }),
     ...(caBundles && { caBundles }),
@@ -97,7 +101,20 @@ export function commit(before: BundleState, since: string): BundleState {
   const previous = committed !== null && !isSameRevision(committed, running) ? committed : before.previous;
   const { earlier: _earlier, ...next } = { ...rest, since, failed, committed: running, previous };
   const earlier = previous?.digest === running.digest ? previousVersion(before) : null;
-  return { ...next, state: "committed", ...(earlier && { earlier: { ...earlier, record: running.record } }) };
+  return {
+    ...next,
+    state: "committed",
+    ...(earlier && { earlier: { ...earlier, record: running.record } }),
+    ...(committed !== null && committed.digest !== running.digest && { past: pastVersions(before, committed) }),
+  };
+}
+
+/** The version that the site leaves is kept even if it is below the floor. */
+function pastVersions({ past = [], running }: BundleState, { digest, pair, record }: Revision) {
+  const allowed = past.filter(
+    (each) => each.digest !== running.digest && compareVersionOrder(each.pair, running.floor) >= 0,
+  );
+  return [...allowed, { digest, pair, record }].slice(-MAX_PAST_VERSIONS);
 }
 
 /** Returns the version that was committed before the committed one, whatever values came since. */

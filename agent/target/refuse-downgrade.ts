@@ -69,8 +69,9 @@ export function checkDowngrade(desired: DesiredState, { bundleState, versionMark
   // The previous version is allowed unless the committed version forbids every downgrade, which it
   // does by setting its floor to its own version order.
   const forbidsDowngrade = committed !== null && compareVersionOrder(versionMarks.floor, committed.pair) === 0;
-  const isPrevious = bundleState?.previous?.digest === desired.digest;
+  const isPrevious = [bundleState?.previous, bundleState?.earlier].some((each) => each?.digest === desired.digest);
   if ((isPrevious && !forbidsDowngrade) || compareVersionOrder(pair, versionMarks.floor) >= 0) return null;
-  const why = "it is older than the oldest version that this site may still run (its floor)";
+  const why =
+    "it is older than the oldest version that this site may still run (its floor); release its content as a new version";
   return blocked("below-floor", `refusing downgrade to ${name}: ${why}`);
 }

@@ -68,6 +68,8 @@ const reportItem = z.strictObject({
    */
   previous: z.optional(shortDigest),
   previousValues: z.optional(valuesHash),
+  /** If `previous` is the committed version with other values, this is the version before both. */
+  earlier: z.optional(shortDigest),
   /**
    * The version that was given up last, or the desired one if it failed here earlier. `values` is
    * absent for empty values.

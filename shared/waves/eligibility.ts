@@ -51,6 +51,6 @@ function floorOf(member: PlanSite, target: Target): VersionOrder | undefined {
   if (item?.marks === undefined) return ownValue(member.floors, target.bundle);
   const [highest, floor] = item.marks;
   // A site may always go back to its previous version, unless the running version is its own floor.
-  if (item.previous === shortenDigest(target.digest) && compareVersionOrder(highest, floor) !== 0) return undefined;
-  return floor;
+  const isPrevious = (item.earlier ?? item.previous) === shortenDigest(target.digest);
+  return isPrevious && compareVersionOrder(highest, floor) !== 0 ? undefined : floor;
 }

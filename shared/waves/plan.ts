@@ -23,7 +23,10 @@ export interface PlanSite {
   site: { report: { body: { items: readonly Running[] } } | null };
 }
 
-type Running = Pick<ReportItem, "bundle" | "digest" | "marks" | "previous" | "jobs" | "flags" | "objects"> & {
+type Running = Pick<
+  ReportItem,
+  "bundle" | "digest" | "marks" | "previous" | "earlier" | "jobs" | "flags" | "objects"
+> & {
   /** An export of a hub before 0.7.0 lacks this. */
   state?: ReportItem["state"] | undefined;
 };

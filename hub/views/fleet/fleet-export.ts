@@ -45,11 +45,11 @@ export function exportFleet(
     ...(hasTiming && whoDecides(site)),
     runs: (site.report?.body.items ?? [])
       .filter(({ bundle }) => bundle === (onlyBundle ?? bundle))
-      .map(({ bundle, digest, values, marks, previous, jobs, state, objects }) => ({
+      .map(({ bundle, digest, values, marks, previous, earlier = previous, jobs, state, objects }) => ({
         bundle,
         digest,
         ...(marks !== undefined && { marks }),
-        ...(previous !== undefined && { previous }),
+        ...(earlier !== undefined && { previous: earlier }),
         ...(jobs !== undefined && { jobs }),
         ...(hasHealth && { state, ...(objects !== undefined && { objects }) }),
         ...(hasTiming && { values, healthySince: formatTimestamp(healthySince(site, bundle) ?? now) }),
