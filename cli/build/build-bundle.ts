@@ -194,7 +194,7 @@ export async function tryBuild(
   const manifest: BundleManifest = {
     fleet: root.fleet,
     version: source.version,
-    ...(await errors.attempt(() => position(source, delegation, history), NO_POSITION)),
+    ...(await errors.attempt(() => position(source, delegation, history, repository.committedAt), NO_POSITION)),
     createdAt: formatTimestamp(repository.committedAt * 1000),
     ...policy,
     images: rendered.images,

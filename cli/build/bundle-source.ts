@@ -138,7 +138,7 @@ export const bundleSource = z.strictObject({
   logs,
   repair,
   actions: z.optional(z.record(dnsLabel, action)),
-  /** The floor is `previous`, `this`, or a version. */
+  /** The floor is `previous`, `this`, a version, or an age such as `30d`. */
   floor: z.optional(version),
   from: z.optional(version),
   epoch: z.optional(positiveInteger),

@@ -84,6 +84,9 @@ health: { holdFor: 2m, deadline: 10m }
 # Pods restart when a ConfigMap or Secret of theirs changes, so that the waves test the change.
 restartOnChange: true
 
+# The oldest version that a site may roll back to: an age, a version, \`previous\` or \`this\`.
+floor: 30d
+
 ${repairLines}
 # Differences between sites. Write \${REPLICAS} in a value of an object. Other \${...} stay as they are.
 # variables:
@@ -99,7 +102,6 @@ ${repairLines}
 # checks: [{ cel: "object.kind != 'Pod'", message: "no bare pods" }]
 
 # requires: [{ bundle: base, atLeast: 2.1.0 }]
-# floor: previous          # oldest version that a site may roll back to: previous, this, or a version
 # from: 0.1.0              # oldest version that a site may be upgraded from
 # plainSecrets: []         # names of Secrets that may be unencrypted
 `;

@@ -25,6 +25,8 @@ export interface VersionEntry {
   version: string;
   pair: VersionOrder;
   digest: string;
+  /** This is left out if the branch no longer has the version's content. */
+  signed?: Pick<BundleManifest, "floor" | "createdAt">;
 }
 
 /** Describes a bundle's branch as of the last fetch. The newest version comes first. */
@@ -50,7 +52,7 @@ export function versionOrder({ epoch, seq }: Pick<BundleManifest, "epoch" | "seq
 /** Returns every version that was ever published, newest first. */
 export function allVersions({ versions, archived }: Omit<BundleHistory, "head">): VersionEntry[] {
   const present = versions.map(({ manifest, digest }) => {
-    return { version: manifest.version, pair: versionOrder(manifest), digest };
+    return { version: manifest.version, pair: versionOrder(manifest), digest, signed: manifest };
   });
   return [...present, ...archived];
 }

@@ -4,7 +4,7 @@ import { formatRef, type JsonObject } from "../../shared/kubernetes/kube-object.
 import {
   compareVersions,
   type ObjectChange,
-  objectsByName,
+  objectsToCompare,
   type VersionContent,
 } from "../../shared/mirror/compare-versions.ts";
 import type { NumberedVersion } from "../../shared/version-order.ts";
@@ -50,8 +50,7 @@ export function diffBundles(
   after: BundleVersion,
   { notes, published = [] }: { notes?: ReadonlyMap<string, string>; published?: readonly NumberedVersion[] } = {},
 ): ChangeLine[] {
-  const old = before === null ? new Map<string, JsonObject>() : objectsByName(before, published);
-  const next = objectsByName(after, published);
+  const [old, next] = objectsToCompare(before, after, published);
   const former = formerNames(old, next);
   const workloads = [...next.values()].filter(restartsItself);
   const replaced = new Set(former.values());

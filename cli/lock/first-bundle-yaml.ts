@@ -54,6 +54,7 @@ scope: [{ sites: {} }] # the sites that may run it; {} matches all
 # A crash later than holdFor is not rolled back, so keep it longer than your application warms up.
 health: { holdFor: 30s, deadline: 10m }
 restartOnChange: true # Pods restart when a ConfigMap or Secret of theirs changes
+floor: 30d # sites may roll back to the versions of the last 30 days
 `;
 }
 

@@ -245,13 +245,18 @@ export function isStillSigned(version: Pick<VersionContent, "manifest" | "docume
 }
 
 export function releaseAs(release: BuiltRelease, choice: VersionChoice): ReleasePlan {
-  const { name, root, source, history } = release;
+  const { name, root, source, history, built } = release;
   const { version } = choice;
   const delegation = requireDelegation(root, name, source.where("/name"));
   return {
     ...release,
     ...choice,
-    position: positionInHistory({ ...source, version }, delegation, history),
+    position: positionInHistory(
+      { ...source, version },
+      delegation,
+      history,
+      Date.parse(built.manifest.createdAt) / 1000,
+    ),
     isPublished: history.versions.some(({ manifest }) => manifest.version === version),
   };
 }

@@ -1,4 +1,4 @@
-import type { VersionOrder } from "../documents/schema-types.ts";
+import { compareVersionOrder, type VersionOrder } from "../documents/schema-types.ts";
 import { type Difference, differences } from "../kubernetes/json-differences.ts";
 import { formatRef, type JsonObject, type KubeObject, refOf } from "../kubernetes/kube-object.ts";
 import { actionOfFile } from "../render/action-jobs.ts";
@@ -44,8 +44,7 @@ export function compareVersions(
   after: VersionContent,
   published: readonly NumberedVersion[] = [],
 ): { changes: ObjectChange[]; unchanged: number } {
-  const oldObjects = before === null ? new Map<string, JsonObject>() : objectsByName(before, published);
-  const newObjects = objectsByName(after, published);
+  const [oldObjects, newObjects] = objectsToCompare(before, after, published);
   const names = [...new Set([...oldObjects.keys(), ...newObjects.keys()])].toSorted();
   const changes = names.flatMap((name): ObjectChange[] => {
     const [oldObject, newObject] = [oldObjects.get(name), newObjects.get(name)];
@@ -59,7 +58,22 @@ export function compareVersions(
   return { changes, unchanged: names.filter((name) => name !== "bundle.json" && !changed.has(name)).length };
 }
 
-/** The floor as bundle.yaml names it. The default one moves with each version, and is no change. */
+/** A floor such as `previous` or `30d` moves on with the versions, which is no change. */
+export function objectsToCompare(
+  before: VersionContent | null,
+  after: VersionContent,
+  published: readonly NumberedVersion[],
+): [before: Map<string, JsonObject>, after: Map<string, JsonObject>] {
+  const [old, next] = [before === null ? new Map() : objectsByName(before, published), objectsByName(after, published)];
+  if (before === null || before.manifest.seq === after.manifest.seq) return [old, next];
+  const [first, second] = [before.manifest, after.manifest];
+  const hasMovedOn = compareVersionOrder(first.floor, second.floor) * (first.seq - second.seq) >= 0;
+  if (hasMovedOn && [first, second].every((manifest) => floorText(manifest, published) !== "this"))
+    old.set("bundle.json", { ...old.get("bundle.json"), floor: floorText(second, published) });
+  return [old, next];
+}
+
+/** Returns the floor as bundle.yaml can name it. */
 function floorText(
   { floor, epoch, seq, prev }: VersionContent["manifest"],
   published: readonly NumberedVersion[],
@@ -73,7 +87,7 @@ function orderText([epoch, seq]: VersionOrder, published: readonly NumberedVersi
   return named?.version ?? `version number ${seq} of epoch ${epoch}`;
 }
 
-export function objectsByName(
+function objectsByName(
   { manifest, files }: VersionContent,
   published: readonly NumberedVersion[],
 ): Map<string, JsonObject> {

@@ -279,6 +279,7 @@ export function filesOf(draft: Draft, { requires = [], takeover = [], images = {
     name: draft.name,
     version: FIRST_VERSION,
     ...draft.settings,
+    floor: "30d",
     drift: withoutEmpty({ ignore: [...draft.ignored, ...distinct(takeover)] }),
   });
   const text = yamlText(settings, (document) => {

@@ -57,7 +57,8 @@ export async function buildToSign(
   build: (at: Repository) => Promise<BuiltBundle>,
 ): Promise<BuiltBundle> {
   const built = await build(repository);
-  if (waiting === null || !hasSameContent(built.manifest, waiting.manifest)) return built;
+  // A floor such as `30d` depends on the date of the commit, so it is compared only further down.
+  if (waiting === null || !hasSameContent(built.manifest, waiting.manifest, { ignoresPosition: true })) return built;
   const { commit } = waiting.manifest.source;
   if (commit === repository.commit) return asSameVersion(built, waiting.manifest) ?? built;
   // A later commit may have changed only a comment. The manifest names the earlier commit, so that
