@@ -50,7 +50,7 @@ const ROLLOUT: Sections = {
   ],
   "Stop a version:": [
     ["pause", "give the version to no further site for now", runVerbs],
-    ["revert", "revert a run: its sites roll back", runVerbs],
+    ["revert", "undo one run, such as a change of values", runVerbs],
     ["abort", "end the run, and let the sites keep what they have", runVerbs],
   ],
   "Go on with a version:": [
@@ -229,12 +229,17 @@ export const COMMANDS: Sections = {
       async () => (await import("./commands/release.ts")).releaseCommand,
     ],
     [
+      "revert",
+      "revert an application to an earlier version",
+      async () => (await import("./commands/revert.ts")).revertCommand,
+    ],
+    [
       "plan",
       "show what a merge would change at the sites",
       async () => (await import("./commands/plan.ts")).planCommand,
     ],
     ["apply", "sign and publish all that main says", async () => (await import("./commands/apply.ts")).applyCommand],
-    ["rollout", "watch, pause, approve or revert a rollout", ROLLOUT],
+    ["rollout", "watch, pause or approve a rollout", ROLLOUT],
     ["site", "look at a site, repair it, or accept a new one", SITE],
     ["secret", "give passwords and other secret values to sites", SECRET],
   ],

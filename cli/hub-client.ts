@@ -1,5 +1,6 @@
 import type * as z from "zod/mini";
 import type { ActionAnswer, ActionResultRequest, ActionRunRequest } from "../shared/api/actions.ts";
+import type { BundleRevertView } from "../shared/api/bundle-revert.ts";
 import type { DriveContent, VisitAnswer } from "../shared/api/drives.ts";
 import {
   type EventList,
@@ -216,6 +217,11 @@ export class HubClient {
 
   runVerb({ id, rollout }: Pick<RunView, "id" | "rollout">, verb: string, body: object): Promise<VerbAnswer> {
     return this.#post(verbAnswer, `/api/v1/rollouts/${rollout}/runs/${id}/${verb}`, body);
+  }
+
+  async revertBundle(path: string, body: object): Promise<BundleRevertView> {
+    const { bundleRevertView } = await import("../shared/api/bundle-revert.ts");
+    return this.#post(bundleRevertView, path, body);
   }
 
   runSiteVerb(site: string, verb: SiteVerb | "revert", body: object): Promise<SiteVerbAnswer> {

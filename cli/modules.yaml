@@ -336,6 +336,7 @@ commands:
   - plan.ts
   - publish.ts
   - release.ts
+  - revert.ts
   - rollout/history.ts
   - rollout/plan.ts
   - rollout/sign.ts

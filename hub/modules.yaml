@@ -86,7 +86,9 @@ rollout:
   - requests/deleted-files.ts
   - requests/orphaned-objects.ts
   - requests/planned-sites.ts
+  - requests/preview-bundle-revert.ts
   - requests/record-revert.ts
+  - requests/revert-bundle.ts
   - requests/site-requests.ts
   - requests/start-run.ts
   - requests/takeover.ts
@@ -197,6 +199,7 @@ views:
   - bundles/delivery.ts
   - bundles/find-commits.ts
   - bundles/known-versions.ts
+  - bundles/revert-in-git.ts
   - dependencies/dependency-states.ts
   - dependencies/trust-states.ts
   - failures/crash-views.ts

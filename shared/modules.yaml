@@ -271,6 +271,7 @@ grants:
 api:
   - actions.ts
   - agents.ts
+  - bundle-revert.ts
   - bundle.ts
   - change-origin.ts
   - change.ts
@@ -323,6 +324,7 @@ texts:
   - lost-history-text.ts
   - network-text.ts
   - past-text.ts
+  - revert-text.ts
   - run-headline.ts
   - site-health.ts
   - site-reason.ts

@@ -3,7 +3,7 @@
 const EXAMPLE = `Example:
   skerry fleet status                        Are all sites healthy?
   skerry release pos --watch                 Roll out what you have changed.
-  skerry rollout revert pos --reason TEXT    Revert a bad version.
+  skerry revert pos --reason TEXT            Revert a bad version.
   skerry site show s-0017                    What is wrong at this site?`;
 
 /** The manual has the same table, and a test keeps the two equal. */
@@ -14,7 +14,7 @@ export const WHICH_VERB: readonly (readonly [command: string, when: string])[] =
   ["site restart", "An application hangs, and its Pods should be replaced."],
   ["site run", "A test or repair that the bundle offers should run there."],
   ["site revert", "The new version is bad at this one site."],
-  ["rollout revert", "The new version is bad everywhere."],
+  ["revert", "The new version is bad everywhere."],
   ["site hold", "The site should get no updates, but still correct drift."],
   ["site suspend", "A manual change in the cluster should stay for a while."],
   ["rollout pause", "No further site should get this version for now."],

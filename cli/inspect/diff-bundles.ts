@@ -1,6 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
-import { formatRef, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef } from "../../shared/kubernetes/kube-object.ts";
 import {
   compareVersions,
   type ObjectChange,

@@ -253,8 +253,9 @@ export class EngineState {
 
   /** The caller can pass the metadata that will be stored with the decision. */
   hubFacts({ term, restored, paused } = this.meta): HubFacts {
-    const { members, runs, archive, rollouts: files, published, unavailable } = this;
-    return { term, members, restored, fleetPauses: paused?.by ?? [], files, published, unavailable, runs, archive };
+    const { members, records, runs, archive, rollouts: files, bundles, published, unavailable } = this;
+    const fleetPauses = paused?.by ?? [];
+    return { term, members, records, restored, fleetPauses, files, bundles, published, unavailable, runs, archive };
   }
 
   /**

@@ -34,6 +34,7 @@ import { connectionOf } from "../views/sites/connection.ts";
 import type { HubPort, SitePreview, Snapshot } from "../views/snapshot.ts";
 import { ArchiveReader } from "./archive-reader.ts";
 import { logAuditEntry, operationAuditEntry, recordAuditEntries, rootAuditEntries } from "./audit-entries.ts";
+import { planBundleRevert } from "./bundle-revert.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { planCommand } from "./commands.ts";
 import { type DecisionInput, decide } from "./decide.ts";
@@ -285,6 +286,16 @@ export class Engine implements HubPort, BusEvents {
       return result();
     });
   }
+
+  readonly previewRevert: HubPort["previewRevert"] = (question) =>
+    planBundleRevert({ ...question, who: "", reason: "" }, this.state, this.options.clock.now()).preview;
+
+  readonly revert: HubPort["revert"] = (command) =>
+    this.command(async () => {
+      const { input, preview } = planBundleRevert(command, this.state, this.options.clock.now());
+      if (input !== null) await this.carryOut(input);
+      return preview;
+    });
 
   actOnSite(command: SiteCommand): Promise<string> {
     return this.command(async () => {

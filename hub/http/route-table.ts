@@ -1,6 +1,7 @@
 import * as z from "zod/mini";
 import { actionAnswer, actionResultRequest, actionRunRequest } from "../../shared/api/actions.ts";
 import { agentList } from "../../shared/api/agents.ts";
+import { bundleRevertQuery, bundleRevertRequest, bundleRevertView } from "../../shared/api/bundle-revert.ts";
 import { driveContent, visitAnswer, visitRequest } from "../../shared/api/drives.ts";
 import { fleetView, revertView } from "../../shared/api/fleet.ts";
 import { fleetExport } from "../../shared/api/fleet-export.ts";
@@ -89,6 +90,13 @@ export const API_ROUTES: readonly ApiRoute[] = [
     answer: diff,
   },
   { name: "getReturn", path: `${runPath}/return`, summary: "What the verb `revert` would do", answer: revertView },
+  {
+    name: "previewBundleRevert",
+    path: "/api/v1/bundles/{name}/revert",
+    summary: "What each site would run after a revert of the bundle",
+    query: bundleRevertQuery,
+    answer: bundleRevertView,
+  },
   {
     name: "streamFleet",
     path: "/api/v1/stream",
@@ -183,6 +191,15 @@ export const API_ROUTES: readonly ApiRoute[] = [
     body: verbRequest,
     answer: verbAnswer,
     verbs: Object.keys(VERBS) as Verb[],
+  },
+  {
+    name: "revertBundle",
+    method: "post",
+    path: "/api/v1/bundles/{name}/revert",
+    summary: "Revert all versions of a bundle after `to`, in all rollouts that the caller may change",
+    body: bundleRevertRequest,
+    answer: bundleRevertView,
+    verbs: ["revert"],
   },
   {
     name: "changeFleet",

@@ -24,6 +24,7 @@ import { problemFromError, problemResponse } from "./problem-response.ts";
 import { limitBody } from "./request-body.ts";
 import { allowedHosts, isAllowedHost, SECURITY_HEADERS } from "./request-guard.ts";
 import { API_ROUTES } from "./route-table.ts";
+import { handleBundleRevert, handleRevertPreview } from "./routes/bundle-revert.ts";
 import { addBundleRoutes } from "./routes/bundle-routes.ts";
 import { addDoctorRoute } from "./routes/doctor-route.ts";
 import { addDriveRoutes } from "./routes/drive-routes.ts";
@@ -161,6 +162,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   addSiteRoutes(app);
   addRolloutRoutes(app, hub);
   addBundleRoutes(app, hub);
+  app.get("/api/v1/bundles/:name/revert", handleRevertPreview);
   addEventRoutes(app);
   addHistoryRoutes(app);
   addDocumentRoute(app);
@@ -188,6 +190,7 @@ export function apiRoutes(options: ApiOptions, pages: readonly StaticFile[], acc
   addPeopleRoutes(app, options);
   const verbLimit = limitBody(VERB_MAX_BYTES);
   app.post("/api/v1/rollouts/:name/runs/:id/:verb", verbLimit, (context) => handleRunVerb(context, options));
+  app.post("/api/v1/bundles/:name/revert", verbLimit, (context) => handleBundleRevert(context, options));
   app.post("/api/v1/fleet/:verb", verbLimit, (context) => handleFleetVerb(context, options));
   app.post("/api/v1/known", verbLimit, handleMarkKnown);
   app.post("/api/v1/sites/:id/logs", verbLimit, handleSiteLogs);

@@ -4,6 +4,7 @@ import type { LogQuery } from "../../shared/messages/site-logs.ts";
 import type { OperationRequest, OperationResult } from "../../shared/messages/site-operation.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../shared/run-verbs.ts";
 import type { Freeze } from "../fleet/pause-entry.ts";
+import type { BundleRevertRequest } from "../rollout/requests/revert-bundle.ts";
 
 /** What people can ask the hub to do, and the answers that they get. */
 
@@ -28,6 +29,18 @@ export interface RunCommand {
    * `revert` and `abort` stop the version in no other rollout.
    */
   lacksSites?: boolean;
+  origin?: Origin;
+}
+
+/** Asks what the revert of a bundle would do. */
+export interface RevertQuestion extends BundleRevertRequest {
+  /** Limits the answer to these sites. */
+  sites?: Pick<ReadonlySet<string>, "has">;
+}
+
+export interface RevertCommand extends RevertQuestion {
+  who: string;
+  reason: string;
   origin?: Origin;
 }
 

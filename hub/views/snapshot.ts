@@ -21,6 +21,8 @@ import type {
   OperationCommand,
   OperationOutcome,
   Repeatable,
+  RevertCommand,
+  RevertQuestion,
   RunCommand,
   SiteCommand,
 } from "../people/commands.ts";
@@ -31,6 +33,7 @@ import type { Blocker } from "../rollout/facts/blockers.ts";
 import { type AnyRun, type ArchivedRun, oldestFirst } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
 import type { SeenRollout } from "../rollout/model/seen-rollout.ts";
+import type { BundleRevertPreview } from "../rollout/requests/preview-bundle-revert.ts";
 import type { RollbackPreview } from "../rollout/requests/record-revert.ts";
 import type { AvailableVerbs } from "../rollout/requests/verb-rules.ts";
 import type { RunOutlook } from "../rollout/status/run-status.ts";
@@ -141,6 +144,10 @@ export interface HubPort {
    * an archived run.
    */
   previewRollback(run: string, sites?: Pick<ReadonlySet<string>, "has">): RollbackPreview | null;
+  /** Says what `revert` would do. Throws `not-found` for an unknown bundle or version. */
+  previewRevert(question: RevertQuestion): BundleRevertPreview;
+  /** Reverts the bundle, unless the answer has `choices`. */
+  revert(command: RevertCommand): Promise<BundleRevertPreview>;
   /** Says what the hub would do at once if it read this file. */
   previewFile(file: DraftFile): FilePreview;
   /** Tries the commands for these bundles of a site, without carrying them out. */

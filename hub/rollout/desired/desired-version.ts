@@ -6,6 +6,7 @@ import type { Revision } from "../model/revision.ts";
 import type { Wait } from "../model/wait.ts";
 import { admission } from "./admission.ts";
 import { missedRun, runOfStep, whyNoCatchUp, whyNoStep } from "./catch-up.ts";
+import { whyNewestIsRefused } from "./kept-values.ts";
 import { ownerOf } from "./membership.ts";
 import type { TakeSlot } from "./pace.ts";
 import { activePin, hasReachedPin, pinnedRevision } from "./pin.ts";
@@ -165,6 +166,10 @@ function withNewestRecord(owner: RunFacts, site: SiteState, facts: BundleFacts, 
   if (isBusy || desired.reason === "catching-up" || desired.rollbackPlan?.kind === "rollback") {
     return { ...desired, waits: CHANGES_VERSION };
   }
+  // After a revert, the site may run a version that is older than the values of this run.
+  const isLeftOver = owner.run.stage.kind === "completed" && sent?.kind === "rollback";
+  const why = isLeftOver ? whyNewestIsRefused(target, site, facts) : null;
+  if (why !== null) return { ...desired, waits: { reason: "ineligible", code: "variable", why } };
   const admitted = admission(
     { ...owner, run: { ...owner.run, target }, version: versionKey(item) },
     site,

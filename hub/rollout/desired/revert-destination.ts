@@ -23,6 +23,7 @@ import { confirmedTerm, isRollbackRun, keepsVersions, repeatsFor } from "../mode
 import { isAutomatic, isWhollyReverted, type Run } from "../model/run.ts";
 import { rolloutOf, runNumber } from "../model/run-id.ts";
 import type { Wait } from "../model/wait.ts";
+import { recordAfterRevert } from "./kept-values.ts";
 import { isOriginOf, isPastRemoval, selects } from "./membership.ts";
 import { unmetRequirementAt } from "./requirements.ts";
 
@@ -37,9 +38,16 @@ export interface Destination {
   isMigrated: boolean;
   /** Is false if the site must stay in case it has committed the reverted version by then. */
   mayGoDown: boolean;
+  /** Says why the target refuses the values that the site would otherwise keep. */
+  refusal?: string;
+  /** If the target was reverted too, this says why the site cannot go back any further. */
+  limit?: string;
 }
 
 type NoRollback = { kind: "stays" } & Omit<ExcludedSite, "site">;
+
+const FLOOR_ADVICE =
+  "release a fix, or the old content as a new version. With `floor: 30d` in bundle.yaml, later versions can be reverted further";
 
 /** Returns null if no revert covers the version that the site runs or has accepted. */
 export function rollbackPlan(site: SiteState, facts: BundleFacts): RollbackPlan | null {
@@ -218,7 +226,8 @@ export function lastKnownGood(
   });
   const isBarred = found !== undefined && (found.kind === "rollback" || found.code === "floor");
   const other = isByPerson(from) && isBarred && earlier !== -1 ? planFor(earlier) : undefined;
-  if (other?.kind === "rollback" && !(other.isMigrated && found?.kind === "rollback")) return other;
+  if (other?.kind === "rollback" && !(other.isMigrated && found?.kind === "rollback"))
+    return { ...other, limit: found?.kind === "stays" ? found.why : `${other.target.version} has migrated the data` };
   const why = commits.some(isOther)
     ? "each version that it ran before was reverted"
     : `it did not run ${bundle} before`;
@@ -253,7 +262,8 @@ function rollbackToCommit(
   // A site may roll back to its committed content unless an irreversible phase is complete.
   const isCommitted = commit.digest === commits.at(-1)?.digest;
   if (refusal !== null && (!isCommitted || item.flags?.includes("no-return") === true)) {
-    return { kind: "stays", code: refusal.code, why: `${refusal.why}; release a fix` };
+    const fix = refusal.why.endsWith("(its floor)") ? FLOOR_ADVICE : "release a fix";
+    return { kind: "stays", code: refusal.code, why: `${refusal.why}; ${fix}` };
   }
   const unmet = isCommitted ? null : unmetRequirementAt(member, target, facts.hub);
   if (unmet !== null) {
@@ -266,11 +276,17 @@ function rollbackToCommit(
     const why = `${migration.version} has completed an irreversible phase there; the site rolls back only if a person reverts`;
     return { kind: "stays", code: "floor", why };
   }
-  // A site keeps the records of its last two commits.
-  const { record = member.record } = commits.slice(-2).some((kept) => kept.record === commit.record) ? commit : {};
   const mayGoDown = isByPerson(from) || contentOf(from.target.digest, facts.hub)?.noReturn !== true;
-  const isMigrated = migration !== undefined;
-  return { kind: "rollback", target, record: usableRecord(record, from.id, target, site), isMigrated, mayGoDown };
+  const destination = { kind: "rollback", target, isMigrated: migration !== undefined, mayGoDown } as const;
+  if (from.revert?.keepsValuesSince !== undefined && !isCommitted) {
+    const { record, ...refused } = recordAfterRevert(commits.slice(index), from, target, site, facts);
+    if (record !== null) return { ...destination, record, ...refused };
+    const why = `${target.version} refuses its values (${refused.refusal}); correct its site record, or release a fix`;
+    return { kind: "stays", code: "record", why };
+  }
+  // Every agent keeps the records of its last two commits.
+  const { record = member.record } = commits.slice(-2).some((kept) => kept.record === commit.record) ? commit : {};
+  return { ...destination, record: usableRecord(record, from.id, target, site) };
 }
 
 /**

@@ -1,4 +1,6 @@
+import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
+import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
@@ -26,6 +28,10 @@ export interface HubFacts {
   files: ReadonlyMap<string, SeenRollout>;
   /** Maps short digests to the versions in the fleet repository. These targets have no values. */
   published: ReadonlyMap<string, Target>;
+  /** Has the variables of the published versions, by bundle and by the name of the version. */
+  bundles?: ReadonlyMap<string, ReadonlyMap<string, { kind: string; variables?: BundleManifest["variables"] }>>;
+  /** Holds the newest record of each site. */
+  records?: ReadonlyMap<string, { record: Pick<SiteRecord, "id" | "labels" | "values"> }>;
   /** Holds the digests of the versions that sites cannot download from the hub's mirror. */
   unavailable?: ReadonlySet<string>;
   /** Without it, the hub has no history to compare with. */
@@ -147,7 +153,7 @@ function byPrecedence(a: RunFacts, b: RunFacts): number {
 function historyKeyOf({ id, begunAt, stage, revert, alsoReverted, abort, superseded, inherits }: Run): string {
   const reverted =
     revert &&
-    `${revert.because.kind} ${revert.covers} ${revert.term} ${revert.finishedAt} ${revert.isAborted} ${revert.isLocal}`;
+    `${revert.because.kind} ${revert.covers} ${revert.term} ${revert.finishedAt} ${revert.isAborted} ${revert.isLocal} ${revert.keepsValuesSince}`;
   return `${id} ${begunAt} ${stage.kind === "completed" && stage.at} ${reverted} ${alsoReverted.length} ${abort?.at} ${superseded?.by} ${inherits && JSON.stringify(inherits)}`;
 }
 

@@ -187,6 +187,11 @@ export interface Revert {
   at: number;
   /** This was the hub's term. After a restore, a revert from an earlier term waits for a person. */
   term: number;
+  /**
+   * `skerry revert` sets this to the time at which the first of the reverted versions was released.
+   * Sites then keep the values that have changed since. See `desired/kept-values.ts`.
+   */
+  keepsValuesSince?: number;
   /** Is set if a person has aborted the rollback, so that no further site rolls back. */
   isAborted?: true;
   /** Says when no site was rolling back any more. Offline and held sites roll back later. */

@@ -78,7 +78,7 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
 }
 
 /** A site that has moved here with a passed version joins the run, so that the revert covers it. */
-function withPassed(run: Run, passed: Run["alsoReverted"], fleet: Fleet, now: number): Run {
+export function withPassed(run: Run, passed: Run["alsoReverted"], fleet: Fleet, now: number): Run {
   const joining = [...fleet.values()]
     .filter(({ id }) => run.spec.late !== "ignore" && !run.sites.has(id))
     .map((member) => siteState(member, run.target.bundle))
@@ -89,7 +89,7 @@ function withPassed(run: Run, passed: Run["alsoReverted"], fleet: Fleet, now: nu
 }
 
 /** Lists the versions between the target and the last run that are not reverted yet. */
-function passedVersions(last: Run, target: Target, history: History): Run["alsoReverted"] {
+export function passedVersions(last: Run, target: Target, history: History): Run["alsoReverted"] {
   const { versions, reverted, completed } = history.rollouts.get(last.rollout) as RolloutRecord;
   const own = completed.has(versionKey(target)) ? versions.get(versionKey(target)) : undefined;
   return [...versions].flatMap(([version, run]) => {

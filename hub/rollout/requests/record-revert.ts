@@ -8,9 +8,10 @@ import { desiredVersion } from "../desired/desired-version.ts";
 import { asServedByDrive } from "../desired/drive-outcome.ts";
 import { compareRunning } from "../desired/membership.ts";
 import { offeredVersion } from "../desired/offered-version.ts";
-import { type Destination, restoresOlderValues } from "../desired/revert-destination.ts";
+import { type Destination, type RollbackPlan, restoresOlderValues } from "../desired/revert-destination.ts";
 import { type BundleFacts, bundleFacts } from "../facts/bundle-facts.ts";
 import { isVisited, siteState } from "../facts/evidence.ts";
+import type { AnyRun } from "../model/archived-run.ts";
 import { isAboutRecords, isRollbackRun, jobsOfRollbackRun } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
 import { keptVersions } from "./kept-versions.ts";
@@ -42,7 +43,7 @@ export interface RollbackPreview {
   jobs: readonly FinishedJob[];
 }
 
-type Scope = Pick<Revert, "because" | "covers" | "isLocal">;
+type Scope = Pick<Revert, "because" | "covers" | "isLocal" | "keepsValuesSince">;
 
 /** If a run only brought newer site records, a person's revert takes back only those records. */
 export function scopeOfPerson(run: Run, because: PauseReason): Scope {
@@ -60,11 +61,12 @@ export function withRevert(run: Run, scope: Scope, facts: BundleFacts, fleet: Fl
 
 function reverted(run: Run, scope: Scope, jobs: Revert["jobs"], { hub, now }: BundleFacts): Run {
   const { abort: _, ...revived } = run;
+  const keepsValuesSince = scope.keepsValuesSince ?? run.revert?.keepsValuesSince;
   return {
     ...(run.superseded === undefined ? revived : run),
     // Sites that the run has just started must take no slot from the sites that roll back.
     ...(run.revert === undefined && { slotsTakenAt: [] }),
-    revert: { ...scope, jobs, at: now, term: hub.term },
+    revert: { ...scope, ...(keepsValuesSince !== undefined && { keepsValuesSince }), jobs, at: now, term: hub.term },
   };
 }
 
@@ -114,18 +116,34 @@ function preview(
   const runs = [...before.runs.values()].map((each) =>
     each.run.id === run.id ? reverted(run, scope, [], before) : each.run,
   );
-  const facts = bundleFacts(bundle, runs, hub, now);
+  return summarizeRollbacks(bundleFacts(bundle, runs, hub, now), members, ({ id }) => id === run.id, versions);
+}
+
+/** For a site that is served by USB drive, this is the rollback on its next drive. */
+export function plannedRollback(member: FleetMember, facts: BundleFacts): RollbackPlan | null {
+  const site = siteState(member, facts.bundle);
+  const { rollbackPlan } = isVisited(site)
+    ? offeredVersion(asServedByDrive(member, facts), facts, "drive")
+    : desiredVersion(site, facts, () => true);
+  return rollbackPlan;
+}
+
+/** Counts what the reverts of the wanted runs do at these sites. */
+export function summarizeRollbacks(
+  facts: BundleFacts,
+  members: Iterable<FleetMember>,
+  isWanted: (run: AnyRun) => boolean,
+  versions: readonly VersionObjects[],
+): RollbackPreview {
+  const { bundle } = facts;
   const covered: FleetMember[] = [];
   const rollbacks: { member: FleetMember; to: string }[] = [];
   const left: ExcludedSite[] = [];
   const destinations: string[] = [];
   let [migrated, olderValues, alreadyBack] = [0, 0, 0];
   for (const member of members) {
-    const site = siteState(member, bundle);
-    const { rollbackPlan: rollback } = isVisited(site)
-      ? offeredVersion(asServedByDrive(member, facts), facts, "drive")
-      : desiredVersion(site, facts, () => true);
-    if (rollback?.run.id !== run.id) continue;
+    const [site, rollback] = [siteState(member, bundle), plannedRollback(member, facts)];
+    if (rollback === null || !isWanted(rollback.run)) continue;
     if (rollback.kind === "stays") {
       left.push({ site: member.id, code: rollback.code, why: rollback.why });
       continue;

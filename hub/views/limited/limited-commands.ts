@@ -7,6 +7,7 @@ import {
   type KnownCommand,
   type LogCommand,
   type OperationCommand,
+  type RevertQuestion,
   type RunCommand,
   type SiteCommand,
   VERB_OF_OPERATION,
@@ -14,8 +15,9 @@ import {
 import { forbidden } from "../../people/limit-pause.ts";
 import { whyNotAllowed } from "../../people/limit-run.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
-import { isFinal } from "../../rollout/model/run.ts";
-import type { HubPort, Snapshot } from "../snapshot.ts";
+import { hasEnded, isFinal } from "../../rollout/model/run.ts";
+import { noRollout } from "../../rollout/requests/revert-bundle.ts";
+import { type HubPort, lastRuns, type Snapshot } from "../snapshot.ts";
 
 /**
  * Throws `sender` if the command would change something that the person may not change. `hub` must
@@ -46,6 +48,36 @@ export function checkRunCommand(command: RunCommand, hub: HubPort, grants: reado
   const selected = snapshot.members.filter(({ labels }) => matchesLabels(sites, labels));
   if (!selected.every((member) => isAllowed(member, bundle)))
     throw forbidden("start needs a role for all sites of the rollout");
+}
+
+/**
+ * Restricts the revert of a bundle to the rollouts that the person may change, and names the other
+ * rollouts in `seen`. `hub` must be the unfiltered hub.
+ */
+export function limitRevert(question: RevertQuestion, hub: HubPort, seen: Snapshot, grants: readonly Grant[]) {
+  const { bundle } = question;
+  const [whole, allowing] = [hub.read(), grantsFor(grants, "revert")];
+  const members = new Map(whole.members.map((member) => [member.id, member]));
+  const ofBundle = (snapshot: Snapshot) =>
+    [...lastRuns(snapshot).values()].filter((run) => run.target.bundle === bundle);
+  const visible = ofBundle(seen).flatMap((run) => (hasEnded(run) ? [] : run.rollout));
+  if (visible.length === 0) throw noRollout(bundle);
+  const rollouts = ofBundle(whole)
+    .filter((run) => visible.includes(run.rollout) && whyNotAllowed("revert", run, { grants, members }) === null)
+    .map(({ rollout }) => rollout);
+  if (rollouts.length === 0) throw forbidden(`revert needs a role for all sites of a rollout of ${bundle}`);
+  const sites = new Set(
+    whole.members.flatMap(({ id, labels }) => (allowing.some((grant) => covers(grant, { bundle, labels })) ? id : [])),
+  );
+  // A revert also reaches the sites that an earlier run of the version selected.
+  const foreign = hub.previewRevert({ ...question, rollouts, sites: { has: (id) => !sites.has(id) } });
+  if (foreign.runs.length > 0 && (foreign.left.length > 0 || foreign.groups.some(({ from, to }) => from !== to)))
+    throw forbidden("revert needs a role for all sites that have the version");
+  const otherRollouts = visible.filter((name) => !rollouts.includes(name));
+  return {
+    limits: { rollouts, sites, lacksSites: !coversAllSites(bundle, whole, allowing) },
+    others: otherRollouts.length === 0 ? {} : { otherRollouts },
+  };
 }
 
 /** Asks about the sites that run the bundle or are to get it. The snapshot must be unfiltered. */

@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import type { RevertView } from "../../../shared/api/fleet.ts";
 import { AppError } from "../../../shared/errors.ts";
 import { covers, coversBundle, type Grant, grantsFor, isLimited } from "../../../shared/grants/grant.ts";
 import type { Permission } from "../../../shared/user-roles.ts";
@@ -15,6 +16,7 @@ import {
   coversAllSites,
   limitLogCommand,
   limitOperationCommand,
+  limitRevert,
   limitSiteCommand,
 } from "./limited-commands.ts";
 
@@ -54,13 +56,15 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
       if (bundle === undefined) return null;
       const visible = members.filter(({ labels }) => grants.some((grant) => covers(grant, { bundle, labels })));
       const preview = hub.previewRollback(id, new Set(visible.map((member) => member.id)));
-      if (preview?.deletes === undefined) return preview;
-      const deletes = preview.deletes.map(({ movedFrom, ...deleted }) =>
-        movedFrom !== undefined && grants.some((grant) => coversBundle(grant, movedFrom))
-          ? { ...deleted, movedFrom }
-          : deleted,
-      );
-      return { ...preview, deletes };
+      return preview && withoutHiddenBundles(preview, grants);
+    },
+    previewRevert: (question) => {
+      const { limits, others } = limitRevert(question, hub, read(), grants);
+      return { ...withoutHiddenBundles(hub.previewRevert({ ...question, ...limits }), grants), ...others };
+    },
+    revert: async (command) => {
+      const { limits, others } = limitRevert(command, hub, read(), grants);
+      return { ...withoutHiddenBundles(await hub.revert({ ...command, ...limits }), grants), ...others };
     },
     previewFile: (file) => {
       const { bundle } = file.spec;
@@ -118,6 +122,18 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
     actOnSite: async (command) =>
       hub.actOnSite({ ...limitSiteCommand(command, read(), grants), isLimited: isLimitedFor(command.verb) }),
   };
+}
+
+function withoutHiddenBundles<Preview extends Pick<RevertView, "deletes">>(
+  preview: Preview,
+  grants: readonly Grant[],
+): Preview {
+  const deletes = preview.deletes?.map(({ movedFrom, ...deleted }) =>
+    movedFrom !== undefined && grants.some((grant) => coversBundle(grant, movedFrom))
+      ? { ...deleted, movedFrom }
+      : deleted,
+  );
+  return { ...preview, ...(deletes && { deletes }) };
 }
 
 /**

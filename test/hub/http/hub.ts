@@ -116,6 +116,14 @@ export class ScriptedHub implements HubPort {
     return this.#snapshot.runs.some(({ run: { id } }) => id === run) ? this.rollback : null;
   }
 
+  previewRevert({ bundle }: { bundle: string }) {
+    return { bundle, to: null, versions: [], runs: [], groups: [], left: [], jobs: [] };
+  }
+
+  async revert(command: { bundle: string }) {
+    return this.previewRevert(command);
+  }
+
   previewFile() {
     return { refused: null, isRollbackRun: false, provenWaves: [], groups: [] };
   }

@@ -91,6 +91,10 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
   "GET /api/v1/sites/:id": { path: "/api/v1/sites/s-2", answers: [200, 200, 200, 200, 200, 200, 404] },
   "GET /api/v1/bundles": { answers: 200 },
   "GET /api/v1/bundles/:name": { path: "/api/v1/bundles/pos", answers: 200 },
+  "GET /api/v1/bundles/:name/revert": {
+    path: "/api/v1/bundles/pos/revert",
+    answers: [200, 200, 200, 200, 200, 200, 404],
+  },
   "GET /api/v1/sites/:id/objects": {
     path: "/api/v1/sites/s-2/objects",
     answers: [200, 200, 200, 200, 200, 200, 404],
@@ -133,6 +137,11 @@ const ROUTES: Readonly<Record<string, Row | readonly Row[]>> = {
     { path: `${run}/pause`, body: reason, answers: [401, 403, 200, 200, 200, 200, 404] },
     { path: `${run}/approve`, body: reason, answers: [401, 403, 403, 409, 409, 403, 403] },
   ],
+  "POST /api/v1/bundles/:name/revert": {
+    path: "/api/v1/bundles/pos/revert",
+    body: reason,
+    answers: [401, 403, 200, 403, 200, 200, 404],
+  },
   "POST /api/v1/fleet/:verb": {
     path: "/api/v1/fleet/pause",
     body: reason,

@@ -198,6 +198,7 @@ const OF_FLEET: Events<TableFleet> = {
   },
   "start (\\w+)": ({ hub }, rollout) => hub.start(rollout),
   "start (\\w+) --records-only": ({ hub }, rollout) => hub.startRecordsOnly(rollout),
+  "skerry revert(?: --to (\\S+))?(?: as (\\w+))?": ({ hub }, to, who = "ada") => hub.revertBundle(to, who),
   "resume the catching up of (\\w+)": ({ hub }, rollout) => hub.resumeCatchingUp(rollout),
   "(pause|resume|approve|promote|skip|retry|revert|abort) (\\S+)(?: --wave (\\w+))?(?: --site (\\w))?(?: as (\\w+))?": (
     { hub },

@@ -22,6 +22,12 @@ const OF_SITE: Readonly<Record<string, (site: TableSite, run: string) => string>
   "is told by drive to avoid": (site) =>
     words(site.drive()?.stopped.map((digest) => nameOf({ digest, values: "" })) ?? []),
   "goes back by drive from": (site) => site.drive()?.backFrom?.map(nameOf).join(" ") ?? "any version",
+  "was promised": ({ hub, id }) => {
+    const group = hub.revertPreview?.groups.find(({ sites }) => sites.includes(id));
+    const left = hub.revertPreview?.left.find(({ site }) => site === id);
+    const { to, later, olderValues, waitsFor, limit } = group ?? {};
+    return left?.why ?? words([to, later && `then ${later}`, olderValues && "older values", waitsFor, limit]);
+  },
   "is assigned": (site) => describeItem(site, "run"),
   "is assigned by": ({ state: { sent } }) => words([sent?.run, sent?.kind]),
   prepares: (site) => describeItem(site, "prepare"),
@@ -91,6 +97,7 @@ export function answer(fleet: TableFleet, question: string): string {
     return words(
       upgradeWaits(hub.state(), hub.now).map(({ site, from, to }) => `${site} from ${from ?? "nothing"} to ${to}`),
     );
+  if (question === "reverted runs") return words(hub.revertPreview?.runs.map(({ id }) => id) ?? []);
   if (question === "archive") return words([...hub.archive.keys()].toSorted());
   const [, subject = "", about = "", within = "north"] = /^(\S+) (.+?)(?: in (\S+))?$/.exec(question) ?? [];
   if (subject.length === 1) return lookUp(OF_SITE, about)(fleet.site(subject), within);

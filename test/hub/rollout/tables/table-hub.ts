@@ -12,6 +12,11 @@ import {
   resumeInSpiteOfTrouble,
   supersededBy,
 } from "../../../../hub/rollout/requests/apply-verb.ts";
+import {
+  type BundleRevertPreview,
+  previewBundleRevert,
+} from "../../../../hub/rollout/requests/preview-bundle-revert.ts";
+import { revertBundle } from "../../../../hub/rollout/requests/revert-bundle.ts";
 import { startRunOfRecords } from "../../../../hub/rollout/requests/start-run.ts";
 import { refusalReason, type VerbCommand } from "../../../../hub/rollout/requests/verb-rules.ts";
 import type { Standing } from "../../../../hub/rollout/status/standing.ts";
@@ -31,6 +36,7 @@ export class TableHub extends FakeHub {
   /** Holds the messages for people that the last event has caused. */
   news: string[] = [];
   decision: Decision | undefined;
+  revertPreview: BundleRevertPreview | undefined;
   readonly archive = new Map<string, ArchivedRun>();
   /** The store keeps the whole of each run that has left the hub's memory. */
   readonly #stored = new Map<string, Run>();
@@ -132,6 +138,17 @@ export class TableHub extends FakeHub {
     const { run, news } = applyVerb(before, action, facts, this.fleet);
     if (news !== null) this.news.push(news);
     this.settle({ runs: [run] });
+  }
+
+  /** `skerry revert`. The customer may change only the rollout `north`. */
+  revertBundle(to: string | undefined, who: string): void {
+    const limits = who === "customer" && { rollouts: ["north"], lacksSites: true };
+    const request = { bundle: "pos", to: to && this.version(to).version, who, reason: "test", ...limits };
+    const facts = this.facts();
+    const revert = revertBundle(request, facts);
+    if (revert.choices) throw new AppError("usage", `choices: ${revert.choices.map((each) => each.to).join(" ")}`);
+    this.revertPreview = previewBundleRevert(revert, facts, [...this.fleet.values()]);
+    this.settle({ runs: revert.runs });
   }
 
   resumeCatchingUp(rollout: string): void {

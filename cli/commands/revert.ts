@@ -1,0 +1,68 @@
+import { Command } from "commander";
+import { type BundleRevertView, bundleRevertView } from "../../shared/api/bundle-revert.ts";
+import { AppError } from "../../shared/errors.ts";
+import { wantsData } from "../../shared/output/option.ts";
+import { command as advice } from "../../shared/texts/behind-reasons.ts";
+import {
+  choicesProblem,
+  groupText,
+  leftTexts,
+  revertHeadline,
+  revertRemarks,
+  STILL_IN_MAIN,
+} from "../../shared/texts/revert-text.ts";
+import type { CliContext } from "../context.ts";
+import { HubClient } from "../hub-client.ts";
+import { confirm } from "../output/confirm.ts";
+import { type VerbOptions, withVerbOptions } from "./options.ts";
+
+interface RevertOptions extends VerbOptions {
+  to?: string;
+}
+
+export function revertCommand(context: CliContext): Command {
+  const command = new Command("revert")
+    .description("revert an application to an earlier version, in all of its rollouts that you may change")
+    .argument("<bundle>", "name of the application")
+    .option("--to <version>", "version to revert to (default: the newest that completed before the present one)");
+  return withVerbOptions(command).action((bundle: string, options: RevertOptions) => revert(context, bundle, options));
+}
+
+async function revert(context: CliContext, bundle: string, options: RevertOptions): Promise<void> {
+  const { reason, who, output } = options;
+  const client = new HubClient(context, options);
+  const path = `/api/v1/bundles/${encodeURIComponent(bundle)}/revert`;
+  const preview = await client.get(bundleRevertView, path, { to: options.to }).catch(explainOldHub);
+  if (preview.choices !== undefined) {
+    const { message, fix } = choicesProblem(preview);
+    throw new AppError("usage", message, { fix });
+  }
+  for (const line of previewLines(preview)) (wantsData(output) ? context.printError : context.print)(line);
+  context.printNotes("warning", revertRemarks(preview));
+  if (preview.runs.length > 0 && context.isInteractive === true && !(await confirm(context, `Revert ${bundle}?`))) {
+    context.printError("nothing was changed");
+    return context.setExitCode(1);
+  }
+  // The request names the version that the person has seen, in case a run has completed meanwhile.
+  const done = await client.revertBundle(path, { reason, who, to: preview.to ?? undefined });
+  if (wantsData(output)) return context.printData(done);
+  context.print("", resultLine(done), done.git === null ? [] : [STILL_IN_MAIN, `  ${done.git}`]);
+}
+
+function previewLines(view: BundleRevertView): string[] {
+  const sites = [...view.groups.map((group) => groupText(group)), ...leftTexts(view)];
+  return [revertHeadline(view), ...sites.map((line) => `  ${line}`)];
+}
+
+function resultLine({ bundle, runs }: BundleRevertView): string {
+  return runs.length === 0
+    ? `To revert further, run ${advice(`revert ${bundle} --to VERSION`)}.`
+    : "The revert has begun. To follow it, run `skerry fleet status`.";
+}
+
+function explainOldHub(error: unknown): never {
+  if (!(error instanceof AppError) || error.code !== "unsupported") throw error;
+  throw new AppError("unsupported", "this hub is too old for `skerry revert`, and has changed nothing", {
+    fix: `upgrade the hub to 0.12.0, or revert one run with ${advice("rollout revert ROLLOUT")}`,
+  });
+}

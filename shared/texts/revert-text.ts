@@ -1,0 +1,79 @@
+/** These sentences describe the revert of a bundle, in `skerry revert` and in the web UI. */
+
+import type { BundleRevertView } from "../api/bundle-revert.ts";
+import { listFirst } from "../list-first.ts";
+import { command } from "./behind-reasons.ts";
+import { formatCount } from "./labels.ts";
+import { revertWarnings } from "./verb-effect.ts";
+
+type Group = BundleRevertView["groups"][number];
+
+const NAMED = 3;
+const WAITS = { connection: "when connected", hold: "after the hold", drive: "with the next USB drive" } as const;
+
+export function revertHeadline({ bundle, to, versions, runs }: BundleRevertView): string {
+  const names = `${bundle} ${listFirst(versions, NAMED)}`;
+  if (runs.length === 0) {
+    const done = `${names} ${versions.length === 1 ? "is" : "are"} reverted already`;
+    return `${versions.length === 0 ? `No rollout of ${bundle} has a version after ${to}` : done}, so nothing changes.`;
+  }
+  const rollouts = runs.map(({ rollout }) => rollout);
+  const where = rollouts.length > NAMED ? formatCount(rollouts.length, "rollout") : `rollout ${rollouts.join(", ")}`;
+  return to === null
+    ? `This reverts ${names} in ${where}. No earlier version has completed.`
+    : `This reverts ${names} to ${to} in ${where}.`;
+}
+
+/** For example: `2 sites (s-1, s-2) will roll back from 1.0.1 to 1.0.0.` */
+export function groupText(group: Group, nameOf: (site: string) => string = String): string {
+  const { sites, from, to, later, waitsFor, olderValues, refusal, limit } = group;
+  const move = from === to ? `stay on ${to}` : `roll back from ${from} to ${to}`;
+  const [who, wait] = [sitesText(sites, nameOf), waitsFor === undefined ? "" : ` ${WAITS[waitsFor]}`];
+  const why = refusal === undefined ? `the newer ones came with ${from}` : `${to} refuses the newer ones: ${refusal}`;
+  return [
+    `${who} will ${move}${wait}${later === undefined ? "" : `, and later update to ${later}`}.`,
+    ...(limit === undefined ? [] : [`No further rollback is possible there, because ${limit}.`]),
+    ...(olderValues ? [`Older values and passwords will come back there, because ${why}.`] : []),
+  ].join(" ");
+}
+
+export function leftTexts({ left }: BundleRevertView, nameOf: (site: string) => string = String): string[] {
+  return Array.from(
+    Map.groupBy(left, ({ why }) => why),
+    ([why, same]) => {
+      const sites = same.map(({ site }) => site);
+      return `${sitesText(sites, nameOf)} cannot roll back, ${sites.length > 1 ? "each " : ""}because ${why}.`;
+    },
+  );
+}
+
+function sitesText(sites: readonly string[], nameOf: (site: string) => string): string {
+  return `${formatCount(sites.length, "site")} (${listFirst(sites.slice(0, NAMED).map(nameOf), NAMED, sites.length)})`;
+}
+
+/** Names what the revert does not undo, and the effects that people may not expect. */
+export function revertRemarks(view: BundleRevertView): string[] {
+  const { jobs, otherRollouts = [] } = view;
+  return [
+    ...revertWarnings(view),
+    ...jobs.map(({ job, sites }) => `The revert does not undo Job ${job}, which ran at ${formatCount(sites, "site")}`),
+    ...(otherRollouts.length === 0
+      ? []
+      : [`Your role does not cover ${listFirst(otherRollouts, NAMED)}, so the revert leaves those sites as they are`]),
+  ].map((remark) => `${remark}.`);
+}
+
+export function choiceText({ to, rollouts }: NonNullable<BundleRevertView["choices"]>[number]): string {
+  return `${to} comes before the version of ${listFirst(rollouts, NAMED)}`;
+}
+
+/** Says why the hub does not choose a version, and with which commands a person can. */
+export function choicesProblem({ bundle, choices = [] }: BundleRevertView): { message: string; fix: string } {
+  return {
+    message: `the rollouts of ${bundle} would be reverted to different versions, so nothing was changed. ${choices.map(choiceText).join(". ")}`,
+    fix: `run ${choices.map(({ to }) => command(`revert ${bundle} --to ${to}`)).join(" or ")}`,
+  };
+}
+
+export const STILL_IN_MAIN =
+  "While main has the change, the next release brings it back. To take it out, run this command, and then push or open a pull request:";
