@@ -36,6 +36,8 @@ observe:
   - describe-cause.ts
   - fingerprint.ts
   - health.ts
+  - helm-error.ts
+  - helm-job.ts
   - job-health.ts
   - live-state.ts
   - node-facts.ts
@@ -48,6 +50,7 @@ observe:
   - pod-problem.ts
   - pod-status.ts
   - read-cause.ts
+  - read-volume-error.ts
 
 # Run a bundle's checks of its application: HTTP requests and Prometheus queries.
 checks:
@@ -145,6 +148,7 @@ apply:
   - differences.ts
   - dropped-fields.ts
   - execute-plan.ts
+  - failure-policy.ts
   - fixed-claim-fields.ts
   - heal-limits.ts
   - old-api-versions.ts

@@ -27,6 +27,8 @@ export const SINCE = {
   guardedReinstalls: "0.10.0",
   /** Older hubs cannot read a version with this check either. */
   hubCheck: "0.10.0",
+  /** The agent keeps k3s from reinstalling a chart with data, and checks the Services of charts. */
+  guardedCharts: "0.12.0",
 
   // Hubs know these settings of a rollout file.
   pauseForCrashes: "0.7.0",

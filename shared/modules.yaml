@@ -9,6 +9,7 @@ files:
   - file-size.ts
   - follow-files.ts
   - free-disk-space.ts
+  - gzip-head.ts
   - list-folder.ts
   - read-text-file.ts
   - regular-file.ts

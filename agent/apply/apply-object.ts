@@ -14,16 +14,18 @@ import { type Kube, type KubeError, type Ownership, refusesValues } from "../kub
 import { caBundlesOf, withCaBundles } from "../observe/ca-bundles.ts";
 import type { Step } from "../plan/apply-plan.ts";
 import type { InventoryRow } from "../store/store.ts";
-import { safePropagation, whyReleaseMustStay, withPolicyOfChart } from "./claim-guard.ts";
+import { safePropagation, whyReleaseMustStay } from "./claim-guard.ts";
 import { withHashOfMarks, withLiveMarks, withNewMarks } from "./config-marks.ts";
 import { type ConflictingFields, conflictingFields } from "./conflicting-fields.ts";
 import { areAllAccepted, type FieldDifference, findDifferences } from "./differences.ts";
 import { takeDroppedFields } from "./dropped-fields.ts";
+import { protectFromConfig, withSafePolicy } from "./failure-policy.ts";
 import { refusesClaimChange, withFixedFields } from "./fixed-claim-fields.ts";
 import { inOneApiVersion, mayBeFromOldApiVersion } from "./old-api-versions.ts";
 import { omitForeignFields, withChanges } from "./omit-foreign-fields.ts";
 import { refusesOnlyUpdate } from "./one-way-fields.ts";
 import { largerPvcSize } from "./pvc-size.ts";
+import { leaveSecondRelease } from "./second-release.ts";
 import { ownDefaults, refusedDefaults, staleServiceAccount, staysHeadless } from "./stale-defaults.ts";
 import { storedVersions } from "./stored-versions.ts";
 import { takeOwnership } from "./take-ownership.ts";
@@ -84,10 +86,13 @@ export async function applyObject(step: ApplyStep, deps: ApplyDeps): Promise<App
   }
   const refusal = await whyReleaseMustStay(desired, deps.allow, deps.kube);
   if (refusal !== null) throw new AppError("kube", refusal);
-  const sent = await withPolicyOfChart(withInjectedCa(step, desired, live), step.ownChart, deps.kube);
-  const versions = live === null || isHealing(step) ? null : storedVersions(desired, live);
+  const second = await leaveSecondRelease(step, deps);
+  if (second !== null && "object" in second) return { outcome: "deleting", ...second, differences, takenOver: [] };
+  const sent = await withSafePolicy(withInjectedCa(step, desired, live), step.chart ?? {}, deps.allow, deps.kube);
+  await protectFromConfig(sent, deps.kube);
+  const retained = live === null || isHealing(step) ? second : (storedVersions(desired, live) ?? second);
   const written = await writeWithEarlierReplicas(step, sent, live, deps);
-  return { ...(versions !== null && { retainedMessage: versions.message }), ...written, differences };
+  return { ...(retained !== null && { retainedMessage: retained.message }), ...written, differences };
 }
 
 /** The first write sets the earlier number, and the second one gives up the field again. */

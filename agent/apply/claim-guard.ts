@@ -1,12 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
-import {
-  failurePolicyOf,
-  installsRelease,
-  isHelmRelease,
-  overriddenChart,
-  releaseOf,
-} from "../../shared/kubernetes/helm-releases.ts";
+import { installsRelease, isHelmRelease, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
 import {
   groupKindOf,
   type KubeObject,
@@ -19,7 +13,7 @@ import { mayDelete, mayDeleteClaimsOf, type PruneAllow, VOLUME_CLAIM } from "../
 import { reinstallingChange } from "../../shared/render/flux-reinstalls.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 import { isCustomResource } from "../plan/stages.ts";
-import { claimsOfRelease, unlessForbidden } from "./release-claims.ts";
+import { claimsOfRelease } from "./release-claims.ts";
 
 type Reader = Pick<Kube, "get" | "list">;
 
@@ -57,22 +51,6 @@ export async function whyReleaseMustStay(
   return lost && `is not changed: for another ${change}, Flux would delete ${lost} (prune.allow)`;
 }
 
-/**
- * Gives a HelmChartConfig without a `failurePolicy` that of its HelmChart. `ownChart` is the chart
- * in the same version, which may not have been applied yet.
- */
-export async function withPolicyOfChart(
-  desired: KubeObject,
-  ownChart: KubeObject | undefined,
-  kube: Reader,
-): Promise<KubeObject> {
-  const ref = overriddenChart(desired);
-  const chart = ref && (ownChart ?? (await unlessForbidden(kube.get(ref))));
-  const failurePolicy = chart && failurePolicyOf(chart);
-  if (!failurePolicy || failurePolicy === "reinstall") return desired;
-  return { ...desired, spec: { ...objectAt(desired, "spec"), failurePolicy } };
-}
-
 /** Describes a protected volume claim that would be deleted with `owner`, or returns null. */
 async function claimLostWith(owner: KubeObject, allow: PruneAllow, kube: Reader): Promise<string | null> {
   if (installsRelease(owner)) return await claimLostWithRelease(owner, allow, kube);
@@ -91,7 +69,11 @@ async function claimLostWith(owner: KubeObject, allow: PruneAllow, kube: Reader)
   }
 }
 
-async function claimLostWithRelease(installer: KubeObject, allow: PruneAllow, kube: Reader): Promise<string | null> {
+export async function claimLostWithRelease(
+  installer: KubeObject,
+  allow: PruneAllow,
+  kube: Reader,
+): Promise<string | null> {
   const release = releaseOf(installer);
   if (mayDeleteClaimsOf(refOf(installer), allow, release.namespace)) return null;
   const claims = await claimsOfRelease(release, kube);

@@ -21,6 +21,7 @@ import {
 import { type ManualFields, manualEdits } from "../../shared/kubernetes/manual-edits.ts";
 import { isScaledToZero, REPLICAS } from "../../shared/kubernetes/replicas.ts";
 import { largerPvcSize, PVC_SIZE } from "./pvc-size.ts";
+import { isSameValue } from "./same-value.ts";
 
 /**
  * One difference between a live object and the desired object. It never contains a value, because
@@ -37,9 +38,9 @@ export interface FieldDifference {
   by: string | null;
   /**
    * This is set if the difference is not drift. That applies to replicas or a node port that the
-   * bundle leaves to others, and to an enlarged volume.
+   * bundle leaves to others, to an enlarged volume, and to an equal value in another notation.
    */
-  accepted?: "number" | "size";
+  accepted?: "number" | "size" | "notation";
 }
 
 /** A field that the agent applied and no longer owns. */
@@ -69,7 +70,11 @@ export function findDifferences(
   );
   const reported = [...ignored, ...lostFields.map(({ objectPath }) => objectPath)];
   const byOwner = [
-    ...lostFields.map((lost) => describeLost(lost, live, others)),
+    ...lostFields.map((lost): FieldDifference => {
+      const difference = describeLost(lost, live, others);
+      const values = [desiredValueAt(desired, lost.objectPath), valueAt(live, lost.fieldPath)] as const;
+      return isSameValue(desired, difference.field, ...values) ? { ...difference, accepted: "notation" } : difference;
+    }),
     ...manualEdits(live, reported).flatMap((manual) => manualDifferences(manual, ours.fields)),
   ];
   const found = byOwner.length > 0 ? byOwner : valueDifferences(ownableContent(desired), live, ours.fields, []);

@@ -10,13 +10,14 @@ import type { Journal } from "../../shared/ports.ts";
 import { journaled } from "../../shared/process/journaled.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
-import type { ApplyPlan, Step } from "../plan/apply-plan.ts";
+import { type ApplyPlan, LEFT_TO_HELM, type Step } from "../plan/apply-plan.ts";
 import type { Origin } from "../plan/object-history.ts";
 import type { AgentStore, InventoryRow, JobUpdate } from "../store/store.ts";
 import { type ApplyResult, applyObject, isHealing } from "./apply-object.ts";
 import { safePropagation } from "./claim-guard.ts";
 import { areAllAccepted, describeDifferences, type FieldDifference, findDifferences } from "./differences.ts";
 import { readOrigin, restoreObject } from "./existing-objects.ts";
+import { leaveToHelm } from "./leave-to-helm.ts";
 import type { Failure } from "./retry-policy.ts";
 import { takeScaledReplicas } from "./take-ownership.ts";
 import { withUnpinnedImages } from "./unpinned-images.ts";
@@ -204,6 +205,17 @@ async function executeStep(
       live.recordDeleted(step.ref, step.uid);
       results.untracked.push(step.ref);
       break;
+    case "leave": {
+      const [object, row] = [await leaveToHelm(step, deps), previous.get(formatRef(step.ref))];
+      if (object === null || row === undefined || step.part === "object") {
+        live.recordDeleted(step.ref, step.uid);
+        results.untracked.push(step.ref);
+      } else {
+        live.recordApplied(object);
+        results.applied.push({ ...row, desired: LEFT_TO_HELM });
+      }
+      break;
+    }
     case "finish":
       results.jobs.push({ object: step.ref, result: step.result });
       break;

@@ -1,9 +1,41 @@
-import { type HelmRelease, isOfRelease } from "../../shared/kubernetes/helm-releases.ts";
-import { type KubeObject, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { type HelmRelease, isOfRelease, RELEASE_NAME } from "../../shared/kubernetes/helm-releases.ts";
+import { type KubeObject, objectAt, objectsAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
 import { VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
 
 type Reader = Pick<Kube, "get" | "list">;
+
+/** The agent protects data under a manager of its own, so that its applies do not undo that. */
+export const GUARD = { manager: "skerry-data-guard", force: true, dryRun: false } as const;
+const RESOURCE_POLICY = "helm.sh/resource-policy";
+
+/**
+ * Returns the chart that a HelmChartConfig configures, and any other object itself. A chart that
+ * the agent cannot read is assumed to install into its own namespace.
+ */
+export async function chartOf(object: KubeObject, kube: Reader): Promise<KubeObject> {
+  if (object.kind !== "HelmChartConfig") return object;
+  const chart = { ...object, kind: "HelmChart", spec: {} };
+  return (await unlessForbidden(kube.get(refOf(chart)))) ?? chart;
+}
+
+/**
+ * An upgrade deletes a claim that the new chart or values do not have, unless the claim has Helm's
+ * annotation `keep`. This adds the annotation, or removes it if the agent has added it.
+ */
+export async function keepInUpgrades(claim: KubeObject, keeps: boolean, kube: Pick<Kube, "apply">): Promise<void> {
+  const present = objectAt(claim.metadata, "annotations");
+  const isMarked = managedFieldsEntries(claim).some(({ manager }) => manager === GUARD.manager);
+  if (keeps ? RESOURCE_POLICY in present || !(RELEASE_NAME in present) : !isMarked) return;
+  const { name, namespace } = refOf(claim);
+  const annotations = keeps && { annotations: { [RESOURCE_POLICY]: "keep" } };
+  const metadata = { name, namespace, uid: String(claim.metadata["uid"]), ...annotations };
+  // A claim that cannot be marked must still be tracked, so that its loss is reported.
+  await kube.apply({ ...VOLUME_CLAIM, metadata }, GUARD).catch((error: unknown) => {
+    if (!(error instanceof KubeError)) throw error;
+  });
+}
 
 /** Returns the volume claims of a Helm release, or null if the agent may not list claims. */
 export async function claimsOfRelease(release: HelmRelease, kube: Reader): Promise<KubeObject[] | null> {

@@ -7,10 +7,11 @@ import { type CheckDeps, runCheck } from "./run-check.ts";
 
 const DEFAULT_INTERVAL = "10s";
 
-type RunnerDeps = Omit<CheckDeps, "signal" | "pod"> & { onChange(): void };
+type CheckTarget = Pick<CheckDeps, "pod" | "releases">;
+type RunnerDeps = Omit<CheckDeps, "signal" | keyof CheckTarget> & { onChange(): void };
 
 interface RunningCheck {
-  podOf(check: HealthCheck): CheckDeps["pod"];
+  targetOf(check: HealthCheck): CheckTarget;
   history: CheckHistory;
   abort: AbortController;
   cancelTimer(): void;
@@ -32,10 +33,10 @@ export class CheckRunner {
    * Runs exactly these checks, and leaves those alone that are already running. The initial delay
    * applies only during an update.
    */
-  start(checks: readonly HealthCheck[], isUpdating: boolean, podOf: RunningCheck["podOf"]): void {
+  start(checks: readonly HealthCheck[], isUpdating: boolean, targetOf: RunningCheck["targetOf"]): void {
     for (const name of this.running.keys()) if (!checks.some((check) => check.name === name)) this.stopCheck(name);
     for (const check of checks.filter(({ name }) => !this.running.has(name))) {
-      const state: RunningCheck = { podOf, history: NOT_RUN, abort: new AbortController(), cancelTimer: () => {} };
+      const state: RunningCheck = { targetOf, history: NOT_RUN, abort: new AbortController(), cancelTimer: () => {} };
       this.running.set(check.name, state);
       this.schedule(check, state, isUpdating ? initialDelayMs(check) : 0);
     }
@@ -62,7 +63,7 @@ export class CheckRunner {
 
   private async run(check: HealthCheck, state: RunningCheck): Promise<void> {
     const { signal } = state.abort;
-    const result = await runCheck(check, { ...this.deps, signal, pod: state.podOf(check) });
+    const result = await runCheck(check, { ...this.deps, signal, ...state.targetOf(check) });
     if (signal.aborted) return;
     const verdicts = (): HealthVerdict[] => [this.verdictOf(check, true), this.verdictOf(check, false)];
     const before = verdicts();

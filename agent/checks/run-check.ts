@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import type { HealthCheck } from "../../shared/documents/health-check.ts";
+import { RELEASE_NAME, RELEASE_NAMESPACE, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
 import {
   type Json,
   type KubeObject,
@@ -23,6 +24,8 @@ export interface CheckDeps {
   signal: AbortSignal;
   /** If this is set, the check asks only this Pod instead of the Service. */
   pod?: ObjectRef | undefined;
+  /** The objects of the bundle that install or configure Helm releases. */
+  releases?: readonly KubeObject[] | undefined;
 }
 
 /** Never rejects. */
@@ -45,7 +48,8 @@ async function askAndJudge(check: HealthCheck, deps: CheckDeps): Promise<CheckRe
   const service = await deps.kube.get({ apiVersion: "v1", kind: "Service", namespace, name });
   if (service === null) return problem("does not exist");
   const isOwn = objectAt(service.metadata, "labels")[BUNDLE_LABEL] === deps.bundle;
-  if (http !== undefined && !isOwn) return problem("is not part of this bundle");
+  if (http !== undefined && !isOwn && !isOfReleases(service, deps.releases ?? []))
+    return problem("is not part of this bundle");
   const found = servicePort(service, check.port);
   if ("problem" in found) return problem(found.problem);
   // The cluster IP is a safe target, because the API server accepts only addresses from the
@@ -65,6 +69,16 @@ async function askAndJudge(check: HealthCheck, deps: CheckDeps): Promise<CheckRe
   const { status, body } = answer;
   if (prometheus !== undefined) return queryResult(prometheus, status, body);
   return status >= 200 && status < 300 ? { outcome: "passed" } : problem(`answers ${status} to GET ${path}`);
+}
+
+/** A HelmChartConfig does not tell the namespace of its release. */
+function isOfReleases({ metadata }: KubeObject, installers: readonly KubeObject[]): boolean {
+  const { [RELEASE_NAME]: name, [RELEASE_NAMESPACE]: namespace } = objectAt(metadata, "annotations");
+  return installers.some((installer) => {
+    if (installer.kind === "HelmChartConfig") return installer.metadata.name === name;
+    const release = releaseOf(installer);
+    return release.name === name && release.namespace === namespace;
+  });
 }
 
 function podAddress(pod: KubeObject | null, targetPort: Json): { ip: string; port: number } | null {

@@ -168,7 +168,9 @@ async function prunedObjects(plan: PlanInput, context: DryRunContext): Promise<D
         : { again: `${object}: ${message}` },
   );
   const deleted = [
-    ...steps.flatMap((step) => (step.do === "delete" || "servedAs" in step ? [step.ref] : [])),
+    ...steps.flatMap((step) =>
+      step.do === "delete" || "servedAs" in step || ("part" in step && step.part === "values") ? [step.ref] : [],
+    ),
     ...leftOver.flatMap(({ reason, object }) => (reason === "order" ? (rows.get(object)?.object ?? []) : [])),
   ];
   for (const { ref } of steps.filter((step) => step.do === "restore")) {

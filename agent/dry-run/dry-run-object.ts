@@ -16,11 +16,12 @@ import { serviceReservationsOf, servicesInTheWay } from "../../shared/kubernetes
 import type { FieldChange } from "../../shared/messages/diff.ts";
 import type { PruneAllow } from "../../shared/render/data-protection.ts";
 import { BUNDLE_LABEL, type RenderedBundle, type RenderedObject } from "../../shared/render/render.ts";
-import { safePropagation, whyReleaseMustStay, withPolicyOfChart } from "../apply/claim-guard.ts";
+import { safePropagation, whyReleaseMustStay } from "../apply/claim-guard.ts";
 import { CHANGED_ANNOTATION, changedKeys, withLiveMarks } from "../apply/config-marks.ts";
 import { conflictingFields } from "../apply/conflicting-fields.ts";
 import { valueAt } from "../apply/differences.ts";
 import { takeDroppedFields } from "../apply/dropped-fields.ts";
+import { withSafePolicy } from "../apply/failure-policy.ts";
 import { refusesClaimChange, withFixedFields } from "../apply/fixed-claim-fields.ts";
 import { inOneApiVersion, mayBeFromOldApiVersion } from "../apply/old-api-versions.ts";
 import { omitForeignFields, withChanges } from "../apply/omit-foreign-fields.ts";
@@ -209,7 +210,8 @@ async function askServer(
   const { desired: bundle, live: view, others, kube, provided } = context;
   const { ref } = wanted;
   const ownChart = overriddenChartIn(bundle.objects, wanted.object);
-  const desired = await withPolicyOfChart(wanted.opened?.reveal() ?? wanted.object, ownChart, kube);
+  const allow = context.allow === "nothing" ? [] : context.allow;
+  const desired = await withSafePolicy(wanted.opened?.reveal() ?? wanted.object, { ownChart }, allow, kube);
   const refusal = await whyReleaseMustStay(desired, context.allow, kube);
   if (refusal !== null) return refused(ref, refusal);
   const dryRun = (object: KubeObject) => kube.apply(object, { manager: FIELD_MANAGER, force: true, dryRun: true });

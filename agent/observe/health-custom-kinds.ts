@@ -54,17 +54,18 @@ function endingInPhase(done: string, ...broken: string[]): Rule {
 }
 
 /**
- * The status shows only whether the chart's Job exists or has failed. `helmJobHealth` checks the
- * Job itself.
+ * The controller writes the status only once for each Job, and that write can be lost. So only a
+ * failure counts here, and `helmJobHealth` checks the Job itself.
  */
 const helmChart: Rule = ({ metadata }, _spec, status) => {
   if (UNMANAGED in objectAt(metadata, "annotations")) return HEALTHY;
   const broken = condition(status, "Failed");
   // The reason `Job create failed` is not final, because the controller tries again.
   if (isTrue(broken) && broken?.["reason"] !== "Job create failed") return failed(withReason("has failed", broken));
-  if (isTrue(broken)) return progressing("its Job could not be created");
-  return typeof status["jobName"] === "string" ? HEALTHY : progressing("has no Job yet");
+  return isTrue(broken) ? progressing("its Job could not be created") : HEALTHY;
 };
+
+const PLAN_JOB_FAILED = /^Job \S+ failed on Node ([\w.-]{1,253}): (\w{1,60})/;
 
 /**
  * The status has no generation, so only its version shows whether it is current. Old controllers
@@ -76,6 +77,8 @@ const upgradePlan: Rule = (_object, { version }, status) => {
     typeof version === "string" && (latestVersion ?? "") !== "" && version.replaceAll("+", "-") !== latestVersion;
   if (isOutdated) return progressing("its controller has not processed the new version yet");
   const complete = condition(status, "Complete");
+  const [, node, reason] = PLAN_JOB_FAILED.exec(String(complete?.["message"])) ?? [];
+  if (node !== undefined) return progressing(`its Job has failed on node ${node}: ${reason}`);
   if (complete !== undefined) return isTrue(complete) ? HEALTHY : progressing(withReason("is not Complete", complete));
   const isDone = latestVersion !== undefined && !(Array.isArray(applying) && applying.length > 0);
   return isDone ? HEALTHY : progressing("is not applied to all of its nodes yet");

@@ -1,30 +1,41 @@
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
-import { type HelmRelease, isSuspended, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
+import {
+  failurePolicyOf,
+  type HelmRelease,
+  isHelmChart,
+  isSuspended,
+  RELEASE_NAME,
+  RELEASE_NAMESPACE,
+  releaseOf,
+} from "../../shared/kubernetes/helm-releases.ts";
 import {
   formatRef,
+  type JsonObject,
   type KubeObject,
   type LiveView,
   type ObjectRef,
   type ObservedObject,
   objectAt,
+  objectsAt,
   refOf,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import type { Selection } from "../kube/kube.ts";
 import { failed, progressing } from "./conditions.ts";
+import { errorOfRevision } from "./helm-error.ts";
+
+export const HELM_FAILED = "Helm has failed: ";
+const CHART_LABEL = "helmcharts.helm.cattle.io/chart";
+const HASH_LABEL = "helmcharts.helm.cattle.io/configHash";
 
 /** Selects the Jobs by which k3s installs charts. */
-export const HELM_JOBS: Selection = { labels: "helmcharts.helm.cattle.io/chart" };
+export const HELM_JOBS: Selection = { labels: CHART_LABEL };
 
 /** Selects the Secrets in which Helm records its releases. They are large, so most are left out. */
 export const HELM_RELEASES: Selection = { labels: "owner=helm,status!=superseded" };
 
 /** After a change of a HelmChart, k3s needs a second or two to replace the old, completed Job. */
 const REPLACE_MS = 10_000;
-
-export function isHelmChart({ apiVersion, kind }: { apiVersion: string; kind: string }): boolean {
-  return apiVersion.startsWith("helm.cattle.io/") && (kind === "HelmChart" || kind === "HelmChartConfig");
-}
 
 /** A HelmChartConfig is installed by the Job of the chart with the same name. */
 export function installJobOf({ namespace, name }: ObjectRef): ObjectRef {
@@ -40,25 +51,40 @@ export function helmJobOf(
   now: number,
   previous?: ObservedObject,
 ): Pick<ObservedObject, "helmJob" | "graceEnds"> {
-  // k3s deletes the Job of an unmanaged chart, but leaves its name in the status.
+  // k3s deletes the Job of an unmanaged chart.
   if (!isHelmChart(object) || isSuspended(object)) return {};
-  const job = installJobOf(refOf(object));
-  const name = object.kind === "HelmChartConfig" ? job.name : objectAt(object, "status")["jobName"];
-  if (typeof name !== "string") return {};
   const generation = Number(object.metadata["generation"] ?? 0);
   const uid = String(object.metadata["uid"] ?? "");
+  const keepsRelease = (failurePolicyOf(object) ?? "reinstall") !== "reinstall";
   const isSame = previous?.uid === uid && previous.helmJob?.generation === generation;
   return {
-    helmJob: { ref: { ...job, name }, generation, release: releaseOf(object) },
+    helmJob: { ref: installJobOf(refOf(object)), generation, release: releaseOf(object), keepsRelease },
     graceEnds: (isSame ? previous.graceEnds : undefined) ?? now + REPLACE_MS,
   };
 }
 
-/** The result is empty unless the object is a Secret with a revision of a Helm release. */
-export function helmRevisionOf(object: KubeObject): Pick<ObservedObject, "helmRevision"> {
+/** Reads what the controller has told the Job of a chart. Old controllers set no hash. */
+export function jobSettings(job: JsonObject): NonNullable<ObservedObject["helmSettings"]> {
+  const pod = objectAt(objectAt(objectAt(job, "spec"), "template"), "spec");
+  const variables = objectsAt(pod, "containers").flatMap((container) => objectsAt(container, "env"));
+  const [policy, hash] = ["FAILURE_POLICY", "CONFIG_HASH"].map((wanted) =>
+    variables.find(({ name }) => name === wanted)?.["value"]?.toString(),
+  );
+  // The first source has the values of the manifests, and each further one is a Secret.
+  const values = objectsAt(pod, "volumes").find(({ name }) => name === "values") ?? {};
+  return { policy, hash, hasSecretValues: objectsAt(objectAt(values, "projected"), "sources").length > 1 };
+}
+
+/** The result is empty unless Helm has written the object, or it is the Job of a chart. */
+export function helmFactsOf(object: KubeObject): Pick<ObservedObject, "helmRevision" | "helmSettings" | "ofRelease"> {
+  const labels = objectAt(object.metadata, "labels");
+  if (object.kind === "Job" && CHART_LABEL in labels) return { helmSettings: jobSettings(object) };
+  const { [RELEASE_NAME]: release, [RELEASE_NAMESPACE]: namespace } = objectAt(object.metadata, "annotations");
+  if (typeof release === "string") return { ofRelease: `${String(namespace)}/${release}` };
   if (object["type"] !== "helm.sh/release.v1") return {};
-  const { name, version, status } = objectAt(object.metadata, "labels");
-  return { helmRevision: { release: String(name), number: Number(version), status: String(status) } };
+  const { name, version, status, [HASH_LABEL]: hash } = labels;
+  const details = { hash: hash?.toString() ?? null, error: status === "failed" ? errorOfRevision(object) : null };
+  return { helmRevision: { release: String(name), number: Number(version), status: String(status), ...details } };
 }
 
 /**
@@ -66,7 +92,7 @@ export function helmRevisionOf(object: KubeObject): Pick<ObservedObject, "helmRe
  * replace the Job.
  */
 export function helmJobHealth(
-  { ref, release }: NonNullable<ObservedObject["helmJob"]>,
+  { ref, release, generation }: NonNullable<ObservedObject["helmJob"]>,
   live: LiveView,
   kind: string,
   mayBeOld: boolean,
@@ -76,21 +102,32 @@ export function helmJobHealth(
   const job = live.helmJobs.objects.get(formatRef(ref));
   // A HelmChartConfig may exist before its chart.
   if (job === undefined) return kind === "HelmChart" ? progressing(`its Job ${ref.name} does not exist`) : HEALTHY;
-  const { verdict } = job;
-  if (verdict.health !== "healthy") return { ...verdict, reason: `Job ${ref.name}: ${verdict.reason}` };
-  return live.helmReleases === undefined ? HEALTHY : releaseHealth(release, live.helmReleases);
+  const { verdict, helmSettings: { policy, hash, hasSecretValues } = {} } = job;
+  const ofJob = verdict.health === "healthy" ? verdict : { ...verdict, reason: `Job ${ref.name}: ${verdict.reason}` };
+  const revisions = revisionsOf(release, live);
+  const [newest] = revisions;
+  // A release that the agent cannot see counts as healthy.
+  if (newest === undefined || newest.status === "deployed") return ofJob;
+  // A Job completes although Helm has failed, and the controller replaces it at once. So the
+  // revision is the only lasting sign of the failure.
+  if (verdict.health !== "healthy" && (newest.status !== "failed" || newest.hash !== hash)) return ofJob;
+  const hint = `has a Helm release whose revision ${newest.number} is ${newest.status}; see \`helm history ${release.name} -n ${release.namespace}\``;
+  const reason = newest.error === null || hasSecretValues ? hint : `${HELM_FAILED}${newest.error}`;
+  // k3s tries again. That may help a first installation, or a release that is yet to be
+  // reinstalled.
+  const isFirst = generation <= 1 && revisions.every(({ status }) => status !== "deployed");
+  const mayRecover = (policy === "reinstall" && newest.number > 1) || (isFirst && verdict.health === "progressing");
+  return newest.status === "failed" && !mayRecover ? failed(reason) : progressing(reason);
 }
 
-/**
- * A Job can complete although Helm has failed. In k3s 1.36.2, its second attempt finds an
- * unexpected revision, and exits with 0. A release that the agent cannot see counts as healthy.
- */
-function releaseHealth({ name, namespace }: HelmRelease, secrets: LiveView): HealthVerdict {
-  const [newest] = [...secrets.objects.values()]
+/** Returns the visible revisions of a release, the newest first. */
+export function revisionsOf(
+  { name, namespace }: HelmRelease,
+  { helmReleases: secrets }: LiveView,
+): (NonNullable<ObservedObject["helmRevision"]> & { uid: string })[] {
+  if (secrets === undefined) return [];
+  return [...secrets.objects.values()]
     .filter(({ ref }) => ref.namespace === namespace && unseenReason(secrets, ref) === undefined)
-    .flatMap(({ helmRevision }) => (helmRevision?.release === name ? [helmRevision] : []))
+    .flatMap(({ helmRevision, uid }) => (helmRevision?.release === name ? [{ ...helmRevision, uid }] : []))
     .toSorted((a, b) => b.number - a.number);
-  if (newest === undefined || newest.status === "deployed") return HEALTHY;
-  const reason = `has a Helm release whose revision ${newest.number} is ${newest.status}; see \`helm history ${name} -n ${namespace}\``;
-  return newest.status === "failed" ? failed(reason) : progressing(reason);
 }

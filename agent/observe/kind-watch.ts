@@ -196,7 +196,11 @@ export class KindWatch {
         ...this.selection,
         ...(this.resumeVersion === undefined ? {} : { resourceVersion: this.resumeVersion }),
         signal,
-        onOpen: restartTimer,
+        onOpen: () => {
+          // A successful list proves nothing, because RBAC may allow `list` but not `watch`.
+          this.forbiddenCount = 0;
+          restartTimer();
+        },
         onEvent: (event) => {
           // A late event of an aborted watch must not change where the next watch resumes.
           if (signal.aborted) return;
@@ -237,7 +241,6 @@ export class KindWatch {
   }
 
   private markVisible(): void {
-    this.forbiddenCount = 0;
     this.servedAs = undefined;
     if (this.brokenAt === null) return;
     this.brokenAt = null;

@@ -1,3 +1,4 @@
+import { isHelmChart } from "../../shared/kubernetes/helm-releases.ts";
 import {
   type DownNode,
   type Fingerprint,
@@ -13,7 +14,7 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { KindRef, Selection } from "../kube/kube.ts";
 import { CronRuns } from "./cron-runs.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
-import { HELM_JOBS, HELM_RELEASES, installJobOf, isHelmChart } from "./helm-job.ts";
+import { HELM_JOBS, HELM_RELEASES, installJobOf } from "./helm-job.ts";
 import { KindWatch, type WatchHandlers } from "./kind-watch.ts";
 import { LivePods, type LivePodsDeps } from "./live-pods.ts";
 import { changedIgnoredFields, changedKinds, type ObservationRules, observeObject } from "./observe-object.ts";

@@ -25,13 +25,13 @@ import {
 import { serviceReservationsOf } from "../../shared/kubernetes/service-reservations.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import type { IgnoredFields } from "../../shared/render/ignored-fields.ts";
-import { BUNDLE_LABEL, type RenderedBundle } from "../../shared/render/render.ts";
+import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { caBundlesOf } from "./ca-bundles.ts";
 import { condition } from "./conditions.ts";
 import type { Fingerprinter } from "./fingerprint.ts";
 import { healthOf, mayLackStatus } from "./health.ts";
 import { hasMissedDeadline } from "./health-workloads.ts";
-import { helmJobHealth, helmJobOf, helmRevisionOf } from "./helm-job.ts";
+import { helmFactsOf, helmJobHealth, helmJobOf } from "./helm-job.ts";
 import { mayBeInTheWay } from "./in-the-way.ts";
 import { STARTED_BY } from "./job-health.ts";
 import { isCronJob, podRevisionOf, podSpecHash, waitsForOldPods } from "./observe-pod.ts";
@@ -100,7 +100,7 @@ export function observeObject(
     ...(isCronJob(ref) && { jobTemplate: podSpecHash(objectAt(objectAt(object, "spec"), "jobTemplate")) }),
     ...(waitsForOldPods(object) && { waitsForOldPods: true }),
     ...(rule === undefined && helmJobOf(object, now, previous)),
-    ...helmRevisionOf(object),
+    ...helmFactsOf(object),
     ...(hasGrace && { graceEnds: (previous?.uid === uid ? previous.graceEnds : undefined) ?? now + STATUS_GRACE_MS }),
   };
 }
@@ -180,7 +180,7 @@ export interface HealthSummary {
  * restart of the agent does not restart the grace period for a missing status.
  */
 export function healthOfObjects(
-  rendered: Pick<RenderedBundle, "objects">,
+  rendered: { objects: readonly { ref: ObjectRef }[] },
   live: LiveView,
   jobs: ReadonlyMap<string, HealthVerdict>,
   now: number | null,

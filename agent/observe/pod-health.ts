@@ -11,6 +11,7 @@ import { NO_ROOM } from "../../shared/kubernetes/pod-room.ts";
 import type { HealthRules } from "../../shared/render/health-rules.ts";
 import { failed, progressing } from "./conditions.ts";
 import { awaitedNode } from "./down-nodes.ts";
+import { HELM_FAILED } from "./helm-job.ts";
 import { hasCurrentTemplate, hasPods, isJob, LOOP_ENDS_MS } from "./observe-pod.ts";
 
 /**
@@ -157,9 +158,16 @@ function failingInstallation(
   startedAt: number,
 ): Suspect | null {
   const job = chart?.helmJob && helmJobs?.objects.get(formatRef(chart.helmJob.ref));
-  if (job === undefined || own.health === "healthy" || job.verdict.health === "healthy") return null;
+  if (job === undefined || own.health === "healthy") return null;
   const found = worstOf(currentPods(job, pods?.get(formatRef(job.ref)) ?? [], startedAt), job, startedAt);
-  return { name, workload: job, verdict: verdictOf(own, found, false), ...found };
+  // Helm's own error says more than the exit code of its container.
+  if (own.reason.startsWith(HELM_FAILED)) {
+    const problem = { kind: "crashed", container: null, message: own.reason } as const;
+    return { name, workload: job, verdict: own, pod: found.pod, problem };
+  }
+  return job.verdict.health === "healthy"
+    ? null
+    : { name, workload: job, verdict: verdictOf(own, found, false), ...found };
 }
 
 type Finding = Pick<Suspect, "pod" | "problem">;

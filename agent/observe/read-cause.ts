@@ -11,7 +11,7 @@ import type { Suspect } from "./pod-health.ts";
 import { containerStatuses, lastExitOf } from "./pod-problem.ts";
 
 /** The timeout is short, because the rollback waits until the cause has been read. */
-const TIMEOUT_MS = 5_000;
+export const TIMEOUT_MS = 5_000;
 const LOG_LIMITS = { lines: 50, maxBytes: 8192 };
 const MAX_WARNINGS = 5;
 const MAX_WARNING_LENGTH = 500;

@@ -68,6 +68,18 @@ export interface LastApplied {
   readonly keepsShared?: true;
 }
 
+/** What decides the failure policy with which a HelmChart or HelmChartConfig is applied. */
+export interface ChartUpdate {
+  /** This HelmChartConfig takes its `failurePolicy` from this HelmChart of the same version. */
+  readonly ownChart?: KubeObject | undefined;
+  readonly isRollingBack?: boolean;
+  /** The release may have failed, or may be about to fail. */
+  readonly isUnhealthy?: boolean;
+}
+
+/** An inventory row has this in place of its hash once a `leave` step has changed the object. */
+export const LEFT_TO_HELM = "left to Helm";
+
 export type Step =
   | {
       readonly do: "apply";
@@ -100,8 +112,8 @@ export type Step =
       readonly restoresReplicas?: number | null;
       /** If the API server refuses to change a field of this volume claim, the field stays. */
       readonly keepsFixedFields?: true;
-      /** This HelmChartConfig takes its `failurePolicy` from this HelmChart of the same version. */
-      readonly ownChart?: KubeObject;
+      /** This is set for a HelmChart or HelmChartConfig. */
+      readonly chart?: ChartUpdate;
       /**
        * The `caBundle` fields that other clients had filled in. They are sent if the object would
        * otherwise lack them.
@@ -155,6 +167,18 @@ export type Step =
       readonly ref: ObjectRef;
       readonly uid: string;
       readonly values: string;
+    }
+  /**
+   * Gives up a part of an object that the version does not have. `fields` makes Helm the manager of
+   * the agent's fields, so that its upgrade meets no conflict. `object` also removes the bundle's
+   * label and the inventory row. `values` leaves a HelmChartConfig only its failure policy.
+   */
+  | {
+      readonly do: "leave";
+      readonly stage: number;
+      readonly ref: ObjectRef;
+      readonly uid: string;
+      readonly part: "fields" | "object" | "values";
     }
   /**
    * Deletes only the inventory row, and leaves the cluster as it is. `gone` is true if the object

@@ -1,5 +1,5 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import { installsRelease, overriddenChartIn } from "../../shared/kubernetes/helm-releases.ts";
+import { installsRelease, isHelmChart, overriddenChartIn } from "../../shared/kubernetes/helm-releases.ts";
 import { formatRef, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn, setsReplicas } from "../../shared/kubernetes/replicas.ts";
 import type { RenderedObject } from "../../shared/render/render.ts";
@@ -7,6 +7,7 @@ import type { InventoryRow } from "../store/store.ts";
 import type {
   ApplyPlan,
   ApplyReason,
+  ChartUpdate,
   LastApplied,
   PlanInput,
   Step,
@@ -42,7 +43,6 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
   const lastApplied = isShared && because === "changed" ? lastAppliedOf(wanted, row, input) : null;
   const caBundles = input.caBundles?.[name];
   const replacesReplicas = because === "drift" ? undefined : earlierReplicas(context, input);
-  const ownChart = overriddenChartIn(desired.objects, object);
   return {
     do: "apply",
     ...target,
@@ -56,8 +56,13 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     ...(replacesReplicas !== undefined && { replacesReplicas }),
     ...restoredReplicas(context, input),
     ...(wanted.keepsFixedFields && { keepsFixedFields: true }),
-    ...(ownChart && { ownChart }),
+    ...(isHelmChart(ref) && { chart: chartUpdate(context, input) }),
   };
+}
+
+function chartUpdate({ wanted, verdict }: ObjectContext, { desired, isRollingBack = false }: PlanInput): ChartUpdate {
+  const ownChart = overriddenChartIn(desired.objects, wanted.object);
+  return { ownChart, isRollingBack, isUnhealthy: verdict.health !== "healthy" };
 }
 
 /**

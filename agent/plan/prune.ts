@@ -1,5 +1,5 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
-import { installsRelease } from "../../shared/kubernetes/helm-releases.ts";
+import { installsRelease, isHelmChart } from "../../shared/kubernetes/helm-releases.ts";
 import {
   formatRef,
   groupKindOf,
@@ -16,6 +16,7 @@ import { hasPods } from "../observe/observe-pod.ts";
 import type { InventoryRow, Takeover } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
+import { beforeDeletion, resumesChart } from "./chart-objects.ts";
 import { countLeftToOthers } from "./owner-of-moving-object.ts";
 import { owningBundle, pendingBundle } from "./ownership.ts";
 import { isCustomResource, isUsedByPods, stageOf } from "./stages.ts";
@@ -116,7 +117,7 @@ function waitForChart(
 }
 
 function isDeletion({ step }: PrunedObject): boolean {
-  return "do" in step && step.do === "delete";
+  return "do" in step && (step.do === "delete" || (step.do === "leave" && step.part === "values"));
 }
 
 /**
@@ -162,6 +163,9 @@ function dueAt(object: PrunedObject, input: PlanInput): Milestone {
   if (isJob(ref) || isInTheWay || "releases" in step) return "started";
   // The new values may be what has failed, so nothing may become healthy until they are gone.
   if ("values" in step) return "started";
+  if ("part" in step && step.part !== "object") return step.part === "fields" || isAbandoned ? "started" : "committed";
+  // Which objects belong to the chart shows only when Helm has upgraded it.
+  if ("part" in step || (isDeletion(object) && resumesChart(input))) return "committed";
   // Under its new API version, the object would look like one that the committed version lacks.
   if ("servedAs" in step && !removesBundle) return "committed";
   if (removesBundle || !isDeletion(object)) return "applied";
@@ -198,6 +202,9 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
     return wait("handover", `stays until the next version of ${pending} is on disk, which may take it over`);
   if (restore !== null) return observed.deleting ? wait("deletion", deletionMessage(observed)) : restore;
   const reason = whyKept(observed, input);
+  const isLeft = !observed.deleting && !isJob(ref) && (reason === null || !isHelmChart(ref));
+  const instead = isLeft ? beforeDeletion(observed, row, stage, input) : null;
+  if (instead !== null) return "do" in instead ? afterBackoff(instead, input) : instead;
   if (reason !== null) return wait("protected", `is kept: ${reason}`);
   if (observed.deleting) return wait("deletion", deletionMessage(observed));
   const resident = objectToKeepIn(ref, input);

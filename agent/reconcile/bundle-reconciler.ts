@@ -1,5 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
+import { shapesRelease } from "../../shared/kubernetes/helm-releases.ts";
 import { RUNNING_NOT_ON_DISK } from "../../shared/messages/blocked.ts";
 import { isSettled } from "../../shared/messages/report.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
@@ -122,6 +123,9 @@ export class BundleReconciler {
       this.view = withDecision(this.view, desired, decision);
       recordTargetRefusal(store, this.bundle, { decision, desired, trust }, clock.now(), this.recordEvent);
 
+      const checkClaims = async (isLast: boolean) =>
+        state && evaluation && (await this.claims.check(state, evaluation, () => this.earlier(state, trust), isLast));
+      if (decision.do === "start" && (await checkClaims(true))) continue;
       const update = state && evaluation && (() => this.updateOf(state, evaluation, context));
       const decided = state && update && decision.do === "commit" ? await this.losses.atCommit(state, update) : state;
       if (this.saveDecision(decided, decision, trust)) {
@@ -133,7 +137,7 @@ export class BundleReconciler {
       if (awaitsConfirmation) return this.reportInput(state, evaluation, decision, trust);
       // The disk may be an old copy, whose version must not be written over a newer one.
       if (!context.versionMarksKnown) return this.reportInput(state, evaluation, decision, trust);
-      if (evaluation && (await this.claims.check(state, evaluation, () => this.earlier(state, trust)))) continue;
+      if (await checkClaims(false)) continue;
       if (update !== null && (await this.losses.beforeUpdate(state, update))) continue;
       if (evaluation !== null) await this.applier.syncExemptions(state, evaluation);
       const isSuspended = context.suspension != null && !isMoving(state);
@@ -186,7 +190,7 @@ export class BundleReconciler {
    */
   private saveObservations(state: BundleState, evaluation: Evaluation, now: number): boolean {
     const { store } = this.deps;
-    const { caBundles, stoppedPods, replicasBefore, desired } = evaluation;
+    const { caBundles, stoppedPods, replicasBefore, helmRevisions, desired } = evaluation;
     const spent = Math.floor(spentMs(this.progress, now));
     const takeovers = currentTakeovers(state, desired, store.inventory(this.bundle));
     const news = {
@@ -195,6 +199,7 @@ export class BundleReconciler {
       ...(!equalJson(caBundles, state.caBundles ?? {}) && { caBundles }),
       ...(!equalJson(stoppedPods, state.stoppedPods ?? {}) && { stoppedPods }),
       ...(!equalJson(replicasBefore, state.replicasBefore ?? {}) && { replicasBefore }),
+      ...(!equalJson(helmRevisions, state.helmRevisions ?? {}) && { helmRevisions }),
     };
     if (Object.keys(news).length === 0 || store.diskFailure() !== null) return false;
     store.saveBundleState({ ...state, ...news });
@@ -260,7 +265,10 @@ export class BundleReconciler {
     const live = this.deps.live.view();
     const checks = ownChecks(manifest, moves, live);
     if (!updates || (isApplied && summary.verdict.health === "healthy"))
-      this.checks.start(checks, updates, (check) => podToAsk(check, desired, this.deps.live.view()));
+      this.checks.start(checks, updates, (check) => ({
+        pod: podToAsk(check, desired, this.deps.live.view()),
+        releases: desired.objects.flatMap(({ object }) => (shapesRelease(object) ? [object] : [])),
+      }));
     return withCheckHealth(evaluation, {
       checks,
       objects: desired.objects,

@@ -1,8 +1,13 @@
+import { withTimeout } from "../../shared/process/with-timeout.ts";
+import { VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
 import { describeCause } from "../observe/describe-cause.ts";
+import { errorInLog } from "../observe/helm-error.ts";
+import { HELM_FAILED } from "../observe/helm-job.ts";
 import type { LiveState } from "../observe/live-state.ts";
 import { isJob } from "../observe/observe-pod.ts";
 import type { Suspect } from "../observe/pod-health.ts";
-import { type CauseDeps, readCause } from "../observe/read-cause.ts";
+import { type CauseDeps, readCause, TIMEOUT_MS } from "../observe/read-cause.ts";
+import { readVolumeError } from "../observe/read-volume-error.ts";
 import type { FailureCause } from "../store/store.ts";
 import type { Decision } from "../target/decide.ts";
 import { type Evaluation, unappliedObjects } from "./evaluate.ts";
@@ -37,12 +42,25 @@ export class CauseTracker {
     const evidence = this.evidenceOf(evaluation);
     const unhealthy = unhealthyObject(evaluation, evidence?.suspect);
     const named = { ...decision, ...(unhealthy !== undefined && { unhealthy }) };
-    if (evidence === undefined) return named;
-    const { suspect } = evidence;
+    const volumeError = await this.volumeError(evidence?.suspect, evaluation);
+    if (evidence === undefined)
+      return volumeError === null ? named : { ...named, message: `${volumeError}; ${decision.message}` };
     const cause = await evidence.cause;
+    const error = volumeError ?? helmError(evidence.suspect, cause);
+    const problem = error === null ? null : ({ kind: "blocked", container: null, message: error } as const);
+    const suspect = { ...evidence.suspect, ...(problem && { problem }) };
     const isForbidden = this.deps.live.view().podsForbidden?.has(suspect.workload.ref.namespace) === true;
     const note = isForbidden ? "; the agent may not read Pods to find the cause: see `skerry-agent rbac`" : "";
     return { ...named, cause, message: describeCause(decision.message, suspect, cause.warnings) + note };
+  }
+
+  private async volumeError(suspect: Suspect | undefined, { summary }: Evaluation): Promise<string | null> {
+    const { kube, clock, live } = this.deps;
+    const unhealthy = live.view().objects.get(summary.unhealthy ?? "")?.ref;
+    const waiting = unhealthy?.kind === VOLUME_CLAIM.kind ? unhealthy : suspect?.pod?.ref;
+    if (waiting === undefined) return null;
+    const reading = readVolumeError(waiting, kube).catch(() => null);
+    return await withTimeout(reading, { clock, ms: TIMEOUT_MS, whenLate: () => null });
   }
 
   private rememberAttempt(suspect: Suspect): void {
@@ -75,6 +93,15 @@ export class CauseTracker {
     const attempt = suspect?.pod == null ? this.attempts.get(name) : undefined;
     return attempt ?? (suspect && { suspect, cause: this.read(suspect) });
   }
+}
+
+/**
+ * If Helm fails before it records a revision, only the log of its Job has the error. With values
+ * from a Secret, the error may quote them, so it stays in the log.
+ */
+function helmError({ workload, problem }: Suspect, { log }: FailureCause): string | null {
+  const error = workload.helmSettings?.hasSecretValues === false && problem?.container ? errorInLog(log) : null;
+  return error && `${HELM_FAILED}${error}`;
 }
 
 /**

@@ -1,9 +1,10 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { AppError } from "../../shared/errors.ts";
-import { installsRelease, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
+import { installsRelease, isHelmChart, releaseOf, shapesRelease } from "../../shared/kubernetes/helm-releases.ts";
 import {
   formatRef,
   groupKindOf,
+  identityOf,
   type KubeObject,
   type ObjectRef,
   objectAt,
@@ -12,7 +13,7 @@ import {
 } from "../../shared/kubernetes/kube-object.ts";
 import { mayDelete, mayDeleteClaimsOf, type PruneAllow, VOLUME_CLAIM } from "../../shared/render/data-protection.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
-import { claimsOfRelease, unlessForbidden } from "../apply/release-claims.ts";
+import { chartOf, claimsOfRelease, keepInUpgrades, unlessForbidden } from "../apply/release-claims.ts";
 import type { EventDraft } from "../hub-link/events.ts";
 import type { Kube } from "../kube/kube.ts";
 import type { BundleState } from "../store/store.ts";
@@ -21,8 +22,6 @@ import type { PlanApplierDeps } from "./plan-applier.ts";
 
 /** The agent may only list these claims, so it looks in its cycles, but not in each of them. */
 const CHECK_EVERY_MS = 10_000;
-/** A rollback may delete the claims that the failed version has created. */
-const TRACKED: ReadonlySet<BundleState["state"]> = new Set(["applying", "verifying", "committed"]);
 
 type Claims = Record<string, ObjectRef>;
 
@@ -42,26 +41,32 @@ export class ClaimTracker {
 
   /**
    * Call this before an update applies anything. `committed` returns the version that the update
-   * replaces, whose claims count too. Returns true if the bundle's state has changed.
+   * replaces, whose claims count too. `isLast` means that another update is about to start, which
+   * forgets the known claims. Returns true if the bundle's state has changed.
    */
   async check(
     state: BundleState,
     { desired, manifest }: Evaluation,
     committed: () => RenderedBundle | null,
+    isLast = false,
   ): Promise<boolean> {
     const { store, kube, clock, log } = this.deps;
     const { digest, values, record } = state.running;
-    const [moment, now] = [`${digest} ${values} ${record} ${state.state}`, clock.monotonic()];
+    const [moment, now] = [`${digest} ${values} ${record} ${state.state} ${isLast}`, clock.monotonic()];
     if (moment === this.last.moment && now < this.last.at + CHECK_EVERY_MS) return false;
-    if (!TRACKED.has(state.state) || store.diskFailure() !== null) return false;
+    if (store.diskFailure() !== null) return false;
     const known = state.claims ?? {};
     const objects = [...((state.state === "applying" && committed()?.objects) || []), ...desired.objects];
     const owners = new Map(
       objects.flatMap((each) => (createsClaims(each.ref) ? [[formatRef(each.ref), each.object]] : [])),
     );
+    // A rollback deletes a release that the failed version has installed, with its claims.
+    const isNew = (owner: KubeObject) =>
+      state.state !== "committed" && state.newReleases?.includes(identityOf(refOf(owner))) === true;
     let found: { claims: Claims; lost: ObjectRef[] };
     try {
-      found = await readClaims([...owners.values()], known, manifest.prune.allow ?? [], kube);
+      const tracked = [...owners.values()].filter((owner) => !isNew(owner));
+      found = await readClaims(tracked, desired, known, manifest.prune.allow ?? [], kube);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       log.debug({ bundle: state.bundle, words: error.message }, "the volume claims cannot be listed");
@@ -77,7 +82,7 @@ export class ClaimTracker {
       store.saveBundleState({
         ...current,
         claims: found.claims,
-        ...(lost.length > 0 && { lostClaim: { digest, values } }),
+        ...(lost.length > 0 && { lostClaim: blamedRevision(state) }),
       });
       for (const object of lost) this.recordEvent({ kind: "drift", object, words: "the volume claim was deleted" });
     });
@@ -85,13 +90,23 @@ export class ClaimTracker {
   }
 }
 
-function createsClaims(ref: ObjectRef): boolean {
-  return installsRelease(ref) || groupKindOf(ref) === "StatefulSet.apps";
+/** A claim that is lost during or after a rollback counts against the version that has failed. */
+function blamedRevision({ state, running, failed }: BundleState): NonNullable<BundleState["lostClaim"]> {
+  const { digest, values } = (["reverting", "reverted", "stuck"].includes(state) && failed.at(-1)) || running;
+  return { digest, values };
 }
 
-/** Returns the claims that `allow` does not give up, and the known claims that are gone. */
+function createsClaims(ref: ObjectRef): boolean {
+  return shapesRelease(ref) || groupKindOf(ref) === "StatefulSet.apps";
+}
+
+/**
+ * Returns the claims that `allow` does not give up, and the known claims that are gone. On the way,
+ * it keeps Helm from deleting the former.
+ */
 async function readClaims(
   owners: readonly KubeObject[],
+  desired: RenderedBundle,
   known: Claims,
   allow: PruneAllow,
   kube: Kube,
@@ -103,10 +118,13 @@ async function readClaims(
     return lists.get(namespace);
   };
   const [claims, lost]: [Claims, ObjectRef[]] = [{}, []];
-  for (const owner of owners) {
+  for (const object of owners) {
+    const isOwnChart = (other: KubeObject) =>
+      formatRef(refOf(other)) === formatRef({ ...refOf(object), kind: "HelmChart" });
+    if (object.kind === "HelmChartConfig" && owners.some(isOwnChart)) continue;
+    const owner = await chartOf(object, kube);
     const ref = refOf(owner);
     const release = installsRelease(owner) ? releaseOf(owner) : null;
-    if (mayDeleteClaimsOf(ref, allow, release?.namespace)) continue;
     const prefixes = objectsAt(objectAt(owner, "spec"), "volumeClaimTemplates").map(
       (template) => `${String(objectAt(template, "metadata")["name"])}-${ref.name}`,
     );
@@ -114,9 +132,13 @@ async function readClaims(
     const all = release
       ? await claimsOfRelease(release, kube)
       : (await listIn(ref.namespace))?.filter(({ metadata }) => prefixes.includes(metadata.name.replace(/-\d+$/, "")));
-    for (const claim of all ?? [])
-      if (!isDeleted(claim) && !isTemporary(claim) && !mayDelete(refOf(claim), allow))
-        claims[String(claim.metadata["uid"])] = refOf(claim);
+    for (const claim of (all ?? []).filter((each) => !isDeleted(each) && !isTemporary(each))) {
+      const isProtected = !mayDeleteClaimsOf(ref, allow, release?.namespace) && !mayDelete(refOf(claim), allow);
+      if (isProtected) claims[String(claim.metadata["uid"])] = refOf(claim);
+      // If the bundle takes the claim over, the mark would block a prune that it allows later.
+      const isTaken = desired.objects.some((each) => formatRef(each.ref) === formatRef(refOf(claim)));
+      if (isHelmChart(ref)) await keepInUpgrades(claim, isProtected && !isTaken, kube);
+    }
   }
   for (const [uid, ref] of Object.entries(known)) {
     if (uid in claims) continue;

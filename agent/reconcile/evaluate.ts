@@ -20,6 +20,7 @@ import type { BundleContent } from "../sources/rendered-bundles.ts";
 import type { BundleState, InventoryRow } from "../store/store.ts";
 import { isRollingBack, isUpdating } from "../target/bundle-state.ts";
 import type { TrialState } from "../target/trial-state.ts";
+import { committedRevisions, withUntouchedCharts } from "./untouched-charts.ts";
 
 /** The running revision compared with the cluster. */
 export interface Evaluation extends Omit<PodHealth, "health" | "awaited">, Scaling {
@@ -36,6 +37,7 @@ export interface Evaluation extends Omit<PodHealth, "health" | "awaited">, Scali
    */
   caBundles: Record<string, CaBundles>;
   replicasBefore: Record<string, number>;
+  helmRevisions: Record<string, string>;
   /** This is true if every object is as desired. */
   isApplied: boolean;
   /** Names an object whose API version has left the cluster. */
@@ -92,7 +94,8 @@ export function evaluate(
   const unserved = isSettled(state) || state.up !== true ? unservedObjects(desired, context.live) : ALL_SERVED;
   const known = new Map(recordedJobHealth(desired, jobs));
   for (const [name, { verdict }] of unserved) known.set(name, verdict);
-  const verdicts = healthOfObjects(desired, context.live, known, updates ? context.now : null);
+  const ofObjects = healthOfObjects(desired, context.live, known, updates ? context.now : null);
+  const verdicts = withUntouchedCharts(state, ofObjects, context.live);
   const startedAt = (updates ? context.updateBeganAt : undefined) ?? Number.POSITIVE_INFINITY;
   const {
     health: observed,
@@ -136,6 +139,7 @@ export function evaluate(
     ...pods,
     ...findScaling({ desired, live: context.live, stoppedPods: state.stoppedPods ?? {}, isUpdating: updates, earlier }),
     replicasBefore: replicasBefore(state.replicasBefore ?? {}, { desired, live: context.live, isUpdating: updates }),
+    helmRevisions: committedRevisions(state, health, context.live),
     manifest,
     flags,
     desired,

@@ -157,5 +157,5 @@ export class PlanApplier {
 
 /** The version can run even if such a step fails. */
 function isCleanup(step: Step): boolean {
-  return isPruning(step) || step.do === "restore" || (isUnblocking(step) && isJob(step.ref));
+  return isPruning(step) || step.do === "restore" || step.do === "leave" || (isUnblocking(step) && isJob(step.ref));
 }

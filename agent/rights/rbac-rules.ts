@@ -60,6 +60,8 @@ const HELM_JOB_RULES: readonly Rule[] = [
   rule("", ["pods/log"], ["get"]),
   rule("", ["events"], ["list"]),
 ];
+/** A health check can ask a Service of a Helm release, which may be in any namespace. */
+const RELEASE_SERVICES = rule("", ["services"], ["get"]);
 const HELM_KIND = /\.helm\.(?:cattle|toolkit\.fluxcd)\.io$/;
 
 /** With this rule, the agent finds the custom resource for which an operator has created a Pod. */
@@ -118,7 +120,9 @@ export function rbacFor(
       rules.push(rule("", ["persistentvolumeclaims"], ["list"]));
     // A Helm release can have claims in any namespace, and the agent must not uninstall them.
     if (extent === "all" && kinds.some((kind) => HELM_KIND.test(kind)))
-      clusterRules.push(rule("", ["persistentvolumeclaims"], ["list"]));
+      clusterRules.push(rule("", ["persistentvolumeclaims"], ["list"]), RELEASE_SERVICES);
+    // The agent marks the claims of a chart, so that Helm keeps them in an upgrade.
+    if (extent === "all" && hasHelmCharts) clusterRules.push(rule("", ["persistentvolumeclaims"], ["patch"]));
     clusterRules.push(...kinds.filter((kind) => isClusterWide(kind) && kind !== "Namespace").flatMap(manageRules));
     if (kinds.some((kind) => kind === "*" || kind === "Namespace")) clusterRules.push(...namespaceRules(namespaces));
     for (const namespace of namespaces) {

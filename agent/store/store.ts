@@ -336,6 +336,8 @@ export interface BundleState {
    * and whose releases had no volume claim before. They are named by `identityOf`.
    */
   newReleases?: readonly string[];
+  /** The UID of the Helm revision with which each chart last ran in the committed version. */
+  helmRevisions?: Readonly<Record<string, string>>;
   /** The objects that the site has recreated to change an immutable field, by `identityOf`. */
   recreated?: readonly string[];
   /**

@@ -67,6 +67,7 @@ export function startUpdate(
     ...(stoppedPods && { stoppedPods }),
     ...(before?.replicasBefore && { replicasBefore: before.replicasBefore }),
     ...(before?.takeovers && { takeovers: before.takeovers }),
+    ...(before?.helmRevisions && { helmRevisions: before.helmRevisions }),
     ...(before?.recreated && { recreated: before.recreated }),
     ...(before?.losses && { losses: before.losses }),
     ...(before?.admitted && { admitted: before.admitted }),
@@ -127,7 +128,7 @@ function previousVersion({ committed, previous, earlier }: BundleState): Revisio
  * nothing is committed, after an irreversible phase, or if a person must decide.
  */
 export function giveUp(state: BundleState, reason: GiveUpReason, since: string): BundleState {
-  const { spentMs: _, claims: _claims, ...before } = state;
+  const { spentMs: _, ...before } = state;
   const { running, committed, passed } = before;
   // A rollback that fails has no other target. The site keeps trying, and the committed revision
   // does not count as failed.

@@ -16,6 +16,10 @@ export function installsRelease(object: { apiVersion: string; kind: string }): b
   return groupKindOf(object) === "HelmChart.helm.cattle.io" || isHelmRelease(object);
 }
 
+export function isHelmChart({ apiVersion, kind }: { apiVersion: string; kind: string }): boolean {
+  return apiVersion.startsWith("helm.cattle.io/") && (kind === "HelmChart" || kind === "HelmChartConfig");
+}
+
 /** Returns true if the controller of this HelmChart or HelmRelease leaves its release alone. */
 export function isSuspended(installer: KubeObject): boolean {
   return UNMANAGED in objectAt(installer.metadata, "annotations") || objectAt(installer, "spec")["suspend"] === true;
@@ -73,4 +77,9 @@ export function overriddenChartIn(
   return chart === null
     ? undefined
     : objects.find(({ object }) => formatRef(refOf(object)) === formatRef(chart))?.object;
+}
+
+/** Returns true if this object installs or configures a Helm release. */
+export function shapesRelease(object: { apiVersion: string; kind: string }): boolean {
+  return isHelmChart(object) || isHelmRelease(object);
 }

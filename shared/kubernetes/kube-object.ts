@@ -146,10 +146,15 @@ export interface ObservedObject extends Fingerprint {
   scaledTo?: number;
   /**
    * For a k3s HelmChart, the Job that installs it, and the chart generation that the Job is for.
+   * `keepsRelease` means that its failure policy is not `reinstall`.
    */
-  helmJob?: { ref: ObjectRef; generation: number; release: { name: string; namespace: string } };
-  /** For a Secret of Helm, the revision of a release that it records. */
-  helmRevision?: { release: string; number: number; status: string };
+  helmJob?: { ref: ObjectRef; generation: number; release: { name: string; namespace: string }; keepsRelease: boolean };
+  /** For the Job of a HelmChart, its failure policy and the hash of the chart's configuration. */
+  helmSettings?: { policy: string | undefined; hash: string | undefined; hasSecretValues: boolean };
+  /** For a Secret of Helm, the revision of a release that it records, with its Job's hash. */
+  helmRevision?: { release: string; number: number; status: string; hash: string | null; error: string | null };
+  /** The Helm release that has last written the object, as `namespace/name`. */
+  ofRelease?: string;
   /** The fingerprint was made with older rules of the bundle, so the object must be read again. */
   stale?: true;
   /**

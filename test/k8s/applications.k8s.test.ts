@@ -17,6 +17,7 @@ import { Undo } from "../lab/demo/undo.ts";
 import { waitUntil } from "../support/wait.ts";
 import { findBuildTools, pathWithBuiltTools } from "./build-tools.ts";
 import { OF_TEST, playControllers } from "./played-controllers.ts";
+import { helmChartDefinition } from "./played-helm-controller.ts";
 import { adminOf, type SiteAccess, sitesOfThisRun } from "./sites.ts";
 import { apis, isGone } from "./workload.ts";
 
@@ -24,26 +25,6 @@ const AGENT = join(import.meta.dirname, "../../dist/skerry-agent.js");
 const WITHIN_MS = 10 * 60_000;
 /** test/node/long/backup.node.test.ts runs the other example, with real containers. */
 const APPLICATIONS = EXAMPLES.filter((name) => name !== "restic-backup");
-
-const HELM_CHART_DEFINITION = {
-  apiVersion: "apiextensions.k8s.io/v1",
-  kind: "CustomResourceDefinition",
-  metadata: { name: "helmcharts.helm.cattle.io", labels: OF_TEST },
-  spec: {
-    group: "helm.cattle.io",
-    names: { kind: "HelmChart", listKind: "HelmChartList", plural: "helmcharts", singular: "helmchart" },
-    scope: "Namespaced",
-    versions: [
-      {
-        name: "v1",
-        served: true,
-        storage: true,
-        subresources: { status: {} },
-        schema: { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } },
-      },
-    ],
-  },
-};
 
 /** Cluster-wide kinds that the test deletes at its end, in this order. */
 const CLUSTER_WIDE = [
@@ -78,7 +59,7 @@ async function prepare(site: SiteAccess, cluster: Cluster, { bundles }: RootDocu
   });
   for (const namespace of namespaces) await ask(cluster, "POST", "/api/v1/namespaces", namespace, "application/json");
   const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-  await ask(cluster, "POST", definitions, HELM_CHART_DEFINITION, "application/json");
+  await ask(cluster, "POST", definitions, helmChartDefinition(OF_TEST), "application/json");
 }
 
 /**

@@ -11,6 +11,7 @@ import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import { readYamlAsKubectl } from "../../shared/yaml/yaml-documents.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
 import { type Authority, createAuthority } from "../lab/git/certificates.ts";
+import { playHelmController, requestsTo } from "./played-helm-controller.ts";
 
 const PAUSE_MS = 250;
 /**
@@ -79,7 +80,7 @@ class PlayedControllers {
     for (const plural of ["prometheuses", "alertmanagers"]) {
       await this.#report(`/apis/monitoring.coreos.com/v1/${plural}`, ["Reconciled", "Available"]);
     }
-    await this.#installCharts();
+    await playHelmController(requestsTo(this.#cluster));
     await this.#completePlans();
     await this.#makeStorageClass();
     await this.#makeVolumes();
@@ -151,19 +152,6 @@ class PlayedControllers {
       const same = { status: "True", observedGeneration: generation, lastTransitionTime: new Date().toISOString() };
       const conditions = types.map((type) => ({ type, ...same }));
       await this.#write("PATCH", `${pathOf(path, object)}/status`, { status: { conditions } });
-    }
-  }
-
-  async #installCharts(): Promise<void> {
-    const path = "/apis/helm.cattle.io/v1/helmcharts";
-    for (const chart of await this.#list(path)) {
-      if ("jobName" in objectAt(chart, "status")) continue;
-      const name = `helm-install-${chart.metadata.name}`;
-      const labels = { "helmcharts.helm.cattle.io/chart": chart.metadata.name };
-      const spec = { restartPolicy: "OnFailure", containers: [{ name: "helm", image: "rancher/klipper-helm" }] };
-      const job = { metadata: { name, labels }, spec: { template: { metadata: { labels }, spec } } };
-      await this.#write("POST", `/apis/batch/v1/namespaces/${String(chart.metadata["namespace"])}/jobs`, job);
-      await this.#write("PATCH", `${pathOf(path, chart)}/status`, { status: { jobName: name } });
     }
   }
 

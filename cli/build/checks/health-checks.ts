@@ -2,6 +2,7 @@ import type { BundleManifest } from "../../../shared/documents/bundle-manifest.t
 import { asksService, initialDelayMs, lookBackMs } from "../../../shared/documents/health-check.ts";
 import { durationMs } from "../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../shared/errors.ts";
+import { shapesRelease } from "../../../shared/kubernetes/helm-releases.ts";
 import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { servicePort } from "../../../shared/kubernetes/service-port.ts";
 import type { ObjectFile } from "../content/manifests.ts";
@@ -35,12 +36,14 @@ export function* healthCheckErrors(
   where: (pointer: string) => string,
 ): Generator<AppError> {
   const services = new Set(files.flatMap(({ object }) => serviceNameOf(object) ?? []));
+  // Only a site can tell which Services a Helm release has.
+  const hasRelease = files.some(({ object }) => shapesRelease(object));
   for (const [index, check] of checks.entries()) {
     if (!asksService(check)) continue;
     const error = (key: string, message: string, fix: string): AppError =>
       new AppError("schema", message, { where: where(`/health/checks/${index}${key}`), fix });
     const { service, http, prometheus } = check;
-    if (http !== undefined && !services.has(service)) {
+    if (http !== undefined && !services.has(service) && !hasRelease) {
       const fix = services.size === 0 ? "add the Service to the bundle" : `use ${[...services].join(" or ")}`;
       yield error("/service", `the bundle has no Service ${service}`, fix);
     }

@@ -1,6 +1,12 @@
 /** These warnings concern objects with which k3s or Flux installs or configures other software. */
 import { asksService } from "../../../shared/documents/health-check.ts";
-import { installsRelease, isSuspended, releaseOf, UNMANAGED } from "../../../shared/kubernetes/helm-releases.ts";
+import {
+  installsRelease,
+  isSuspended,
+  releaseOf,
+  shapesRelease,
+  UNMANAGED,
+} from "../../../shared/kubernetes/helm-releases.ts";
 import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
 import {
   formatRef,
@@ -49,6 +55,16 @@ export function installerWarnings(before: BundleVersion | null, after: BundleVer
     }
   }
   return { warnings: [...warnings], ofOldAgents: [...ofOldAgents] };
+}
+
+/** Returns true if an HTTP check asks a Service that is not among the bundle's own objects. */
+export function checksChart({
+  manifest,
+  sources,
+}: Pick<BundleVersion, "manifest"> & { sources: readonly { object: KubeObject }[] }): boolean {
+  const names = new Set(sources.map(({ object }) => formatRef(refOf(object))));
+  const asksOther = manifest.health.checks?.some(({ http, service }) => http && !names.has(`v1 Service ${service}`));
+  return asksOther === true && sources.some(({ object }) => shapesRelease(object));
 }
 
 function nameOf({ kind, metadata }: KubeObject): string {

@@ -19,7 +19,8 @@ export function reinstallWarnings(
   { manifest }: BundleVersion,
 ): string[] {
   const ref = refOf(object);
-  if (groupKindOf(ref).endsWith(".helm.cattle.io")) return policyWarnings(object, former !== undefined, content);
+  if (groupKindOf(ref).endsWith(".helm.cattle.io"))
+    return [...movedRelease(former, object), ...policyWarnings(object, former !== undefined, content)];
   const change = former && reinstallingChange(former, object);
   if (!former || !change) return [];
   const data = mayDeleteClaimsOf(ref, manifest.prune.allow ?? [], releaseOf(former).namespace)
@@ -30,13 +31,21 @@ export function reinstallWarnings(
   ];
 }
 
+function movedRelease(former: KubeObject | undefined, chart: KubeObject): string[] {
+  const [old, next] = [releaseOf(former ?? chart), releaseOf(chart)];
+  if (chart.kind !== "HelmChart" || old.namespace === next.namespace) return [];
+  return [
+    `This version changes the targetNamespace of ${formatRef(refOf(chart))}, so k3s installs a second release without the data of the first. The release in ${old.namespace} keeps running.`,
+  ];
+}
+
 function policyWarnings(object: KubeObject, isUpgrade: boolean, { objects }: Content): string[] {
   const nameOf = (kind: string): string => formatRef({ ...refOf(object), kind });
   const [chartName, configName] = [nameOf("HelmChart"), nameOf("HelmChartConfig")];
   const [chart, config] = [objects.get(chartName), objects.get(configName)];
   const policy = (config && failurePolicyOf(config)) ?? (chart && failurePolicyOf(chart));
   if (policy === "reinstall") return [];
-  const loss = `If an upgrade of ${chartName} fails, k3s uninstalls the chart with its volume claims, and installs it again.`;
+  const loss = `If an upgrade of ${chartName} fails at a site with an agent before ${SINCE.guardedCharts}, k3s uninstalls the chart with its volume claims, and installs it again.`;
   if (policy === undefined) {
     const advice = `If the chart has data, set \`spec.failurePolicy\` of the ${(config ?? object).kind} to ${RETRY}.`;
     return isUpgrade ? [`${loss} ${advice} \`abort\` keeps the data too, but then ${ABORT}.`] : [];

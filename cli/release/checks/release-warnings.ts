@@ -19,7 +19,7 @@ import { plannedContent } from "../describe-version.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { hotfixWarnings } from "./hotfix-warnings.ts";
 import { immutableChanges, recreatesWorkload } from "./immutable-changes.ts";
-import { installerWarnings } from "./installer-warnings.ts";
+import { checksChart, installerWarnings } from "./installer-warnings.ts";
 import { linkWarnings } from "./link-warnings.ts";
 import { lossWarnings } from "./loss-warnings.ts";
 import { roomWarnings } from "./room-warnings.ts";
@@ -55,6 +55,10 @@ export async function warnOfLostEffects({ context, checkout }: SigningContext, p
     ofOldAgents.push("a revert of this version fails there, because it would have to recreate a workload");
   if (ofOldAgents.length > 0)
     await warnOfOldAgents(context, { needed: SINCE.restoredObjects, isConcerned, effect: ofOldAgents.join(", and ") });
+  if (checksChart(built)) {
+    const effect = "they fail this version, because it checks a Service that a Helm release installs";
+    await warnOfOldAgents(context, { needed: SINCE.guardedCharts, isConcerned, effect });
+  }
   const deployment = built.sources.map(({ object }) => refOf(object)).find(isAgentDeployment);
   const agent = deployment === undefined ? null : agentVersionOf(deployment.name);
   if (agent !== null) await warnOfNewerBundles(context, checkout.repository, { agent, isConcerned });

@@ -159,3 +159,17 @@ test("a value that changes does not change the report", () => {
   const history = [1 / 3, 0.5].map((value) => ({ ...failed("too high"), value })).reduce(withResult, NOT_RUN);
   expect(checkVerdict({}, history, false)).toMatchObject({ reason: "fails: too high (0.333333)" });
 });
+
+test.each([
+  ["HelmChart", "till", "shop", "passed"],
+  ["HelmChart", "till", "bar", "failed"],
+  ["HelmChart", "signs", "shop", "failed"],
+  ["HelmChartConfig", "till", "bar", "passed"],
+])("with a %s %s for %s, a check of the release shop/till has %s", async (kind, name, targetNamespace, outcome) => {
+  const { port } = await application((_, response) => response.end());
+  const service = serviceFor(port);
+  const annotations = { "meta.helm.sh/release-name": "till", "meta.helm.sh/release-namespace": "shop" };
+  const site = siteWith({ ...service, metadata: { ...service.metadata, annotations } });
+  const releases = [{ apiVersion: "helm.cattle.io/v1", kind, metadata: { name }, spec: { targetNamespace } }];
+  expect(await runCheck(HTTP, { ...site, bundle: "charts", releases })).toMatchObject({ outcome });
+});

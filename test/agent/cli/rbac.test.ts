@@ -52,8 +52,10 @@ describe("the rights of an agent", () => {
   it("include reading Jobs, their Pods, claims and releases where k3s charts are delegated", () => {
     expect(rights(of({ kinds: ["HelmChart.helm.cattle.io"] }))).toEqual([
       ...NODES,
+      "cluster /services get",
       "cluster /secrets list,watch",
       "cluster /persistentvolumeclaims list",
+      "cluster /persistentvolumeclaims patch",
       `shop helm.cattle.io/helmcharts ${MANAGE}`,
       "shop batch/jobs get,list,watch",
       "shop /pods get,list,watch",

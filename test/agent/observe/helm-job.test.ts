@@ -1,3 +1,5 @@
+import { randomBytes } from "node:crypto";
+import { gzipSync } from "node:zlib";
 import { beforeEach, expect, it } from "vitest";
 import { type KindRef, type Kube, KubeError, type WatchOptions } from "../../../agent/kube/kube.ts";
 import { LiveState } from "../../../agent/observe/live-state.ts";
@@ -126,4 +128,50 @@ it("a chart whose Job is Complete has the health of the newest revision of its r
   expect(record(9, "pending-upgrade")).toMatch(/^progressing: .*revision 9 is pending-upgrade/);
   expect(record(9, "failed")).toMatch(/^failed: .*revision 9 is failed; see `helm history till -n tills`/);
   expect(record(10, "deployed")).toBe("healthy");
+});
+
+it("a chart needs no status, because that write of k3s can be lost", () => {
+  follow(CHART);
+  tell(CHART, {});
+  clock.advance(10_000);
+  expect(words(CHART)).toContain("its Job helm-install-till does not exist");
+  tell(JOB, DONE);
+  expect(words(CHART)).toBe("healthy");
+});
+
+it.each([
+  ["its upgrade has failed", { generation: 2, number: 2, policy: "retry" }, /^failed: .*Helm has failed: bad port$/],
+  ["its values are secret", { generation: 2, number: 2, policy: "retry", sources: 2 }, /^failed: .*helm history/],
+  ["an earlier Job has failed", { generation: 2, number: 2, policy: "retry", hash: "old" }, /^progressing: .*Job/],
+  ["k3s will reinstall it", { generation: 2, number: 2, policy: "reinstall" }, /^progressing: .*bad port/],
+  ["k3s has reinstalled it in vain", { generation: 2, number: 1, policy: "reinstall" }, /^failed: .*bad port/],
+  ["its first installation may recover", { generation: 1, number: 1, policy: "reinstall" }, /^progressing: .*bad port/],
+])("while the next Job of a chart runs, the site sees that %s", (_, facts, expected) => {
+  const { generation, number, policy, hash, sources } = { hash: "new", sources: 1, ...facts };
+  const env = [
+    { name: "FAILURE_POLICY", value: policy },
+    { name: "CONFIG_HASH", value: "new" },
+  ];
+  const volumes = [{ name: "values", projected: { sources: Array.from({ length: sources }, () => ({})) } }];
+  const info = { description: 'Upgrade "till" failed: bad port', status: "failed" };
+  const release = btoa(
+    gzipSync(JSON.stringify({ name: "till", info, manifest: randomBytes(50_000).toString("hex") })).toString("base64"),
+  );
+  const secret = { apiVersion: "v1", kind: "Secret", type: "helm.sh/release.v1", data: { release } };
+  const labels = {
+    name: "till",
+    version: String(number),
+    status: "failed",
+    "helmcharts.helm.cattle.io/configHash": hash,
+  };
+  follow(CHART);
+  tell(CHART, MADE, { generation });
+  tell(
+    { ...JOB, spec: { template: { spec: { containers: [{ env }], volumes } } } },
+    { active: 1 },
+    { labels: { "helmcharts.helm.cattle.io/chart": "till" } },
+  );
+  tell({ ...secret, metadata: { name: "revision", namespace: "shop" } }, {}, { labels });
+  clock.advance(10_000);
+  expect(words(CHART)).toMatch(expected);
 });

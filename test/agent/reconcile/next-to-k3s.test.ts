@@ -84,7 +84,7 @@ it("a chart that k3s cannot install fails with the cause, and with the log of He
   site.skip(60_000);
   await site.until("failed", () => site.state() === "failed 1.0.0");
   expect(site.hold()?.failed[0]).toMatchObject({
-    words: expect.stringMatching(/container helm .*code 1.* HelmChart kube-system.ledger/),
+    words: expect.stringMatching(/^Helm has failed: chart ledger not found, in .* kube-system.ledger/),
     cause: { log: [log] },
   });
 });

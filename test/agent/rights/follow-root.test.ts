@@ -32,7 +32,9 @@ it("an agent that follows gets a custom kind in the whole cluster, and other kin
   expect(resources(objects.find(({ kind }) => kind === "ClusterRole"))).toEqual([
     "nodes",
     "nodes/stats",
+    "services",
     "secrets",
+    "persistentvolumeclaims",
     "persistentvolumeclaims",
     "clusterissuers",
   ]);

@@ -1,6 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { healthCheckErrors } from "../../../cli/build/checks/health-checks.ts";
 import { lookBackMs } from "../../../shared/documents/health-check.ts";
+import { helmChart } from "../../agent/reconcile/next-to-k3s.ts";
 import { BUNDLE_YAML, type FleetFixture, fleetFixture } from "../fleet-fixture.ts";
 
 const service = (name: string, spec: string) =>
@@ -94,4 +96,13 @@ test.each([
   ["max_over_time(rate(a[1m])[5m:10s])", 360],
 ])("%s reads the last %i s", (promql, seconds) => {
   expect(lookBackMs(promql)).toBe(seconds * 1000);
+});
+
+test("a bundle with a Helm release may check a Service that is not among its objects", () => {
+  const sources = [
+    { path: "chart.yaml", where: () => "chart.yaml", bytes: Buffer.alloc(0), object: helmChart("till", "shop") },
+  ];
+  const health = { holdFor: "30s", deadline: "5m", checks: [{ name: "till", ...HTTP }] };
+  expect([...healthCheckErrors(health, sources, String)]).toEqual([]);
+  expect([...healthCheckErrors(health, [], String)]).toHaveLength(1);
 });

@@ -61,9 +61,13 @@ it("sites see the effect of a ConfigMap that the bundle reads", () => {
 
 it("warns that k3s reinstalls a chart after a failed upgrade, until somebody chooses a policy", () => {
   const warningsOf = (spec: JsonObject) =>
-    installerWarnings(version([CHART]), version([{ ...CHART, spec }], CHECKED)).warnings;
+    installerWarnings(version([CHART]), version([{ ...CHART, spec: { targetNamespace: "shop", ...spec } }], CHECKED))
+      .warnings;
   expect(warningsOf({ version: "2" })).toEqual([expect.stringContaining("spec.failurePolicy")]);
   expect(warningsOf({ version: "2", failurePolicy: "reinstall" })).toEqual([]);
+  expect(warningsOf({ targetNamespace: "bar", failurePolicy: "retry" })).toEqual([
+    expect.stringContaining("in shop keeps running"),
+  ]);
 });
 
 it.each([
@@ -76,7 +80,7 @@ it.each([
 ])("judges the policy %s of a changed chart together with %s of its HelmChartConfig", (own, other, texts) => {
   const configs =
     other === null ? [] : [{ ...CHART, kind: "HelmChartConfig", spec: other ? { failurePolicy: other } : {} }];
-  const changed = { ...CHART, spec: own ? { failurePolicy: own } : {} };
+  const changed = { ...CHART, spec: { targetNamespace: "shop", ...(own && { failurePolicy: own }) } };
   const { warnings } = installerWarnings(version([CHART, ...configs]), version([changed, ...configs], CHECKED));
   expect(warnings).toEqual(texts.map((text) => expect.stringContaining(text)));
 });

@@ -1,13 +1,12 @@
 # Custom kinds with a rule of their own, each as its controller leaves it in a cluster.
 
 # k3s. What becomes of the Job of a HelmChart is in test/agent/observe/helm-job.test.ts.
-- case: a HelmChart that k3s has not seen
+- case: a HelmChart without a status, for which only its Job counts
   object:
     apiVersion: helm.cattle.io/v1
     kind: HelmChart
     spec: { chart: grafana }
-  is: progressing
-  because: has no Job yet
+  is: healthy
 - case: a HelmChart with its Job
   object:
     apiVersion: helm.cattle.io/v1
@@ -458,6 +457,20 @@
     status: { latestVersion: v1.34.3-k3s1, conditions: [{ type: Complete, status: "False", reason: JobFailed }] }
   is: progressing
   because: "is not Complete: JobFailed"
+- case: a Plan that says why its Job has failed
+  object:
+    apiVersion: upgrade.cattle.io/v1
+    kind: Plan
+    spec: { version: round-2 }
+    status:
+      latestVersion: round-2
+      conditions:
+        - type: Complete
+          status: "False"
+          reason: JobFailed
+          message: "Job system-upgrade/apply-os-patch-on-till-1-with-3f failed on Node till-1: BackoffLimitExceeded: Job has reached the specified backoff limit"
+  is: progressing
+  because: "its Job has failed on node till-1: BackoffLimitExceeded"
 - case: a Plan of an old controller that upgrades a node
   object:
     apiVersion: upgrade.cattle.io/v1
