@@ -44,7 +44,7 @@ jobs:
       fail-fast: false
       matrix:
         leg: [mutants, sim, promises, deep-half-way, deep-failed, deep-completed, stories, production, field, fleet,
-              network, node, k8s, k8s-versions, install]
+              network, node, k3s, k8s, k8s-versions, install]
     steps:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with: { persist-credentials: false, fetch-depth: 0 } # old releases are built from their commits

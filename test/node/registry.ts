@@ -28,6 +28,8 @@ export interface AppImage {
   megabytes?: number;
   /** Compresses its own layer. */
   gzip?: true;
+  /** The container runs as this user instead of root. */
+  user?: number;
 }
 
 /** Writes a file, and makes the folders on its way. */
@@ -49,7 +51,7 @@ export class Registry {
   }
 
   /** Busybox that answers with the tag of `NAME:TAG`. Returns the reference with its digest. */
-  async pushApp(name: string, { script, files = {}, megabytes = 0, gzip, add }: AppImage = {}): Promise<string> {
+  async pushApp(name: string, { script, files = {}, megabytes = 0, gzip, add, user }: AppImage = {}): Promise<string> {
     const own = await this.layer((root) => {
       putFile(join(root, "www/index.html"), name.slice(name.indexOf(":") + 1));
       const filler = createHash("shake128", { outputLength: megabytes * 1e6 });
@@ -60,6 +62,7 @@ export class Registry {
     return this.push(name, [await this.sharedLayer(addBusybox), own], {
       Entrypoint: ["/bin/sh", "-c", script ?? "exec httpd -f -p 8080 -h /www"],
       Env: ["PATH=/bin", `IMAGE=${name}`],
+      ...(user !== undefined && { User: String(user) }),
     });
   }
 

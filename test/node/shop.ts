@@ -7,6 +7,7 @@ import type { BundleStatus, Status } from "../../agent/status/status.ts";
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import { pushAgent } from "./agent-image.ts";
 import { Fleet, type FleetOptions } from "./fleet.ts";
+import { addControllers, configureControllers } from "./k3s/controllers.ts";
 import { CONTROL, Machine } from "./machine.ts";
 import { type Probe, startProbe } from "./probe.ts";
 import { Registry } from "./registry.ts";
@@ -23,6 +24,8 @@ export interface ShopOptions extends FleetOptions {
   nodes?: number;
   /** A dead node is not ready after 30 s, and loses its Pods 10 s later. The defaults are 50 s and 5 minutes. */
   quickEviction?: boolean;
+  /** Runs the Helm controller and the volume provisioner of k3s, which Go builds once. */
+  k3s?: boolean;
 }
 
 /** Starts a shop for the tests of this file, and removes it after them. */
@@ -68,6 +71,7 @@ export class Shop {
 
   async start(options: ShopOptions): Promise<void> {
     const { node, fleet, registry } = this;
+    if (options.k3s) await addControllers(node.folder, registry);
     await Promise.all([node.powerOn(options), registry.pushApp("base:1", { script: "exec sleep inf" })]);
     const further = Array.from({ length: (options.nodes ?? 1) - 1 }, (_, index) => index + 2);
     // A machine joins under the name of the agent's node.
@@ -76,6 +80,7 @@ export class Shop {
     const cluster = node.installAddons().then(() => Promise.all(further.map((number) => this.addNode(number))));
     const [image] = await Promise.all([pushAgent(registry, "built"), cluster, starting]);
     this.agentImage = image;
+    if (options.k3s) await configureControllers(node);
     if (options.install === false || starting === null) return;
     await this.install();
   }

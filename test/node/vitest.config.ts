@@ -6,7 +6,7 @@ import { longestFirst } from "../support/longest-first.ts";
 export default defineConfig({
   test: {
     root: join(import.meta.dirname, "../.."),
-    include: [process.env["SKERRY_NODE_LONG"] === "1" ? "test/node/long/*.node.test.ts" : "test/node/*.node.test.ts"],
+    include: [join("test/node", process.env["SKERRY_NODE_FOLDER"] ?? "", "*.node.test.ts")],
     reporters: ["verbose"],
     // Each file has a node, and mostly waits for it.
     maxWorkers: 5,

@@ -102,5 +102,12 @@ fi
 keep kube-proxy --kubeconfig kubeconfig --cluster-cidr 10.42.0.0/16 --oom-score-adj 0 \
   --conntrack-{max-per-core,tcp-timeout-established,tcp-timeout-close-wait}=0
 keep kubelet
-keep "${0%/*}/provision-volumes.sh"
+if [ ! -d "$DIR/k3s" ]; then
+  keep "${0%/*}/provision-volumes.sh"
+elif ((NUMBER == 1)); then
+  # The name of the program is its field manager, which in k3s has the name of the node.
+  keep k3s/helm-controller@box --default-job-image registry.wan.test:21500/helm-job:1
+  keep k3s/local-path-provisioner start --namespace kube-system --service-account-name local-path \
+    --helper-image registry.wan.test:21500/base:1
+fi
 wait

@@ -1,0 +1,4 @@
+image: ""
+greeting: one
+port: 80
+claims: [data]
