@@ -16,13 +16,8 @@ floor: this
 health:
   # This covers all Plans and nodes of a site, with the downloads of the images.
   deadline: 2h
-  rules:
-    # A changed Plan is still Complete for its old version, until the controller has seen it.
-    - apiVersion: upgrade.cattle.io/v1
-      kind: Plan
-      cel: >-
-        object.status.latestVersion == object.spec.version &&
-        object.status.conditions.exists(c, c.type == 'Complete' && c.status == 'True')
+# The controller starts a failed Job again only when it is restarted: `skerry site restart`.
+repair: { sites: {}, restart: true }
 checks:
   # The image decides what is installed. With an old one, a Plan would complete without an upgrade.
   - cel: "object.kind != 'Plan' || object.spec.upgrade.image.contains(':' + object.spec.version + '@')"

@@ -17,10 +17,3 @@ health:
   # All nodes of a site must be patched and rebooted within this time. A site that is installed by
   # day first waits for its night.
   deadline: 27h
-  rules:
-    # A changed Plan is still Complete for its old version, until the controller has seen it.
-    - apiVersion: upgrade.cattle.io/v1
-      kind: Plan
-      cel: >-
-        object.status.latestVersion == object.spec.version &&
-        object.status.conditions.exists(c, c.type == 'Complete' && c.status == 'True')

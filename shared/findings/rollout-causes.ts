@@ -61,7 +61,9 @@ function failureText(run: RunView): Partial<FleetText> {
   const ended = failed.length + results.filter(({ outcome }) => outcome === "succeeded").length;
   // A wave that cannot pass counts all its sites. A limited role may not see that number.
   const of = why.kind === "cannotPass" && !("partial" in run.because) ? Math.max(why.counted, ended) : ended;
-  const isVersionBad = run.verbs.includes("revert") && failed.every(({ code }) => code === "unhealthy");
+  // The hub advises no revert if the version forbids it.
+  const mayRevert = run.verbs.includes("revert") && run.next?.includes("allows no rollback") !== true;
+  const isVersionBad = mayRevert && failed.every(({ code }) => code === "unhealthy");
   const next = isVersionBad ? `Release a fix, or run ${command(`rollout revert ${run.rollout}`)}.` : run.next;
   return {
     because: `because it failed at ${sitesOf(failed.length, of)} in wave ${why.wave}`,

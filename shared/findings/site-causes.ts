@@ -13,9 +13,9 @@ import { type Found, type SiteGroup, type Step, siteRow } from "./cause.ts";
 
 /**
  * `version` is the one that has failed, and `runs` is the one that the site has instead. `code` is
- * set if the site has refused the version.
+ * set if the site has refused the version, and `byPlan` if a Plan has not completed.
  */
-type Failure = Release & { runs: string | null; code?: ErrorCode | undefined; byDrive?: true };
+type Failure = Release & { runs: string | null; code?: ErrorCode | undefined; byDrive?: true; byPlan?: true };
 
 export type Crashes = { count: number; last?: Crash & { at: string } };
 
@@ -65,8 +65,14 @@ export type Silence = {
   unhealthySince?: string;
 };
 
-const RETRY = ({ first }: SiteGroup<Failure>): string =>
-  `Release a fix, or repair the site and ${first.facts.byDrive ? "adopt the drive again" : `run ${command(`site retry ${first.site}`)}`}.`;
+function retryAdvice({ first: { site, facts } }: SiteGroup<Failure>): string {
+  const retry = facts.byDrive ? "adopt the drive again" : `run ${command(`site retry ${site}`)}`;
+  if (!facts.byPlan) return `Release a fix, or repair the site and ${retry}.`;
+  const restart = facts.byDrive
+    ? "restart the system-upgrade-controller"
+    : `run ${command(`site restart ${site} system-upgrade-controller`)}`;
+  return `Release the Plan with a new version. Or repair the site, ${restart} to start the Plan's failed Job again, and ${retry}.`;
+}
 
 export function staysText(bundle = ""): string {
   return `The failed version stays until you ${removalAdvice(bundle)}.`;
@@ -128,7 +134,7 @@ export const SITE_CAUSES = {
     title: (group) =>
       `${group.findings.every(({ facts }) => facts.removes) ? `The removal of ${group.first.bundle}` : namesOf(group)} has failed at ${group.sites}, where no working version runs`,
     next: (group) =>
-      group.first.facts.runs === null ? RETRY(group) : `${RETRY(group)} ${staysText(group.first.bundle)}`,
+      group.first.facts.runs === null ? retryAdvice(group) : `${retryAdvice(group)} ${staysText(group.first.bundle)}`,
   }),
   stuck: siteRow<Failure>({
     ...UNHEALTHY,
@@ -136,7 +142,7 @@ export const SITE_CAUSES = {
     released: ["failed", "failed"],
     what: ({ bundle }) => `the rollback of ${bundle} is stuck`,
     title: ({ sites, first }) => `The rollback of ${first.bundle} is stuck at ${sites}`,
-    next: RETRY,
+    next: retryAdvice,
   }),
   failing: siteRow<Failure>({
     ...UNHEALTHY,
@@ -154,7 +160,7 @@ export const SITE_CAUSES = {
     what: (found) => `has rolled back from ${nameOf(found)}${backTo(found.facts.runs)}`,
     title: (group) =>
       `${group.sites} ${group.either("has", "have")} rolled back from ${namesOf(group)}${backTo(anyOf(group, ({ runs }) => runs))}`,
-    next: RETRY,
+    next: retryAdvice,
   }),
   refused: siteRow<Failure>({
     severity: "warning",

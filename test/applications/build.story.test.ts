@@ -5,7 +5,6 @@ import { workloadsToProbe } from "../../agent/losses/admission-changes.ts";
 import { healthOf } from "../../agent/observe/health.ts";
 import { readBundleSource } from "../../cli/build/bundle-source.ts";
 import { rolloutFile } from "../../shared/documents/rollout.ts";
-import { compileCel } from "../../shared/kubernetes/cel.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { findLosses } from "../../shared/render/losses.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
@@ -75,8 +74,8 @@ describe("examples/k3s-upgrade", () => {
     ["v1.34.3-k3s1", "True", "healthy"],
     ["v1.34.3-k3s1", "False", "progressing"],
     ["v1.33.5-k3s1", "True", "progressing"],
-  ])("a Plan at %s with Complete=%s is %s by its rule", (latestVersion, status, health) => {
-    const [rule] = readBundleSource(read("bundle.yaml"), "bundle.yaml").policy.health.rules ?? [];
+  ])("a Plan at %s with Complete=%s is %s", (latestVersion, status, health) => {
+    expect(readBundleSource(read("bundle.yaml"), "bundle.yaml").policy.health.rules).toBeUndefined();
     const plan = {
       apiVersion: "upgrade.cattle.io/v1",
       kind: "Plan",
@@ -84,7 +83,7 @@ describe("examples/k3s-upgrade", () => {
       spec: { version: "v1.34.3-k3s1" },
       status: { latestVersion, conditions: [{ type: "Complete", status }] },
     };
-    expect(healthOf(plan, compileCel(rule?.cel ?? "", "bundle.yaml")).health).toBe(health);
+    expect(healthOf(plan).health).toBe(health);
   });
 
   test("has a valid rollout in waves", () => {

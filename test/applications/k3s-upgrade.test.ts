@@ -15,6 +15,7 @@ const PLANS = parseAllDocuments(read("plans.yaml")).map((plan) => ({
 const SCRIPT = String(parseAllDocuments(read("script.yaml"))[0]?.getIn(["data", "SCRIPT"]))
   .replace("/opt/k3s kubectl get nodes --no-headers", "cat nodes")
   .replace(/\/opt\/k3s kubectl -n kube-system rollout status[^;]*/, "read -r answer <&3 && [ $answer = ready ]")
+  .replace(/\/opt\/k3s kubectl -n system-upgrade get plans.*\n.*/, "cat plans")
   .replace("/host/sys/fs/cgroup/", "")
   .replace("/bin/upgrade.sh upgrade", "echo upgrade >&2; cp upgraded nodes")
   .replace("sleep 30", "[ $((round += 1)) -lt 5 ] || exec echo wait >&2");
@@ -26,6 +27,8 @@ interface Machine {
   /** These are the states of the Deployments in kube-system, one for each look. */
   deployments?: string;
   staysDown?: boolean;
+  /** Each line has the name of a Plan, its version in spec and status, and whether it is Complete. */
+  plans?: string[];
 }
 
 /** Says what the Job has done, and how it has ended. */
@@ -36,6 +39,7 @@ async function runJob({ version, after }: (typeof PLANS)[number], machine: Machi
   if (listed !== "") writeFileSync(join(cwd, "nodes"), listed);
   writeFileSync(join(cwd, "upgraded"), staysDown ? listed : listed.replace(/v1\S+/, version.replace("-", "+")));
   writeFileSync(join(cwd, "deployments"), `${deployments.replaceAll(" ", "\n")}\n`);
+  writeFileSync(join(cwd, "plans"), (machine.plans ?? []).join("\n"));
   if (hasCgroupV2) writeFileSync(join(cwd, "cgroup.controllers"), "");
   const job = { SCRIPT, AFTER: after, SYSTEM_UPGRADE_NODE_NAME: "box-0", SYSTEM_UPGRADE_PLAN_LATEST_VERSION: version };
   const options = { cwd, env: { ...process.env, ...job } };
@@ -89,4 +93,21 @@ test.each<[string, Partial<Machine>, string]>([
 ])("if the Deployments in kube-system %s, the Plan does not complete too early", async (_name, machine, expected) => {
   const plan = { version: "v1.34.3-k3s3", after: "v1.33.7-k3s3" };
   expect(await runJob(plan, { nodes: [server("v1.33.7+k3s3")], ...machine })).toBe(expected);
+});
+
+test.each([
+  ["has passed its checks", "v1.33.7-k3s3 True", "upgrade"],
+  ["still checks the upgraded server", "v1.33.7-k3s3 False", "wait"],
+  ["is Complete only for an older version", "v1.33.5-k3s1 True", "wait"],
+  ["is new to the controller", "<none> <none>", "wait"],
+])("if the Plan before it %s, a Plan does not start too early", async (_name, status, expected) => {
+  const own = ["k3s-server-1-34", "k3s-agent"].map((name) => `${name} v1.34.3-k3s3 v1.34.3-k3s3 False`);
+  const plans = [`k3s-server-1-33 v1.33.7-k3s3 ${status}`, ...own, "os-patch round-1 round-1 False"];
+  const plan = { version: "v1.34.3-k3s3", after: "v1.33.7-k3s3" };
+  expect(await runJob(plan, { nodes: [server("v1.33.7+k3s3")], plans })).toBe(expected);
+});
+
+test("each Plan tolerates the taints of a server", () => {
+  for (const plan of parseAllDocuments(read("plans.yaml")))
+    expect(plan.toJS()).toMatchObject({ spec: { tolerations: [{ operator: "Exists" }] } });
 });

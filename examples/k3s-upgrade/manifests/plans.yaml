@@ -1,5 +1,6 @@
 # A server must not skip a minor version of Kubernetes, so each minor version has a Plan. A Plan
-# waits until all servers have the version AFTER, which is that of the Plan before it. In the first
+# waits until all servers have the version AFTER, which is that of the Plan before it, and until that
+# Plan is Complete. It finds that Plan by its name, which must begin with `k3s-server-`. In the first
 # Plan, AFTER is the oldest k3s that this bundle upgrades. Write `-` for the `+` of a version.
 #
 # k3s 1.34 has etcd 3.6, which is safe only after etcd 3.5.26. That came with v1.33.7+k3s3.
@@ -14,6 +15,7 @@ spec:
   concurrency: 1
   nodeSelector:
     matchExpressions: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]
+  tolerations: [{ operator: Exists }]
   serviceAccountName: system-upgrade
   jobActiveDeadlineSecs: 7200
   upgrade:
@@ -30,6 +32,7 @@ spec:
   concurrency: 1
   nodeSelector:
     matchExpressions: [{ key: node-role.kubernetes.io/control-plane, operator: Exists }]
+  tolerations: [{ operator: Exists }]
   serviceAccountName: system-upgrade
   jobActiveDeadlineSecs: 7200
   upgrade:
@@ -48,6 +51,7 @@ spec:
   concurrency: 1
   nodeSelector:
     matchExpressions: [{ key: node-role.kubernetes.io/control-plane, operator: DoesNotExist }]
+  tolerations: [{ operator: Exists }]
   serviceAccountName: system-upgrade
   jobActiveDeadlineSecs: 7200
   upgrade:

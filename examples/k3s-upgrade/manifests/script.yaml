@@ -9,6 +9,19 @@ data:
     number() { echo "$1" | awk -F '[^0-9]+' '{ printf "%d%03d%03d%02d", $2, $3, $4, $NF }'; }
     refuse() { echo "$1"; exit 1; }
     deployments_run() { /opt/k3s kubectl -n kube-system rollout status deployment --timeout=30s; }
+    plans() {
+      complete='.status.conditions[?(@.type=="Complete")].status'
+      /opt/k3s kubectl -n system-upgrade get plans.upgrade.cattle.io --no-headers \
+        -o "custom-columns=NAME:.metadata.name,WANTED:.spec.version,SEEN:.status.latestVersion,DONE:$complete"
+    }
+    # A server has its new version before its Plan has checked the result. A changed Plan is still
+    # Complete for its old version, until the controller has seen it.
+    earlier_plans_are_complete() {
+      listed=$(plans) || return 1
+      for open in $(echo "$listed" | awk '$1 ~ /^k3s-server-/ && ($2 != $3 || $4 != "True") { print $2 }'); do
+        [ "$(number "$open")" -gt "$after" ] || return 1
+      done
+    }
     version=$SYSTEM_UPGRADE_PLAN_LATEST_VERSION
     target=$(number "$version")
     after=$(number "$AFTER")
@@ -39,6 +52,8 @@ data:
         refuse "$version would not start, because this machine has no cgroup v2; upgrade its operating system"
       elif [ -n "$behind" ]; then
         echo "waiting, because a server has $behind, and needs $AFTER first"
+      elif ! earlier_plans_are_complete; then
+        echo "waiting, because the Plan for $AFTER or an earlier one is not Complete"
       elif [ -z "$upgraded" ] && deployments_run; then
         /bin/upgrade.sh upgrade
         upgraded=yes

@@ -1,5 +1,6 @@
 /** This part of the table of reasons has those for which a gate pauses a run. */
 import type { SentenceView, SiteSample } from "../../../shared/api/run-status.ts";
+import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
 import { describeLoss, keyOfLoss, MAX_LOSSES } from "../../../shared/messages/losses.ts";
 import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";
@@ -25,9 +26,17 @@ const FAILED_WAVE = {
       return `Repair these sites and run ${command("retry", run)}, or bring the bundle back with ${command("revert", run)}`;
     return failed.length > 0 && failed.every(hasNotStarted)
       ? `Remove what keeps the sites from starting, and run ${command("retry", run)}`
-      : `Release a fix, or run ${command("revert", run)}`;
+      : fixOrRevert(run);
   },
 } satisfies Partial<PauseRow<"failures" | "cannot-pass">>;
+
+/** A site that has passed an irreversible phase cannot go below a floor at the version itself. */
+function fixOrRevert(run: Run): string {
+  const { noReturn, floor, pair, version } = run.target;
+  return noReturn && compareVersionOrder(floor, pair) === 0
+    ? `Release a fix, because the bundle allows no rollback from ${version}`
+    : `Release a fix, or run ${command("revert", run)}`;
+}
 
 const BY_COMPARISON = { ...BY_GATE, blamesVersion: true, remedy: afterTrouble, accept: acceptTrouble } as const;
 

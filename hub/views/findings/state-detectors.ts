@@ -115,6 +115,7 @@ function failure({ bundle, digest }: FailedVersion, { member, context }: SiteFac
   const facts = {
     ...releaseOf(digest, context),
     ...(member.site.report?.imported && { byDrive: true as const }),
+    ...(item?.failed?.unhealthy?.startsWith("upgrade.cattle.io/") && { byPlan: true as const }),
     runs: running && !running.removes ? running.version : null,
     code,
   };
