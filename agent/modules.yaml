@@ -42,6 +42,7 @@ observe:
   - live-state.ts
   - node-facts.ts
   - node-load.ts
+  - nodes.ts
   - observe-object.ts
   - observe-pod.ts
   - pod-failure.ts
@@ -84,7 +85,6 @@ images:
   - image-state.ts
   - image-store.ts
   - needed-images.ts
-  - nodes.ts
   - registry-probe.ts
   - site-mirror.ts
 
@@ -109,6 +109,7 @@ plan:
   - apply-plan.ts
   - apply-step.ts
   - blocking-pods.ts
+  - closed-nodes.ts
   - committed-objects.ts
   - job-reruns.ts
   - jobs.ts

@@ -97,6 +97,7 @@ kubernetes:
   - cluster-scoped-kinds.ts
   - health-checked-kinds.ts
   - health.ts
+  - foreign-data.ts
   - helm-releases.ts
   - json-differences.ts
   - keep-marks.ts

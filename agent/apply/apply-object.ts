@@ -1,4 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
+import { hasForeignData } from "../../shared/kubernetes/foreign-data.ts";
 import { FIELD_MANAGER, formatRef, type KubeObject, type ObjectRef } from "../../shared/kubernetes/kube-object.ts";
 import {
   type FieldPath,
@@ -335,11 +336,11 @@ class ObjectWriter {
 
   private async recreateOrKeep(reason: string): Promise<Omit<ApplyResult, "differences">> {
     const { kube, live, journal } = this.deps;
-    const { ref, ifImmutable } = this.step;
+    const { ref, ifImmutable, keepsForeignData } = this.step;
     const allow = ifImmutable === "recreate" ? this.deps.allow : "nothing";
     const old = await kube.get(ref);
     if (old !== null) {
-      if (ifImmutable === "keep")
+      if (ifImmutable === "keep" || (keepsForeignData && hasForeignData(old)))
         return { ...this.result("kept", old), retainedMessage: `stays as it is, to keep its data: ${reason}` };
       const uid = String(old.metadata["uid"] ?? "");
       const options = { uid, propagation: await safePropagation(ref, allow, kube, this.desired) };

@@ -46,7 +46,7 @@ export function failureCode({ error }: Failure): ErrorCode {
 
 export function failureMessage({ object, step, error }: Failure): string {
   if (isUnblocking(step) && isJob(step.ref))
-    return `${object} came from an abandoned version, and cannot start: delete it, or run \`skerry-agent install\` to give the agent this right; ${error.message}`;
+    return `${object} came from an earlier version, and cannot start: delete it, or run \`skerry-agent install\` to give the agent this right; ${error.message}`;
   if (isUnblocking(step) && error instanceof KubeError && error.errorClass === "forbidden")
     return `${object} blocks its StatefulSet: ${POD_RIGHTS_FIX}; ${error.message}`;
   const message = `${object}: ${error.message}`;

@@ -9,9 +9,9 @@ import {
 } from "../../shared/kubernetes/agent-failover.ts";
 import { listCopies } from "../failover/copy-pods.ts";
 import { leftOutOf } from "../failover/state-secret.ts";
-import { clusterNode, isPlaceForAgent } from "../images/nodes.ts";
 import { connect, type KubeSettings } from "../kube/connect.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
+import { clusterNode, isPlaceForAgent } from "../observe/nodes.ts";
 
 /**
  * Returns no findings outside of the agent's Pod, at a site with one node, or if the API server

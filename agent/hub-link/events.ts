@@ -72,7 +72,7 @@ function changeEvents({ step, outcome, acceptedDifferences, retainedMessage }: C
   }
   if (retainedMessage !== undefined) drafts.push({ kind: "drift", object, words: retainedMessage });
   if (isUnblocking(step) && isJob(step.ref))
-    drafts.push({ kind: "pruned", object, words: "it came from an abandoned version, and could not start" });
+    drafts.push({ kind: "pruned", object, words: "it came from an earlier version, and could not start" });
   else if (isUnblocking(step))
     drafts.push({ kind: "recreated", object, words: "it was outdated and not ready, and blocked its StatefulSet" });
   if (isPruning(step)) drafts.push({ kind: "pruned", object });

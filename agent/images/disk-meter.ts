@@ -1,7 +1,7 @@
 import type { Clock } from "../../shared/ports.ts";
 import type { Servers } from "../kube/kube.ts";
-import { freeInStats } from "../observe/node-facts.ts";
-import type { ClusterNode } from "./nodes.ts";
+import { type DiskSpace, diskInStats } from "../observe/node-facts.ts";
+import type { ClusterNode } from "../observe/nodes.ts";
 
 /** The kubelet itself measures its disks this often. */
 const FRESH_MS = 10_000;
@@ -13,21 +13,21 @@ const FRESH_MS = 10_000;
 export class DiskMeter {
   private readonly kube: Pick<Servers, "kubeletStats">;
   private readonly clock: Pick<Clock, "monotonic">;
-  private readonly last = new Map<string, { at: number; free: number | undefined }>();
+  private readonly last = new Map<string, { at: number; disk: DiskSpace | undefined }>();
 
   constructor(kube: Pick<Servers, "kubeletStats">, clock: Pick<Clock, "monotonic">) {
     this.kube = kube;
     this.clock = clock;
   }
 
-  /** Returns a percentage. The last one stays while the kubelet does not answer. */
-  async freeOn({ name, kubelet, isReady }: ClusterNode): Promise<number | undefined> {
+  /** The last measurement stays while the kubelet does not answer. */
+  async diskOf({ name, kubelet, isReady }: ClusterNode): Promise<DiskSpace | undefined> {
     const last = this.last.get(name);
     const isFresh = last !== undefined && this.clock.monotonic() - last.at < FRESH_MS;
-    if (isFresh || kubelet === null || !isReady) return last?.free;
+    if (isFresh || kubelet === null || !isReady) return last?.disk;
     const stats = await this.kube.kubeletStats(kubelet.host, kubelet.port).catch(() => null);
-    const free = freeInStats(stats?.summary ?? {}) ?? last?.free;
-    this.last.set(name, { at: this.clock.monotonic(), free });
-    return free;
+    const disk = diskInStats(stats?.summary ?? {}) ?? last?.disk;
+    this.last.set(name, { at: this.clock.monotonic(), disk });
+    return disk;
   }
 }

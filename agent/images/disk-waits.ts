@@ -1,18 +1,19 @@
+import type { DiskSpace } from "../observe/node-facts.ts";
+import { RECOVERY_SHARE, reserveOf } from "./disk-room.ts";
 import type { Holder, LiveHolder } from "./holder-pod.ts";
 import type { ImageState } from "./image-state.ts";
 
 const HOUR_MS = 3_600_000;
 /** A disk counts as freed if this many percent more are free than during any earlier attempt. */
 const FREED_PERCENT = 5;
-/** k3s evicts Pods when 5 % of the disk are free, and ends the pressure only at this percentage. */
-const RECOVERY_PERCENT = 15;
 
 /** What the agent knows about a node's disk now. `now` is a monotonic time in ms. */
 interface Disk {
-  /** The free space in percent, if it has been measured. */
-  free: number | undefined;
+  /** This is undefined unless the disk has just been measured. */
+  space: DiskSpace | undefined;
+  /** The bytes that the download needs, or 0 if it must start however little is free. */
+  needed: number;
   now: number;
-  isUrgent: boolean;
 }
 
 interface Download {
@@ -23,15 +24,13 @@ interface Download {
   until: number;
   /** The most free space that an attempt has had, in percent. */
   mostFree: number;
-  /** A person has asked for the download, however little of the disk is free. */
-  isRequested?: boolean;
 }
 
 /**
- * Decides when a download may go on after disk pressure. Another program may have filled the disk,
- * so the second attempt starts as soon as the pressure ends. If the disk fills again, the image is
- * the likely cause, and each attempt makes the kubelet evict Pods. So the next attempts wait for 1
- * hour, 2 hours and so on, unless somebody frees more space.
+ * Decides when a download may start, and when it goes on after disk pressure. Another program may
+ * have filled the disk, so the second attempt starts as soon as the pressure ends. If the disk
+ * fills again, the image is the likely cause, and each attempt makes the kubelet evict Pods. So the
+ * next attempts wait for 1 hour, 2 hours and so on, unless somebody frees more space.
  */
 export class DiskWaits {
   /** The key is the name of the holder. */
@@ -42,9 +41,9 @@ export class DiskWaits {
    * Returns true if a holder that keeps images only for a revert must not run. After disk pressure,
    * its images may be gone, and must not fill the disk again.
    */
-  givesUp({ name, node }: Holder, free = 0): boolean {
+  givesUp({ name, node }: Holder, space: DiskSpace | undefined): boolean {
     if (node.hasDiskPressure) this.givenUp.add(name);
-    else if (free >= 2 * RECOVERY_PERCENT) this.givenUp.delete(name);
+    else if (space && space.free >= 2 * RECOVERY_SHARE * space.size) this.givenUp.delete(name);
     return this.givenUp.has(name);
   }
 
@@ -54,7 +53,8 @@ export class DiskWaits {
 
   /** Returns null if the holder may run. `pod` is its Pod, if it has one. */
   check({ name, node }: Holder, pod: LiveHolder | undefined, disk: Disk): ImageState | null {
-    const { free = 0, now, isUrgent } = disk;
+    const { space, needed, now } = disk;
+    const free = space === undefined ? 0 : (100 * space.free) / space.size;
     const download: Download = this.downloads.get(name) ?? {
       abandoned: new Set(),
       pauseMs: 0,
@@ -66,14 +66,15 @@ export class DiskWaits {
     if (node.hasDiskPressure && pod !== undefined && !abandoned.has(pod.uid)) {
       download.pauseMs = abandoned.size === 0 ? 0 : HOUR_MS * 2 ** (abandoned.size - 1);
       download.until = now + download.pauseMs;
-      download.isRequested = false;
       abandoned.add(pod.uid);
     }
     const isPaused = now < download.until && free < mostFree + FREED_PERCENT;
     if (!node.hasDiskPressure && !isPaused) {
-      const isTooFull = (disk.free ?? 100) < RECOVERY_PERCENT && pod === undefined;
-      if (isTooFull && !isUrgent && !download.isRequested) {
-        const message = `waiting for disk space on node ${node.name}; the download starts when ${RECOVERY_PERCENT} % are free, or after \`skerry site retry\``;
+      const lacking = space === undefined || needed === 0 ? 0 : needed + reserveOf(space.size) - space.free;
+      if (lacking > 0) {
+        // Each change of the message causes a report, so the number is rounded up to one digit.
+        const step = 10 ** Math.max(6, Math.floor(Math.log10(lacking)));
+        const message = `waiting for disk space on node ${node.name}; the download starts when ${(Math.ceil(lacking / step) * step) / 1e6} MB more are free, or after \`skerry site retry\``;
         return { state: "downloading", message, needsDiskSpace: true };
       }
       Object.assign(download, { until: now, mostFree: Math.max(mostFree, free) });
@@ -85,8 +86,7 @@ export class DiskWaits {
   }
 
   endPauses(): void {
-    for (const download of this.downloads.values())
-      Object.assign(download, { until: Number.NEGATIVE_INFINITY, isRequested: true });
+    for (const download of this.downloads.values()) download.until = Number.NEGATIVE_INFINITY;
   }
 
   forgetAllExcept(holders: ReadonlyMap<string, Holder>): void {

@@ -28,6 +28,8 @@ export interface DownloadDeps {
   open: OpenFile;
   /** Returns how many bytes the download may still write to the disk. */
   freeSpace(): number;
+  /** Returns how many of these bytes must still be free once these layers are downloaded. */
+  reserveFor?(layers: readonly Layer[]): number;
   /**
    * Both numbers are bytes of the layers that the site lacked, using the sizes in the image
    * manifest.
@@ -110,6 +112,9 @@ class Download {
     );
     this.total = lacking.reduce((sum, { size }) => sum + size, 0);
     this.deps.onProgress(0, this.total);
+    const reserve = lacking.length === 0 ? 0 : (this.deps.reserveFor?.(lacking) ?? 0);
+    const begun = lacking.map(({ digest }) => sizeOf(this.file(digest)) + sizeOf(`${this.file(digest)}.part`));
+    if (reserve > 0) this.requireFreeSpace(begun.reduce((rest, bytes) => rest - bytes, this.total) + reserve);
 
     // All downloads come before any layer is rebuilt, so that an unreliable link does not make the
     // site repeat CPU-heavy work.

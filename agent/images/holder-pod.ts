@@ -4,9 +4,9 @@ import { mentionsRateLimit } from "../../shared/images/rate-limit-text.ts";
 import type { AsJson, Container, Metadata, PodSpec } from "../../shared/kubernetes/api-types.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
 import { condition } from "../observe/conditions.ts";
+import { type ClusterNode, MIRROR_PORT, mayRunOn } from "../observe/nodes.ts";
 import { holderPrograms } from "./holder-programs.ts";
 import type { RegistryLogin, WorkloadImages } from "./needed-images.ts";
-import { type ClusterNode, MIRROR_PORT, mayRunOn } from "./nodes.ts";
 
 /**
  * A holder is a Pod that makes the kubelet pull images, and keeps them in use so that garbage

@@ -3,9 +3,11 @@ import { AppError, formatError, isRefusal } from "../../shared/errors.ts";
 import { requestedWaitMs } from "../../shared/http/retry-after.ts";
 import { looksLikeAddress } from "../../shared/http/source-address.ts";
 import { repositoryOf } from "../../shared/images/image-layout.ts";
+import type { Layer } from "../../shared/images/oci.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { pinnedDigest } from "../../shared/render/images.ts";
 import type { OpenFile, Source } from "../../shared/source/source.ts";
+import { spaceOnNode } from "./disk-room.ts";
 import { type DownloadDeps, downloadImage, type WantedImage } from "./download-image.ts";
 import type { ImageState, MirroredImage } from "./image-state.ts";
 import { type ImageStore, nameOf } from "./image-store.ts";
@@ -22,6 +24,10 @@ export interface ImageRequest {
    */
   isNeeded: boolean;
   isEmergency: boolean;
+  /** If this is true, the download starts even if little of the disk is free. */
+  isUrgent?: boolean;
+  /** The version has not started, and the node is under disk pressure, so the files must go. */
+  isGivenUp?: boolean;
   /**
    * This is true if a holder is about to pull the image's twin. Until then, other Pods on that node
    * ask for the original layers.
@@ -30,6 +36,8 @@ export interface ImageRequest {
 }
 
 export interface ImageDownloaderDeps extends Pick<DownloadDeps, "store" | "freeSpace"> {
+  /** Returns how many bytes of `freeSpace` only an urgent download may use. */
+  reserve(): number;
   sources: readonly Source[];
   limit: TransferLimit;
   clock: Clock;
@@ -38,7 +46,7 @@ export interface ImageDownloaderDeps extends Pick<DownloadDeps, "store" | "freeS
   onChange(): void;
 }
 
-interface Download extends WantedImage, Pick<ImageRequest, "isNeeded" | "isEmergency" | "isTwinDue"> {
+interface Download extends WantedImage, Pick<ImageRequest, "isNeeded" | "isEmergency" | "isUrgent" | "isTwinDue"> {
   /** This is null until a mirror has shown that it has the image. */
   progress: { done: number; total: number } | null;
   /** The error of the last attempt. */
@@ -98,14 +106,23 @@ export class ImageDownloader {
     });
     // Several nodes and versions may want the same image.
     for (const [name, same] of Map.groupBy(images, nameOf)) {
+      if (same.every((request) => request.isGivenUp)) {
+        this.wantedAt.set(name, Number.NEGATIVE_INFINITY);
+        continue;
+      }
       const download = before.get(name) ?? (same[0] as Download);
+      const isUrgent = same.some((request) => request.isUrgent);
       const isNeeded = same.some((request) => request.isNeeded);
       const isEmergency = same.some((request) => request.isEmergency);
-      if ((isNeeded && !download.isNeeded) || (isEmergency && !download.isEmergency))
+      if (
+        (isNeeded && !download.isNeeded) ||
+        (isEmergency && !download.isEmergency) ||
+        (isUrgent && !download.isUrgent)
+      )
         Object.assign(download, { retryAt: 0, longPauses: 0 });
       const isTwinDue = same.some((request) => request.isTwinDue);
       if (isTwinDue) download.askedForOriginal = 0;
-      this.downloads.set(name, Object.assign(download, { isNeeded, isEmergency, isTwinDue }));
+      this.downloads.set(name, Object.assign(download, { isNeeded, isEmergency, isUrgent, isTwinDue }));
     }
     this.startNext();
   }
@@ -117,6 +134,12 @@ export class ImageDownloader {
     const stored = this.storedImage(download);
     if (stored !== null) return { at: "agent", twin: stored.twin && `${download.repository}@${stored.twin}` };
     return isLeftToRegistry(download) ? { at: "registry" } : { at: "mirror", state: waitingState(download) };
+  }
+
+  /** Returns undefined unless the agent has the whole image. */
+  layersOf(request: Pick<ImageRequest, "image" | "platform">): readonly Layer[] | undefined {
+    const wanted = wantedImage(request);
+    return wanted === null ? undefined : this.deps.store.completeImage(wanted)?.layers;
   }
 
   /** Call this when a runtime has asked for a file that the store does not have. */
@@ -144,7 +167,7 @@ export class ImageDownloader {
     const copyAll = async (): Promise<void> => {
       const images = requests.flatMap((request) => wantedImage(request) ?? []);
       for (const wanted of images) {
-        await downloadImage(wanted, this.depsFor(imageFile)).catch((error: unknown) => {
+        await downloadImage(wanted, this.depsFor(imageFile, { isNeeded: false })).catch((error: unknown) => {
           // A bundle may have images that only sites of another platform run.
           if (!(error instanceof AppError) || error.code !== "image") throw error;
         });
@@ -208,7 +231,7 @@ export class ImageDownloader {
       if (imageFile === undefined) continue;
       const open = looksLikeAddress(address) ? this.overLink(imageFile, download) : imageFile;
       try {
-        const deps = { ...this.depsFor(open), onProgress, isWhole: needsOriginal(download) };
+        const deps = { ...this.depsFor(open, download), onProgress, isWhole: needsOriginal(download) };
         if ((await downloadImage(download, deps)) === null) continue;
         Object.assign(download, { error: null, attempts: 0, longPauses: 0, progress: null });
         return;
@@ -227,10 +250,14 @@ export class ImageDownloader {
     Object.assign(download, { error, attempts: download.attempts + 1 });
   }
 
-  private depsFor(open: OpenFile): DownloadDeps {
-    const { store, freeSpace, log } = this.deps;
+  private depsFor(open: OpenFile, { isNeeded, isUrgent }: Pick<Download, "isNeeded" | "isUrgent">): DownloadDeps {
+    const { store, freeSpace, reserve, log } = this.deps;
+    // The agent's volume is usually on the node's disk, where the node then needs room for its own
+    // copy.
+    const reserveFor = (layers: readonly Layer[]): number =>
+      isUrgent ? 0 : reserve() + (isNeeded ? spaceOnNode(layers) : 0);
     const onBadDelta = (error: AppError): void => log.warn({ words: formatError(error) }, "downloading a whole layer");
-    return { store, freeSpace, open, onBadDelta, onProgress: () => {} };
+    return { store, freeSpace, reserveFor, open, onBadDelta, onProgress: () => {} };
   }
 
   /**

@@ -5,6 +5,7 @@ import { FIELD_MANAGER, type KubeObject } from "../../shared/kubernetes/kube-obj
 import type { Clock } from "../../shared/ports.ts";
 import { imagesOf } from "../../shared/render/images.ts";
 import { type Kube, KubeError, type KubeErrorClass, type Servers } from "../kube/kube.ts";
+import { type ClusterNode, clusterNode } from "../observe/nodes.ts";
 import { DiskMeter } from "./disk-meter.ts";
 import { DiskWaits } from "./disk-waits.ts";
 import {
@@ -31,9 +32,9 @@ import {
   worstOf,
 } from "./image-state.ts";
 import type { WorkloadImages } from "./needed-images.ts";
-import { type ClusterNode, clusterNode } from "./nodes.ts";
 import type { RegistryProbe } from "./registry-probe.ts";
 import type { SiteMirror } from "./site-mirror.ts";
+import { neededSpace } from "./space-needs.ts";
 
 /** A revision whose images should be on the nodes. */
 export interface WantedImages {
@@ -59,8 +60,8 @@ export interface ImageKeeperDeps {
   clock: Pick<Clock, "monotonic">;
   /** Name of the agent's own Deployment. */
   deployment: string;
-  mirror: Pick<SiteMirror, "want" | "stateOf" | "wasAskedFor">;
-  registries: Pick<RegistryProbe, "answerFor" | "hasProxy">;
+  mirror: Pick<SiteMirror, "want" | "stateOf" | "layersOf" | "wasAskedFor">;
+  registries: Pick<RegistryProbe, "answerFor" | "hasProxy" | "layersOf" | "forgetLayers">;
 }
 
 const POD = { apiVersion: "v1", kind: "Pod" };
@@ -82,11 +83,22 @@ export class ImageKeeper {
   /** Namespaces in which a holder can have a ConfigMap. */
   private readonly withConfigMaps = new Set<string>();
   private readonly meter: DiskMeter;
-  readonly diskWaits = new DiskWaits();
+  private readonly diskWaits = new DiskWaits();
+  /** The bytes that each running download is known to take, by the name of its holder. */
+  private readonly downloads = new Map<string, { node: string; bytes: number }>();
+  /** The keys of the revisions that wait for disk space, and of those that a person has let go. */
+  private waitingForDisk: readonly string[] = [];
+  private requested: readonly string[] = [];
 
   constructor(deps: ImageKeeperDeps) {
     this.deps = deps;
     this.meter = new DiskMeter(deps.kube, deps.clock);
+  }
+
+  /** Lets the downloads that wait for disk space start, because a person has asked for that. */
+  endDiskWaits(): void {
+    this.requested = [...new Set([...this.requested, ...this.waitingForDisk])];
+    this.diskWaits.endPauses();
   }
 
   /**
@@ -104,8 +116,12 @@ export class ImageKeeper {
       const isLacking = this.live.some((pod) => pod.node === node.name && pod.lacksAgentImage === agentImage);
       return isLacking ? "agent-last" : "agent-first";
     };
+    const hasPressure = nodes.some(({ hasDiskPressure }) => hasDiskPressure);
+    this.requested = this.requested.filter((key) => !hasPressure && wanted.some((revision) => revision.key === key));
+    if (!wanted.some(({ isNext }) => isNext)) this.deps.registries.forgetLayers();
     const planned = wanted.map((revision) => ({
       ...revision,
+      isUrgent: revision.isUrgent === true || this.requested.includes(revision.key),
       holders: holdersFor(revision.bundle, revision.workloads, nodes, agentImage, formOf),
     }));
     this.wantFromMirror(planned);
@@ -119,6 +135,10 @@ export class ImageKeeper {
     const [needed, urgent] = [namesOf(({ isSpare }) => !isSpare), namesOf(({ isUrgent }) => isUrgent === true)];
     const kept = namesOf(({ isNext }) => !isNext);
     this.diskWaits.forgetAllExcept(holders);
+    for (const name of this.downloads.keys()) {
+      const holder = holders.get(name);
+      if (holder === undefined || missingImages(holder, this.live).length === 0) this.downloads.delete(name);
+    }
 
     const states = new Map<string, ImageState>();
     const active: Holder[] = [];
@@ -136,12 +156,14 @@ export class ImageKeeper {
     }
     // A node that is down does not delay an update, unless all nodes are down.
     const counts = ({ node }: Holder): boolean => node.isReady || !nodes.some(({ isReady }) => isReady);
-    return new Map(
+    const result = new Map(
       revisions.map((revision) => [
         revision.key,
         worstOf(revision.holders.filter(counts).flatMap(({ name }) => states.get(name) ?? [])),
       ]),
     );
+    this.waitingForDisk = [...result].flatMap(([key, { needsDiskSpace }]) => (needsDiskSpace ? key : []));
+    return result;
   }
 
   private async readCluster(): Promise<{ nodes: ClusterNode[]; agentImage: string } | ImageState> {
@@ -196,18 +218,20 @@ export class ImageKeeper {
   }
 
   private wantFromMirror(revisions: readonly (WantedImages & { holders: readonly Holder[] })[]): void {
-    const requests = revisions.flatMap(({ holders, isEmergency = false }) =>
+    const requests = revisions.flatMap(({ holders, isEmergency = false, isNext, isUrgent, isSpare }) =>
       holders
         .filter(({ node }) => node.asksAgent)
         .flatMap((holder) => {
           const missing = missingImages(holder, this.live);
-          const { name, platform, isReady } = holder.node;
+          const { name, platform, isReady, hasDiskPressure } = holder.node;
           const twinsDue = new Set(this.live.flatMap((pod) => (isReady && pod.node === name ? pod.twinsDue : [])));
           return holder.images.map((image) => ({
             image,
             platform,
             isEmergency,
             isNeeded: missing.includes(image),
+            ...((isUrgent || (!isNext && !isSpare && missing.includes(image))) && { isUrgent: true }),
+            ...(isNext && hasDiskPressure && { isGivenUp: true }),
             ...(twinsDue.has(image) && { isTwinDue: true }),
           }));
         }),
@@ -248,13 +272,25 @@ export class ImageKeeper {
     if (kept.has(name) || missingImages(holder, keeping).length === 0) return null;
     const pod = this.live.find((each) => each.name === name && !each.isDeleting);
     // The free space decides only whether a download starts.
-    const free = pod === undefined && !node.hasDiskPressure ? await this.meter.freeOn(node) : undefined;
-    return this.diskWaits.check(holder, pod, { free, now: this.deps.clock.monotonic(), isUrgent });
+    const space = pod === undefined && !node.hasDiskPressure ? await this.meter.diskOf(node) : undefined;
+    const { mirror, registries, clock } = this.deps;
+    const layersOf = (image: string) =>
+      mirror.layersOf({ image, platform: node.platform }) ?? registries.layersOf(image, node.platform);
+    const own =
+      space === undefined || isUrgent ? { known: 0, assumed: 0 } : neededSpace(holder, this.live, space, layersOf);
+    if (own === null) return { state: "downloading", message: "checking the size of the images" };
+    const others = [...this.downloads].filter(([other, each]) => other !== name && each.node === node.name);
+    const bytes = own.known + own.assumed;
+    const needed = bytes === 0 ? 0 : others.reduce((sum, [, each]) => sum + each.bytes, bytes);
+    const wait = this.diskWaits.check(holder, pod, { space, needed, now: clock.monotonic() });
+    if (wait !== null) this.downloads.delete(name);
+    else if (space !== undefined) this.downloads.set(name, { node: node.name, bytes: own.known });
+    return wait;
   }
 
   private async givesUp(holder: Holder): Promise<boolean> {
-    const free = this.diskWaits.hasGivenUp(holder) ? await this.meter.freeOn(holder.node) : undefined;
-    return this.diskWaits.givesUp(holder, free);
+    const space = this.diskWaits.hasGivenUp(holder) ? await this.meter.diskOf(holder.node) : undefined;
+    return this.diskWaits.givesUp(holder, space);
   }
 
   private async apply(holder: Holder): Promise<ImageState> {

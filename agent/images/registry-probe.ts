@@ -1,8 +1,10 @@
 import { AppError } from "../../shared/errors.ts";
 import { HttpClient } from "../../shared/http/http-client.ts";
 import { retryAfterOf } from "../../shared/http/retry-after.ts";
+import type { Descriptor } from "../../shared/images/oci.ts";
 import type { Clock } from "../../shared/ports.ts";
 import type { SiteConnector } from "../network/site-connector.ts";
+import { readLayers, registryOf } from "./registry-layers.ts";
 
 /** A result is kept for as long as the kubelet's longest pause between two pulls. */
 const VALID_MS = 300_000;
@@ -10,14 +12,15 @@ const VALID_MS = 300_000;
 export type RegistryAnswer = "answers" | "limits" | "silent";
 
 /**
- * Distinguishes a registry that is unreachable from a registry that refuses a login. containerd 2
- * reports neither after it has asked the agent. The probe sends no credentials, and reads no
- * content.
+ * Asks a registry how large an image is, and whether it is unreachable or refuses a login.
+ * containerd 2 reports neither after it has asked the agent. The probe sends no credentials, and
+ * reads no layers.
  */
 export class RegistryProbe {
   private readonly clock: Pick<Clock, "monotonic">;
   private readonly connector: SiteConnector;
-  /** The key is the host of the registry. */
+  private readonly layers = new Map<string, { layers?: readonly Descriptor[] | null; until: number }>();
+  /** The key is the address of the registry. */
   private readonly results = new Map<string, { answer: RegistryAnswer | null; until: number }>();
 
   constructor(clock: Pick<Clock, "monotonic">, connector: SiteConnector) {
@@ -34,21 +37,36 @@ export class RegistryProbe {
    * probe if one is due.
    */
   answerFor(image: string): RegistryAnswer | null {
-    const [, host = "docker.io"] = /^([^/]*[.:][^/]*|localhost)\//.exec(image) ?? [];
+    const { origin } = registryOf(image);
     const now = this.clock.monotonic();
-    const result = this.results.get(host) ?? { answer: null, until: now };
+    const result = this.results.get(origin) ?? { answer: null, until: now };
     if (result.until <= now) {
-      this.results.set(host, Object.assign(result, { until: now + VALID_MS }));
-      void probe(host, this.connector).then(({ answer, waitMs = 0 }) =>
+      this.results.set(origin, Object.assign(result, { until: now + VALID_MS }));
+      void probe(origin, this.connector).then(({ answer, waitMs = 0 }) =>
         Object.assign(result, { answer, until: Math.max(result.until, this.clock.monotonic() + waitMs) }),
       );
     }
     return result.answer;
   }
+
+  /** Returns undefined before the registry's first answer, and null if it has not told the size. */
+  layersOf(image: string, platform: string): readonly Descriptor[] | null | undefined {
+    const [key, now] = [`${image} ${platform}`, this.clock.monotonic()];
+    const known = this.layers.get(key) ?? { until: now };
+    if (known.layers == null && known.until <= now) {
+      this.layers.set(key, Object.assign(known, { until: now + VALID_MS }));
+      void readLayers(image, platform, this.connector).then((layers) => Object.assign(known, { layers }));
+    }
+    return known.layers;
+  }
+
+  forgetLayers(): void {
+    this.layers.clear();
+  }
 }
 
-async function probe(host: string, connector: SiteConnector): Promise<{ answer: RegistryAnswer; waitMs?: number }> {
-  const url = `https://${host === "docker.io" ? "registry-1.docker.io" : host}/v2/`;
+async function probe(origin: string, connector: SiteConnector): Promise<{ answer: RegistryAnswer; waitMs?: number }> {
+  const url = `${origin}/v2/`;
   let client: HttpClient | undefined;
   try {
     // The node does not leave out a proxy that fails, so neither does the probe.

@@ -1,16 +1,18 @@
 import type { Server } from "node:http";
 import { join } from "node:path";
-import { freeDiskSpace } from "../../shared/files/free-disk-space.ts";
+import { diskSize, freeDiskSpace } from "../../shared/files/free-disk-space.ts";
+import type { Layer } from "../../shared/images/oci.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { pinnedDigest } from "../../shared/render/images.ts";
 import type { Source } from "../../shared/source/source.ts";
 import { type AgentConfig, bytesOf } from "../config.ts";
 import type { Kube } from "../kube/kube.ts";
+import { clusterNode, MIRROR_PORT } from "../observe/nodes.ts";
+import { reserveOf } from "./disk-room.ts";
 import { hasImage } from "./download-image.ts";
 import { ImageDownloader, type ImageRequest } from "./image-downloader.ts";
 import type { MirroredImage } from "./image-state.ts";
 import { imageStoreIn } from "./image-store.ts";
-import { clusterNode, MIRROR_PORT } from "./nodes.ts";
 import { imageServer } from "./serve-images.ts";
 import { TransferLimit } from "./transfer-limit.ts";
 
@@ -50,12 +52,13 @@ export class SiteMirror {
       clock,
     });
     const freeSpace = (): number => (freeDiskSpace(dataDir) ?? Number.POSITIVE_INFINITY) - RESERVED_BYTES;
+    const reserve = (): number => Math.max(0, reserveOf(diskSize(dataDir) ?? 0) - RESERVED_BYTES);
     const onRequest = (digest: string, isStored: boolean): void => {
       if (isStored) this.asked.add(digest);
       else this.downloader.onLacking(digest);
     };
     this.deps = deps;
-    this.downloader = new ImageDownloader({ ...deps, store, limit, freeSpace });
+    this.downloader = new ImageDownloader({ ...deps, store, limit, freeSpace, reserve });
     this.server = imageServer({ store, clock, log, onRequest });
     this.server.on("error", ({ message }) => log.warn({ words: message }, "cannot serve images; trying again"));
   }
@@ -67,6 +70,10 @@ export class SiteMirror {
 
   stateOf(request: Pick<ImageRequest, "image" | "platform">): MirroredImage {
     return this.downloader.stateOf(request);
+  }
+
+  layersOf(request: Pick<ImageRequest, "image" | "platform">): readonly Layer[] | undefined {
+    return this.downloader.layersOf(request);
   }
 
   /** `image` must include a digest. */

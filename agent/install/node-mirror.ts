@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Document, isMap, isScalar, isSeq, parseDocument } from "yaml";
 import { AppError } from "../../shared/errors.ts";
-import { MIRROR_PORT } from "../images/nodes.ts";
+import { MIRROR_PORT } from "../observe/nodes.ts";
 
 /**
  * These functions edit the texts of a node's files, so that containerd asks the agent for images

@@ -1,7 +1,7 @@
 import { type KubeObject, objectAt } from "../../shared/kubernetes/kube-object.ts";
 import type { Clock } from "../../shared/ports.ts";
-import { type ClusterNode, clusterNode, mayRunOn } from "../images/nodes.ts";
 import type { Kube } from "../kube/kube.ts";
+import { type ClusterNode, clusterNode, mayRunOn } from "../observe/nodes.ts";
 import type { Volume } from "./plan-install.ts";
 import { pollUntil } from "./poll.ts";
 

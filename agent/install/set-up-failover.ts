@@ -7,8 +7,8 @@ import { formatRef, type KubeObject, objectAt, objectsAt, refOf } from "../../sh
 import type { Clock } from "../../shared/ports.ts";
 import { readFailoverLease, writeFailoverLease } from "../failover/failover-lease.ts";
 import { RELEASED } from "../failover/lease-rules.ts";
-import { type ClusterNode, clusterNode, isPlaceForAgent, mayRunOn } from "../images/nodes.ts";
 import { type Kube, KubeError } from "../kube/kube.ts";
+import { type ClusterNode, clusterNode, isPlaceForAgent, mayRunOn } from "../observe/nodes.ts";
 import { readActingLease } from "../upgrade/acting-lease.ts";
 import { AGENT_NAME, claimObject } from "./agent-objects.ts";
 import { applyObjects, removeObject } from "./apply-install.ts";

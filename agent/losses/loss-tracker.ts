@@ -1,20 +1,31 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { AppError } from "../../shared/errors.ts";
-import { formatRef, type JsonObject, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import { distinctLosses, type Loss, MAX_LOSSES } from "../../shared/messages/losses.ts";
 import { isSettled } from "../../shared/messages/report.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
-import { findLosses, lastingLosses } from "../../shared/render/losses.ts";
+import { mountedClaims } from "../../shared/render/losses.ts";
 import type { EventDraft } from "../hub-link/events.ts";
 import type { Kube } from "../kube/kube.ts";
-import type { AgentStore, BundleState, StoredLoss } from "../store/store.ts";
-import { isRollingBack } from "../target/bundle-state.ts";
+import type { AgentStore, BundleState, PossibleLoss, StoredLoss } from "../store/store.ts";
+import { isRollingBack, isSameRevision } from "../target/bundle-state.ts";
+import type { TrialState } from "../target/trial-state.ts";
 import { changesWebhook, workloadsToProbe } from "./admission-changes.ts";
+import { deletedNeeds, findWorking } from "./find-working.ts";
+import { judgeLoss } from "./judge-loss.ts";
+import { LiveCluster } from "./live-cluster.ts";
 import { type Probe, probePod } from "./probe-pod.ts";
-import { changesPlacement, objectsAfter, objectsBefore, type Update, withOwner } from "./update.ts";
+import { droppedObjects, isOwn, objectsAfter, objectsBefore, type Update, withOwner } from "./update.ts";
 
 /** Admission reads from caches, which need a moment to learn of a changed or pruned object. */
 const SETTLE_MS = 2_000;
+/** A loss must last this long, because an operator may be about to create what is missing. */
+const CONFIRM_MS = 10_000;
+/** While Pods are being deleted, the site waits up to this long for the cluster to settle. */
+const CONFIRM_AT_MOST_MS = 90_000;
+/**
+ * For this long, the site looks at a new loss at growing intervals, to see whether it has ended.
+ */
+const FOLLOW_MS = 3_600_000;
 /** After this time, no further dry run starts, so that the other bundles are not kept waiting. */
 const MAX_PROBE_MS = 15_000;
 /** An intended loss never ends, so an update forgets the losses that are older than this. */
@@ -25,6 +36,7 @@ interface LossTrackerDeps {
   kube: Kube;
   clock: Clock;
   log: Log;
+  trial: Pick<TrialState, "deployment">;
 }
 
 /**
@@ -36,6 +48,8 @@ export class LossTracker {
   private readonly recordEvent: (event: EventDraft) => void;
   private probedUpdate = "";
   private reviewedSite = "";
+  /** Names the update that the site last suspected of a loss, and the monotonic time in ms. */
+  private suspected = { moment: "", at: Number.NEGATIVE_INFINITY };
   /** This is the monotonic time in ms at which `review` has something to do. */
   reviewAt: number | null = null;
 
@@ -45,37 +59,48 @@ export class LossTracker {
   }
 
   /**
-   * Notes whose Pods the API server accepts. Call this before an update applies anything. Returns
-   * true if the bundle's state has changed.
+   * Notes what works, and whose Pods the API server accepts. Call this before an update applies
+   * anything. Returns true if the bundle's state has changed.
    */
   async beforeUpdate(state: BundleState, update: () => Update): Promise<boolean> {
-    if (state.state !== "applying" || state.admitted !== undefined || isRollingBack(state)) return false;
-    if (this.probedUpdate === momentOf(state)) return false;
-    this.probedUpdate = momentOf(state);
+    if (state.state !== "applying" || returnsToCommitted(state) || this.probedUpdate === momentOf(state)) return false;
     const versions = update();
+    const cluster = this.cluster(versions, new Set());
+    const found = (await findWorking(versions, cluster)).filter((each) => !undoesClaim(each, state, versions));
+    // The update cannot apply anything either, so the next cycle is early enough.
+    if (cluster.isUnreachable) return false;
+    this.probedUpdate = momentOf(state);
     const probes = await this.probe(state, workloadsToProbe(objectsBefore(versions), objectsAfter(versions)));
-    const admitted = [...probes].flatMap(([name, probe]) => (probe.is === "admitted" ? name : []));
-    return admitted.length > 0 && this.save(state, (current) => ({ ...current, admitted }));
+    const names = [...probes].flatMap(([name, probe]) => (probe.is === "admitted" ? name : []));
+    if (cluster.failure !== null) this.goOnWithout(state, "what works before the update", cluster.failure);
+    // What an interrupted update has noted comes first, because that update may have broken it.
+    const working = Map.groupBy([...(state.working ?? []), ...found], placeOf);
+    return this.save(state, (current) => ({
+      ...current,
+      ...(names.length > 0 && { admitted: [...new Set([...(state.admitted ?? []), ...names])] }),
+      ...(working.size > 0 && { working: Array.from(working.values(), ([first]) => first as PossibleLoss) }),
+    }));
   }
 
-  /** Returns the state with the losses that the site stores together with its commit. */
+  /** Returns the state to commit. If anything may be lost, `review` must decide about it. */
   async atCommit(state: BundleState, update: () => Update): Promise<BundleState> {
-    // A rollback or a revert only undoes a change, so it may end losses, but has none of its own.
-    const isRollback = isRollingBack(state);
     const known = (state.losses ?? []).filter(({ at }) => this.deps.clock.now() - at < REMEMBER_MS);
-    if (isRollback && known.length === 0) return withLosses(state, [], undefined);
+    // A rollback undoes what was never committed, so it may end losses, but has none of its own.
+    if (returnsToCommitted(state)) return withLosses(state, known);
     const versions = update();
-    const [before, after] = [objectsBefore(versions), objectsAfter(versions)];
-    const nodes = await this.nodeLabels(state, known, !isRollback && changesPlacement(before, after));
-    const found = isRollback ? [] : findLosses(before, after, nodes);
-    const losses = [...this.stored(found, versions), ...lastingLosses(known, after, nodes)];
-    const admitted = isRollback ? undefined : state.admitted;
-    return withLosses(state, losses, admitted ?? (losses.some(isRefusal) ? [] : undefined));
+    const cluster = this.cluster(versions, droppedObjects(versions));
+    const site = { cluster, manifests: objectsAfter(versions) };
+    const working = await deletedNeeds(versions, cluster);
+    // The controller of a new quota needs a moment to count the Pods.
+    for (const each of state.working ?? [])
+      if ((isRefusal(each) && state.admitted) || (await judgeLoss(each, site)) !== null) working.push(each);
+    const admitted = state.admitted ?? (working.length + known.length > 0 ? [] : undefined);
+    return { ...withLosses(state, known), ...(admitted && { admitted }), ...(working.length > 0 && { working }) };
   }
 
   /**
-   * Repeats the dry runs once the site has pruned. It also drops the losses that the update of
-   * another bundle has ended. Returns true if the bundle's state has changed.
+   * Looks at the cluster again once the site has pruned, and repeats the dry runs. It also drops
+   * the losses that have ended. Returns true if the bundle's state has changed.
    */
   async review(state: BundleState, isPruning: boolean, update: (() => Update) | null): Promise<boolean> {
     const { store, clock } = this.deps;
@@ -83,19 +108,41 @@ export class LossTracker {
       [this.reviewedSite, this.reviewAt] = ["", null];
       return false;
     }
+    const now = clock.monotonic();
     const site = store.bundleStates().map(momentOf).join();
     if (site !== this.reviewedSite || isPruning || store.diskFailure() !== null)
-      [this.reviewedSite, this.reviewAt] = [site, clock.monotonic() + SETTLE_MS];
-    if (this.reviewAt === null || clock.monotonic() < this.reviewAt) return false;
-    this.reviewAt = null;
-    const losses = await this.reviewedLosses(state, update());
-    return this.save(state, (current) => withLosses(current, losses, undefined));
+      [this.reviewedSite, this.reviewAt] = [site, now + SETTLE_MS];
+    if (this.reviewAt === null || now < this.reviewAt) return false;
+    const versions = update();
+    const cluster = this.cluster(versions, droppedObjects(versions));
+    const found = await lostAmong(state.working ?? [], versions, cluster, "drop");
+    if (state.admitted !== undefined && this.suspected.moment !== momentOf(state))
+      this.suspected = { moment: momentOf(state), at: now };
+    const age = now - this.suspected.at;
+    const isUnsure = state.working !== undefined && (found.length > 0 || cluster.failure !== null);
+    if (isUnsure && age < (cluster.hasTerminatingPods || cluster.failure ? CONFIRM_AT_MOST_MS : CONFIRM_MS)) {
+      this.reviewAt = now + SETTLE_MS;
+      return false;
+    }
+    if (state.working && cluster.failure) this.goOnWithout(state, "what works after the update", cluster.failure);
+    const { refused, lasting } = await this.repeatDryRuns(state, versions);
+    const observed = (state.losses ?? []).filter((loss) => !isOfDryRun(loss));
+    const known = [...lasting, ...(await lostAmong(observed, versions, cluster, "keep"))];
+    const losses = [
+      ...[...found, ...refused].map((loss) => ({ ...withOwner(loss, versions), at: clock.now() })),
+      ...known,
+    ];
+    this.reviewAt = losses.length > 0 && age < FOLLOW_MS ? now + Math.max(age, CONFIRM_MS) : null;
+    return this.save(state, (current) => withLosses(current, losses));
   }
 
-  private async reviewedLosses(state: BundleState, versions: Update): Promise<StoredLoss[]> {
+  private async repeatDryRuns(
+    state: BundleState,
+    versions: Update,
+  ): Promise<{ refused: Loss[]; lasting: StoredLoss[] }> {
     const { admitted = [], losses = [] } = state;
-    const after = objectsAfter(versions);
-    const names = new Set([...admitted, ...losses.filter(isRefusal).map(({ object }) => object)]);
+    const [after, known] = [objectsAfter(versions), losses.filter(isOfDryRun)];
+    const names = new Set([...admitted, ...known.map(({ object }) => object)]);
     const workloads = after.filter((object) => names.has(formatRef(refOf(object))));
     const probes = await this.probe(state, workloads);
     // Any webhook can be down for a moment, so only one that the update has changed is a cause.
@@ -107,10 +154,16 @@ export class LossTracker {
         ? [{ kind: "refused", object, what: probe.message }]
         : [],
     );
-    const lasting = lastingLosses(losses, after, await this.nodeLabels(state, losses, false)).filter(
-      (loss) => !isRefusal(loss) || probes.get(loss.object)?.is !== "admitted",
-    );
-    return [...this.stored(refused, versions), ...lasting];
+    return {
+      refused,
+      lasting: known.filter(({ object }) => probes.has(object) && probes.get(object)?.is !== "admitted"),
+    };
+  }
+
+  /** Only an agent in a Pod reaches other Pods, and it connects only to those of the bundle. */
+  private cluster(versions: Update, dropped: ReadonlySet<string>): LiveCluster {
+    const { kube, trial } = this.deps;
+    return new LiveCluster(kube, { dropped, mayConnect: (pod) => trial.deployment !== null && isOwn(pod, versions) });
   }
 
   private async probe(state: BundleState, workloads: readonly KubeObject[]): Promise<Map<string, Probe>> {
@@ -129,27 +182,10 @@ export class LossTracker {
     return probes;
   }
 
-  /** Returns no nodes if nothing depends on them, or if the agent cannot list them. */
-  private async nodeLabels(state: BundleState, known: readonly Loss[], isNeeded: boolean): Promise<JsonObject[]> {
-    if (!isNeeded && !known.some(({ kind }) => kind === "nodes")) return [];
-    try {
-      const { objects } = await this.deps.kube.list({ apiVersion: "v1", kind: "Node" }, {});
-      return objects.map(({ metadata }) => objectAt(metadata, "labels"));
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      this.goOnWithout(state, "whether each workload has a node", error.message);
-      return [];
-    }
-  }
-
   private goOnWithout({ bundle, running }: BundleState, check: string, cause: string): void {
     const words = `the site cannot check ${check}, and goes on: ${cause}`;
     this.deps.log.warn({ bundle, words }, "a loss may go unnoticed");
     if (this.deps.store.diskFailure() === null) this.recordEvent({ kind: "source", digest: running.digest, words });
-  }
-
-  private stored(losses: readonly Loss[], versions: Update): StoredLoss[] {
-    return losses.slice(0, MAX_LOSSES).map((loss) => ({ ...withOwner(loss, versions), at: this.deps.clock.now() }));
   }
 
   private save(state: BundleState, change: (current: BundleState) => BundleState): boolean {
@@ -166,12 +202,49 @@ function momentOf({ running: { digest, values, record }, since }: BundleState): 
   return `${digest} ${values} ${record} ${since}`;
 }
 
+function returnsToCommitted({ committed, running }: BundleState): boolean {
+  return committed !== null && isSameRevision(committed, running);
+}
+
+/** A revert or a fix is meant to give a workload the claim back that it had before. */
+function undoesClaim({ kind, object }: Loss, state: BundleState, { running }: Update): boolean {
+  if (kind !== "claim" || isRollingBack(state)) return kind === "claim";
+  const workload = running.objects.find(({ ref }) => formatRef(ref) === object)?.object;
+  const claims = new Set(workload && mountedClaims(workload));
+  return (state.losses ?? []).some((loss) => loss.object === object && claims.has(loss.what));
+}
+
+function placeOf({ kind, object, what, route }: PossibleLoss): string {
+  return [kind, object, kind === "backend" ? "" : what, route].join(" ");
+}
+
 function isRefusal({ kind }: Loss): boolean {
   return kind === "refused";
 }
 
-function withLosses(state: BundleState, all: readonly StoredLoss[], admitted: BundleState["admitted"]): BundleState {
-  const { losses: _losses, admitted: _admitted, ...rest } = state;
+/** A quota refuses the Pods of a namespace, and the site sees that without a dry run. */
+function isOfDryRun(loss: Loss): boolean {
+  return isRefusal(loss) && !loss.object.startsWith("v1 Namespace ");
+}
+
+/** `ifUnknown` says what happens to an entry about which the cluster gives no answer. */
+async function lostAmong<Each extends PossibleLoss>(
+  entries: readonly Each[],
+  versions: Update,
+  cluster: LiveCluster,
+  ifUnknown: "keep" | "drop",
+): Promise<Each[]> {
+  const [site, lost] = [{ cluster, manifests: objectsAfter(versions) }, [] as Each[]];
+  for (const entry of entries) {
+    const what = await judgeLoss(entry, site);
+    if (typeof what === "string") lost.push({ ...entry, what });
+    else if (what === undefined && ifUnknown === "keep") lost.push(entry);
+  }
+  return lost;
+}
+
+function withLosses(state: BundleState, all: readonly StoredLoss[]): BundleState {
+  const { losses: _losses, admitted: _admitted, working: _working, ...rest } = state;
   const losses = distinctLosses(all).slice(0, MAX_LOSSES);
-  return { ...rest, ...(losses.length > 0 && { losses }), ...(admitted && { admitted }) };
+  return { ...rest, ...(losses.length > 0 && { losses }) };
 }

@@ -1,9 +1,9 @@
-import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { formatRef, identityOf, isJob, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { installsRelease, isOfRelease, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
+import { formatRef, identityOf, isJob, type KubeObject, refOf } from "../../shared/kubernetes/kube-object.ts";
 import type { Loss } from "../../shared/messages/losses.ts";
-import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import type { RenderedBundle } from "../../shared/render/render.ts";
 import { isKept, type WaitingObject } from "../plan/apply-plan.ts";
+import { nameInBundle } from "./live-cluster.ts";
 
 /** Holds the versions that decide what the update of one bundle loses at a site. */
 export interface Update {
@@ -33,18 +33,27 @@ function merged(objects: RenderedBundle["objects"]): KubeObject[] {
   return [...new Map(objects.flatMap(({ ref, object }) => (isJob(ref) ? [] : [[identityOf(ref), object]]))).values()];
 }
 
-/** Returns true if a workload that stays selects its nodes in another way. */
-export function changesPlacement(before: readonly KubeObject[], after: readonly KubeObject[]): boolean {
-  const placementOf = (object: KubeObject) =>
-    podTemplatesOf(object).map(({ spec }) => [objectAt(spec, "nodeSelector"), objectAt(spec, "affinity")]);
-  const formers = new Map(before.map((object) => [identityOf(refOf(object)), object]));
-  return after.some((object) => {
-    const former = formers.get(identityOf(refOf(object))) ?? object;
-    return former !== object && !equalJson(placementOf(former), placementOf(object));
-  });
+/** Returns the objects of both versions of the bundle. */
+export function ownObjects({ earlier, running }: Update): KubeObject[] {
+  return merged([...(earlier?.objects ?? []), ...running.objects]);
 }
 
-export function withOwner(loss: Loss, { others }: Pick<Update, "others">): Loss {
+/** Returns true if the live object or Pod comes from a manifest or a Helm release of the bundle. */
+export function isOwn(live: KubeObject, { earlier, running }: Update): boolean {
+  const name = nameInBundle(live);
+  return [...(earlier?.objects ?? []), ...running.objects].some(
+    ({ ref, object }) => formatRef(ref) === name || (installsRelease(ref) && isOfRelease(live, releaseOf(object))),
+  );
+}
+
+/** Names the objects that the site deletes once it has committed the running version. */
+export function droppedObjects(update: Update): Set<string> {
+  const staying = new Set(objectsAfter(update).map((object) => identityOf(refOf(object))));
+  const dropped = (update.earlier?.objects ?? []).filter(({ ref }) => !staying.has(identityOf(ref)));
+  return new Set(dropped.map(({ ref }) => formatRef(ref)));
+}
+
+export function withOwner<Each extends Loss>(loss: Each, { others }: Pick<Update, "others">): Each {
   const owner = others.find(({ objects }) => objects.some(({ ref }) => formatRef(ref) === loss.object));
   return owner === undefined ? loss : { ...loss, bundle: owner.bundle };
 }

@@ -1,11 +1,14 @@
 import {
   formatRef,
+  groupKindOf,
+  identityOf,
   type KubeObject,
   type ObjectRef,
   objectAt,
   objectsAt,
   refOf,
 } from "../../shared/kubernetes/kube-object.ts";
+import { needsOf } from "../../shared/render/losses.ts";
 import { condition, isTrue, numberAt } from "./conditions.ts";
 import type { ForeignPod } from "./foreign-pod.ts";
 import { KindWatch, type WatchDeps, type WatchHandlers } from "./kind-watch.ts";
@@ -14,13 +17,18 @@ import { type CronRun, type PodFailure, type SeenPod, worstExitOf } from "./pod-
 
 /** A Job that has no Pod, or only Pods that are being created, cannot start after this time. */
 const START_MS = 60_000;
+const NEEDED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "ServiceAccount"]);
 
 interface RunningJob extends CronRun {
   ref: ObjectRef;
   uid: string;
   template: string;
-  /** The number of its Pods, or null if the Job is suspended or one of its Pods has ended. */
+  /** The number of its Pods, or null if the Job is suspended or waits before its next attempt. */
   active: number | null;
+  /** Names what its next Pod cannot start without, as `needsOf` does. */
+  needs: readonly string[];
+  /** An object is pruned when this Job ends. */
+  isAwaited?: true;
 }
 
 interface CronRunsDeps extends WatchDeps {
@@ -36,6 +44,7 @@ export class CronRuns {
   /** The namespaces in which RBAC refuses the watch. The watch keeps trying. */
   readonly forbidden = new Set<string>();
   private readonly watches = new Map<string, KindWatch>();
+  private readonly listed = new Set<string>();
   /** The key is the name of the Job. */
   private readonly running = new Map<string, RunningJob>();
   private readonly deps: CronRunsDeps;
@@ -67,12 +76,24 @@ export class CronRuns {
    */
   stalled(podsOf: (job: string) => ForeignPod[], now: number): RunningJob[] {
     return [...this.running.values()].filter(({ ref, active, createdAt }) => {
-      const pods = podsOf(formatRef(ref));
-      const isLate = now - createdAt >= START_MS;
-      const cannotStart = ({ isPending, problem }: ForeignPod): boolean =>
-        isPending && (problem === null ? isLate : problem.kind === "blocked");
-      return pods.length === active && (isLate || active > 0) && pods.every(cannotStart);
+      const pods = podsOf(formatRef(ref)).filter(({ hasEnded, deleting }) => !hasEnded && !deleting);
+      const isLate = (since: number): boolean => now - since >= START_MS;
+      const cannotStart = ({ isPending, problem, createdAt: since }: ForeignPod): boolean =>
+        isPending && (problem === null ? isLate(since) : problem.kind === "blocked");
+      return pods.length === active && (isLate(createdAt) || active > 0) && pods.every(cannotStart);
     });
+  }
+
+  /** Returns why a Job may still need the object, or null. The end of that Job is a change. */
+  whyNeeded(ref: ObjectRef): string | null {
+    if (!NEEDED_KINDS.has(groupKindOf(ref))) return null;
+    const { namespace } = ref;
+    if (this.watches.has(namespace) && !this.listed.has(namespace) && !this.forbidden.has(namespace))
+      return "the site has listed the Jobs that may need it";
+    const job = [...this.running.values()].find(({ needs }) => needs.some((need) => need.endsWith(identityOf(ref))));
+    if (job === undefined) return null;
+    job.isAwaited = true;
+    return `the Job ${job.ref.name}, which needs it, has ended`;
   }
 
   close(): void {
@@ -89,11 +110,13 @@ export class CronRuns {
       },
       onSynced: () => {
         for (const name of this.running.keys())
-          if (name.startsWith(`batch/v1 Job ${namespace}/`) && !listed.has(name)) this.running.delete(name);
+          if (name.startsWith(`batch/v1 Job ${namespace}/`) && !listed.has(name)) this.end(name);
         listed.clear();
-        if (this.forbidden.delete(namespace)) this.deps.onChange();
+        const isNews = this.forbidden.delete(namespace) || !this.listed.has(namespace);
+        this.listed.add(namespace);
+        if (isNews) this.deps.onChange();
       },
-      onChange: (type, job) => (type === "deleted" ? this.running.delete(formatRef(refOf(job))) : this.update(job)),
+      onChange: (type, job) => (type === "deleted" ? this.end(formatRef(refOf(job))) : this.update(job)),
       onVisibilityChange: () => {},
       onForbidden: () => {
         if (!this.forbidden.has(namespace)) {
@@ -108,6 +131,12 @@ export class CronRuns {
     };
   }
 
+  private end(name: string): void {
+    const run = this.running.get(name);
+    this.running.delete(name);
+    if (run?.isAwaited) this.deps.onChange();
+  }
+
   /**
    * A Job that has ended when it is first seen ran while no agent counted, or is counted already.
    */
@@ -119,12 +148,13 @@ export class CronRuns {
     // Kubernetes sets `FailureTarget` first, while the Job's Pods and their logs still exist.
     const failure = ["FailureTarget", "Failed"].map((type) => condition(status, type)).find(isTrue);
     if (failure !== undefined || isTrue(condition(status, "Complete"))) {
-      this.running.delete(name);
+      this.end(name);
       if (run && failure) this.deps.onFailure?.({ kind: "job", run, reason: String(failure["reason"]) });
       return;
     }
     const hasRun = numberAt(status, "failed") + numberAt(status, "succeeded") > 0;
-    const active = hasRun || objectAt(job, "spec")["suspend"] === true ? null : numberAt(status, "active");
+    const pods = numberAt(status, "active");
+    const active = (hasRun && pods === 0) || objectAt(job, "spec")["suspend"] === true ? null : pods;
     const facts = { ref: refOf(job), uid: String(job.metadata["uid"]), template: podSpecHash(job), active };
     if (run !== undefined) Object.assign(run, facts);
     else {
@@ -132,6 +162,7 @@ export class CronRuns {
       const [cronJob, createdAt] = [formatRef(owner), this.deps.clock.monotonic()];
       this.running.set(name, {
         ...facts,
+        needs: needsOf(job),
         cronJob,
         createdAt,
         pod: null,

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { isHelmChart } from "../../shared/kubernetes/helm-releases.ts";
 import {
   type DownNode,
@@ -17,6 +18,7 @@ import type { Fingerprinter } from "./fingerprint.ts";
 import { HELM_JOBS, HELM_RELEASES, installJobOf } from "./helm-job.ts";
 import { KindWatch, type WatchHandlers } from "./kind-watch.ts";
 import { LivePods, type LivePodsDeps } from "./live-pods.ts";
+import type { ClusterNode } from "./nodes.ts";
 import { changedIgnoredFields, changedKinds, type ObservationRules, observeObject } from "./observe-object.ts";
 import { hasPods, isCronJob } from "./observe-pod.ts";
 import { indirectPodNamespaces } from "./pod-namespaces.ts";
@@ -64,7 +66,7 @@ export class LiveState {
   private helmReleases: LiveState | null = null;
   private readonly pods: LivePods;
   private readonly cronRuns: CronRuns;
-  cordonedNodes: readonly string[] = [];
+  taintedNodes: readonly ClusterNode[] = [];
   private nodeDownAt = Number.NEGATIVE_INFINITY;
   private closed = false;
   private readonly deps: LiveStateDeps;
@@ -145,10 +147,10 @@ export class LiveState {
     this.pods.downNodes = nodes;
   }
 
-  /** `names` is empty while a node accepts Pods. */
-  setCordonedNodes(names: readonly string[]): void {
-    if (names.join() === this.cordonedNodes.join()) return;
-    this.cordonedNodes = names;
+  /** `nodes` has all nodes while any of them is cordoned or tainted, and is empty otherwise. */
+  setTaintedNodes(nodes: readonly ClusterNode[]): void {
+    if (isDeepStrictEqual(nodes, this.taintedNodes)) return;
+    this.taintedNodes = nodes;
     this.deps.onChange();
   }
 
@@ -170,6 +172,7 @@ export class LiveState {
       podsForbidden: this.pods.forbidden,
       jobsForbidden: this.cronRuns.forbidden,
       stalledJobs: (now) => this.cronRuns.stalled((job) => this.pods.foreignPodsOf(job), now),
+      whyJobNeeds: (ref) => this.cronRuns.whyNeeded(ref),
       downNodes: this.pods.downNodes,
       nodeDownAt: this.nodeDownAt,
       ...(this.helmJobs !== null && { helmJobs: this.helmJobs.view() }),

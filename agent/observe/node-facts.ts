@@ -80,16 +80,27 @@ export function firstCertificateEnd(ofApiServer: number | null, ofKubelets: read
   return ends.length === 0 ? null : Math.min(...ends);
 }
 
+/** Both numbers are bytes. */
+export interface DiskSpace {
+  free: number;
+  size: number;
+}
+
 /**
- * Returns the free space in percent of the disk for Pods or the disk for images, whichever is
- * fuller. Returns null if the kubelet reports neither.
+ * Returns the disk for Pods or that for images, whichever is fuller, if the kubelet reports one.
  */
-export function freeInStats(summary: JsonObject): number | null {
+export function diskInStats(summary: JsonObject): DiskSpace | undefined {
   const node = objectAt(summary, "node");
-  const free = [objectAt(node, "fs"), objectAt(objectAt(node, "runtime"), "imageFs")]
+  return [objectAt(node, "fs"), objectAt(objectAt(node, "runtime"), "imageFs")]
     .filter((disk) => numberAt(disk, "capacityBytes") > 0 && typeof disk["availableBytes"] === "number")
-    .map((disk) => (100 * numberAt(disk, "availableBytes")) / numberAt(disk, "capacityBytes"));
-  return free.length === 0 ? null : Math.min(...free);
+    .map((disk) => ({ free: numberAt(disk, "availableBytes"), size: numberAt(disk, "capacityBytes") }))
+    .toSorted((a, b) => a.free / a.size - b.free / b.size)[0];
+}
+
+/** Returns the free space of that disk in percent, or null. */
+export function freeInStats(summary: JsonObject): number | null {
+  const disk = diskInStats(summary);
+  return disk === undefined ? null : (100 * disk.free) / disk.size;
 }
 
 /**

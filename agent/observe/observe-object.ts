@@ -1,4 +1,5 @@
 import { checksOf, coversRequest, EXEMPTION_CONDITION, isGuard } from "../../shared/kubernetes/admission.ts";
+import { hasForeignData } from "../../shared/kubernetes/foreign-data.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
 import { isPartOfK3s, keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import {
@@ -93,6 +94,7 @@ export function observeObject(
     ...(keep !== undefined && { keep }),
     ...(isPartOfK3s(object) && { isPartOfK3s: true }),
     ...(hasOtherManagers(object) && { hasOtherManagers: true }),
+    ...(hasForeignData(object) && { hasForeignData: true }),
     ...(replicas !== undefined && { replicas }),
     ...(replicas !== "ours" && setsReplicas(object) && { foreignReplicas: replicasIn(object) }),
     ...(replicas === "scaled" && !isSetByAutoscaler(object) && { scaledTo: replicasIn(object) }),

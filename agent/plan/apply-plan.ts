@@ -96,6 +96,8 @@ export type Step =
        */
       readonly readFirst?: true;
       readonly ifImmutable?: ImmutableRemedy;
+      /** This Secret is not recreated if it holds data that others have written. */
+      readonly keepsForeignData?: true;
       /** The site first notes what is in the object's place, because a rollback must know that. */
       readonly readsOrigin?: true;
       /** What the object has lost since then is removed, even if other managers own it too. */

@@ -1,6 +1,6 @@
 import { isAgentDeployment } from "../../shared/kubernetes/agent-deployment.ts";
 import { installsRelease, isHelmChart, overriddenChartIn } from "../../shared/kubernetes/helm-releases.ts";
-import { formatRef, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, isSecret, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn, setsReplicas } from "../../shared/kubernetes/replicas.ts";
 import type { RenderedObject } from "../../shared/render/render.ts";
 import type { InventoryRow } from "../store/store.ts";
@@ -49,6 +49,7 @@ export function applyStep(context: ObjectContext, input: PlanInput): Step | Wait
     because,
     ...(readFirst && { readFirst }),
     ...(ifImmutable !== null && { ifImmutable }),
+    ...(isSecret(ref) && (input.isRollingBack || input.history?.isUndo) && { keepsForeignData: true }),
     ...(needsOrigin(context, input) && { readsOrigin: true }),
     ...(lastApplied !== null && { lastApplied }),
     ...(wanted.restart !== undefined && { restart: wanted.restart }),

@@ -209,6 +209,8 @@ function pruneStep(name: string, row: InventoryRow, input: PlanInput): Step | Wa
   if (observed.deleting) return wait("deletion", deletionMessage(observed));
   const resident = objectToKeepIn(ref, input);
   if (resident !== null) return wait("protected", `is kept: it contains ${resident}`);
+  const until = live.whyJobNeeds?.(ref) ?? null;
+  if (until !== null) return wait("order", `stays until ${until}`);
   const releases = releasedWorkload(observed.scaleTarget, input);
   const isNewRelease = history?.newReleases.includes(identityOf(ref)) && !addsClaim(input);
   const details = { ...(releases && { releases }), ...(isNewRelease && { isNewRelease }) };
@@ -234,12 +236,14 @@ function restoreStep(ref: ObjectRef, input: PlanInput): Step | WaitingObject | n
   return afterBackoff({ do: "restore", stage: BEFORE_ALL_STAGES, ref, uid, values }, input);
 }
 
-function whyKept({ ref, keep, isPartOfK3s }: ObservedObject, input: PlanInput): string | null {
+function whyKept({ ref, keep, isPartOfK3s, hasForeignData }: ObservedObject, input: PlanInput): string | null {
   if (keep !== undefined) return `it has the annotation ${keep}`;
   if (isSelected(ref, input.allow)) return null;
   if (takeoverToUndo(ref, input) !== undefined)
     return "it existed before the bundle took it over, and the site has no copy of its earlier values";
   const notAllowed = "the bundle does not allow its deletion (prune.allow)";
+  if (hasForeignData && input.history?.isUndo && !input.removesBundle)
+    return `it holds data that the manifests do not have, and ${notAllowed}`;
   if (isPartOfK3s) return `it is part of k3s, and ${notAllowed}`;
   return isProtected(ref) ? notAllowed : null;
 }

@@ -3,16 +3,13 @@ import { stringifySorted } from "../../shared/documents/canonical-json.ts";
 import {
   formatRef,
   identityOf,
-  type JsonObject,
   type LiveView,
   type ObjectRef,
   objectAt,
-  objectsAt,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn, setsReplicas } from "../../shared/kubernetes/replicas.ts";
 import type { ScaledWorkload } from "../../shared/messages/scaled-workloads.ts";
-import { podTemplatesOf } from "../../shared/render/pod-template.ts";
 import type { RenderedBundle, RenderedObject } from "../../shared/render/render.ts";
 import { hasPods } from "../observe/observe-pod.ts";
 
@@ -20,8 +17,6 @@ import { hasPods } from "../observe/observe-pod.ts";
  * The site keeps a number of replicas that somebody has set, because a database may have been
  * stopped on purpose. But a workload without Pods is healthy whatever a version does to it.
  */
-
-const CORDON = "node.kubernetes.io/unschedulable";
 
 /** Has a hash of the Pods that last ran, for each workload that somebody has scaled to zero. */
 export type StoppedPods = Readonly<Record<string, string>>;
@@ -78,19 +73,8 @@ function hasAutoscaler(workload: ObjectRef, replicas: number, { objects }: LiveV
   );
 }
 
-/** Returns true if the update to `next` creates Pods that a cordoned node does not accept. */
-export function needsUncordonedNode(running: RenderedBundle, next: RenderedBundle): boolean {
-  const toleratesCordon = ({ key = CORDON, operator }: JsonObject): boolean => key === CORDON && operator === "Exists";
-  return next.objects.some(({ ref, object }) => {
-    if (!hasPods(ref) || ref.kind === "DaemonSet" || replicasIn(object) === 0) return false;
-    const pod = podTemplatesOf(object)[0]?.spec ?? {};
-    if (pod["nodeName"] || objectsAt(pod, "tolerations").some(toleratesCordon)) return false;
-    return podsHash(running, formatRef(ref)) !== podsHash(next, formatRef(ref));
-  });
-}
-
 /** Covers the Pod template, and the configuration whose change restarts the Pods. */
-function podsHash(version: RenderedBundle | null, workload: string): string {
+export function podsHash(version: RenderedBundle | null, workload: string): string {
   const find = (name: string) => version?.objects.find(({ ref }) => formatRef(ref) === name);
   const { object, restart } = find(workload) ?? {};
   if (object === undefined) return "";

@@ -296,7 +296,7 @@ export class Agent {
       volumeFree: this.site.trial.deployment === null ? null : () => freeDiskPercent(this.config.dataDir),
       onChange: this.wake,
       onDownNodes: (nodes) => this.live.setDownNodes(nodes),
-      onCordonedNodes: (names) => this.live.setCordonedNodes(names),
+      onTaintedNodes: (nodes) => this.live.setTaintedNodes(nodes),
       onDiskPressure: (words) => {
         const { store, clock, log } = this.site;
         log.warn({}, words);
@@ -319,7 +319,7 @@ export class Agent {
       trust: () => this.trust,
       onChange: this.wake,
       requestPull: () => this.puller.pullNow(),
-      onSyncRequest: () => this.images?.keeper.diskWaits.endPauses(),
+      onSyncRequest: () => this.images?.keeper.endDiskWaits(),
       onNews: () => this.puller.expectNews(),
       onTrustMessage: (message) => this.puller.acceptRelayed(message),
       facts: () => this.facts.current(),

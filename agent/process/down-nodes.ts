@@ -6,8 +6,8 @@ import {
   objectsAt,
 } from "../../shared/kubernetes/kube-object.ts";
 import { parseQuantity } from "../../shared/kubernetes/quantity.ts";
-import { clusterNode, mayRunOn } from "../images/nodes.ts";
 import { condition } from "../observe/conditions.ts";
+import { clusterNode, mayRunOn } from "../observe/nodes.ts";
 
 /** Returns null for a node that is ready. */
 export function asDownNode(node: KubeObject): DownNode | null {

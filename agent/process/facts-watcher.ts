@@ -5,7 +5,6 @@ import { type DownNode, type JsonObject, type KubeObject, objectAt } from "../..
 import type { SiteFacts } from "../../shared/messages/facts.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { RateLimit } from "../../shared/rate-limit.ts";
-import { clusterNode, isPlaceForAgent } from "../images/nodes.ts";
 import { type Kube, KubeError, type Rights, type Servers, type Validity, type WatchEvent } from "../kube/kube.ts";
 import {
   diskStep,
@@ -17,6 +16,7 @@ import {
   withNodes,
 } from "../observe/node-facts.ts";
 import { loadSteps, measureLoad, type NodeLoad, urgentSteps } from "../observe/node-load.ts";
+import { type ClusterNode, clusterNode, isPlaceForAgent } from "../observe/nodes.ts";
 import { GRANT_COMMAND } from "../rights/missing-rights.ts";
 import { asDownNode } from "./down-nodes.ts";
 
@@ -49,8 +49,8 @@ export interface FactsWatcherDeps {
    * then be the cause.
    */
   onDownNodes?(nodes: readonly DownNode[]): void;
-  /** The list is empty while a node that is ready accepts Pods. */
-  onCordonedNodes?(names: readonly string[]): void;
+  /** The list has all nodes while any of them is cordoned or tainted, and is empty otherwise. */
+  onTaintedNodes?(nodes: readonly ClusterNode[]): void;
   /** This is called when a node's disk pressure has begun or ended, with a text for people. */
   onDiskPressure(message: string): void;
   /**
@@ -62,8 +62,7 @@ export interface FactsWatcherDeps {
 
 interface WatchedNode extends ObservedNode {
   down: DownNode | null;
-  mayTakeAgent: boolean;
-  isCordoned: boolean;
+  place: ClusterNode;
 }
 
 function pressureMessage(node: string, hasPressure: boolean, free: number | undefined): string {
@@ -74,8 +73,7 @@ function pressureMessage(node: string, hasPressure: boolean, free: number | unde
 }
 
 function watchedNode(node: KubeObject): WatchedNode {
-  const isCordoned = objectAt(node, "spec")["unschedulable"] === true;
-  return { ...observeNode(node), isCordoned, down: asDownNode(node), mayTakeAgent: isPlaceForAgent(clusterNode(node)) };
+  return { ...observeNode(node), down: asDownNode(node), place: clusterNode(node) };
 }
 
 /**
@@ -163,11 +161,11 @@ export class FactsWatcher {
   }
 
   private async refresh(): Promise<void> {
-    const { clock, volumeFree, onDownNodes, onCordonedNodes, onDiskPressure } = this.deps;
+    const { clock, volumeFree, onDownNodes, onTaintedNodes, onDiskPressure } = this.deps;
     const down = [...(this.nodes?.values() ?? [])].flatMap((node) => node.down ?? []);
     onDownNodes?.(down.length === this.nodes?.size ? [] : down);
-    const ready = [...(this.nodes ?? [])].filter(([, node]) => node.down === null);
-    onCordonedNodes?.(ready.every(([, { isCordoned }]) => isCordoned) ? ready.map(([name]) => name) : []);
+    const places = [...(this.nodes?.values() ?? [])].map(({ place }) => place);
+    onTaintedNodes?.(places.some((node) => node.taints.length + node.temporaryTaints.length > 0) ? places : []);
     const changed = this.notePressure();
     if (changed.length > 0) {
       // A measurement from before the change would contradict the pressure.
@@ -252,7 +250,9 @@ export class FactsWatcher {
     }
     const ofKubelets = [...(this.nodes?.keys() ?? [])].flatMap((name) => this.certificates.get(name) ?? []);
     const endsAt = firstCertificateEnd(kube.certificateEndsAt, ofKubelets);
-    const hasOtherPlace = [...(this.nodes ?? [])].some(([name, node]) => name !== place?.node && node.mayTakeAgent);
+    const hasOtherPlace = [...(this.nodes ?? [])].some(
+      ([name, node]) => name !== place?.node && isPlaceForAgent(node.place),
+    );
     const facts = withNodes(
       {
         ...diskOf(VOLUME),

@@ -12,16 +12,17 @@ import type { ImageLoop } from "../images/image-loop.ts";
 import { LossTracker } from "../losses/loss-tracker.ts";
 import type { Update } from "../losses/update.ts";
 import { isKept, isPruning } from "../plan/apply-plan.ts";
+import { type UnplacedPods, unplacedPods } from "../plan/closed-nodes.ts";
 import { committedObjects } from "../plan/committed-objects.ts";
 import { currentTakeovers } from "../plan/object-history.ts";
 import { findMoves, type Moves } from "../plan/owner-of-moving-object.ts";
 import { heldObjects } from "../plan/ownership.ts";
 import { recentlyPruned, returnedObjects } from "../plan/pruned-objects.ts";
-import { needsUncordonedNode } from "../plan/scaled-workloads.ts";
 import type { Trust, Unseal } from "../sources/trust.ts";
 import type { BundleState, InventoryRow, Revision } from "../store/store.ts";
-import { isMoving, isUpdating } from "../target/bundle-state.ts";
+import { isMoving, isSameRevision, isUpdating } from "../target/bundle-state.ts";
 import type { Decision, DecisionInput } from "../target/decide.ts";
+import { isUpgrade } from "../target/job-records.ts";
 import type { TrialState } from "../target/trial-state.ts";
 import { BundleImages } from "./bundle-images.ts";
 import { BundleResolver, type DecisionContext } from "./bundle-resolver.ts";
@@ -127,6 +128,9 @@ export class BundleReconciler {
         state && evaluation && (await this.claims.check(state, evaluation, () => this.earlier(state, trust), isLast));
       if (decision.do === "start" && (await checkClaims(true))) continue;
       const update = state && evaluation && (() => this.updateOf(state, evaluation, context));
+      // A version that only deletes objects has nothing to apply, so this comes before its next
+      // state.
+      if (state && update && (await this.losses.beforeUpdate(state, update))) continue;
       const decided = state && update && decision.do === "commit" ? await this.losses.atCommit(state, update) : state;
       if (this.saveDecision(decided, decision, trust)) {
         if (changesRevision(decision)) this.progress = newProgress(clock.monotonic());
@@ -138,7 +142,6 @@ export class BundleReconciler {
       // The disk may be an old copy, whose version must not be written over a newer one.
       if (!context.versionMarksKnown) return this.reportInput(state, evaluation, decision, trust);
       if (await checkClaims(false)) continue;
-      if (update !== null && (await this.losses.beforeUpdate(state, update))) continue;
       if (evaluation !== null) await this.applier.syncExemptions(state, evaluation);
       const isSuspended = context.suspension != null && !isMoving(state);
       const prunes = !isSuspended && evaluation?.plan.steps.some(isPruning) === true;
@@ -291,21 +294,26 @@ export class BundleReconciler {
       versionMarks: this.deps.store.versionMarks().get(this.bundle) ?? null,
       record: trust.record,
       ...(desired !== null && { images: this.images.stateOf(desired, trust) }),
-      cordonedNodes: this.cordonedNodes(bundleState, desired, trust),
+      unplacedPods: this.unplacedPods(bundleState, desired, trust),
       progress: updateProgress(this.progress, evaluation, now),
     };
     const decision = this.handover.decide(input, evaluation, now);
     return this.causes.withCause(decision, evaluation, this.progress.permanentFailure !== null);
   }
 
-  /**
-   * Returns the cordoned nodes if no other node is left for the Pods that the update would create.
-   */
-  private cordonedNodes(state: BundleState | null, desired: DecisionInput["desired"], trust: Trust): readonly string[] {
-    const { cordonedNodes } = this.deps.live;
-    if (cordonedNodes.length === 0 || state === null || desired?.onDisk == null) return [];
-    const [running, next] = [state.running, desired].map((revision) => this.resolver.rendered(revision, trust));
-    return running && next && needsUncordonedNode(running, next) ? cordonedNodes : [];
+  private unplacedPods(
+    state: BundleState | null,
+    desired: DecisionInput["desired"],
+    trust: Trust,
+  ): UnplacedPods | null {
+    const { live, store } = this.deps;
+    const nodes = live.taintedNodes;
+    if (nodes.length === 0 || desired?.onDisk == null) return null;
+    if (state !== null && state.state !== "failed" && isSameRevision(state.running, desired)) return null;
+    const running = state?.committed ? this.resolver.rendered(state.running, trust) : null;
+    const next = this.resolver.rendered(desired, trust);
+    const runsAllJobs = isUpgrade(state, store.versionMarks().get(this.bundle) ?? null, desired.onDisk);
+    return next && unplacedPods({ running, next, runsAllJobs, nodes, live: live.view() });
   }
 
   /** Returns false if the decision changes nothing now. */

@@ -353,13 +353,28 @@ export interface BundleState {
   losses?: readonly StoredLoss[];
   /**
    * The workloads whose Pods passed a dry run before the update. The field stays until the site has
-   * repeated the dry runs after its commit.
+   * looked for losses after its commit.
    */
   admitted?: readonly string[];
+  /**
+   * What worked in the cluster before the update. From the commit on, this has only what the site
+   * must look at again.
+   */
+  working?: readonly PossibleLoss[];
 }
 
+/** Something that an update could lose, with the details that the site compares afterwards. */
+export type PossibleLoss = Loss & {
+  /** The host and path of an Ingress, or the protocol of a Service's port. */
+  route?: string;
+  /** The port of the Pods to which the Service's port led. */
+  target?: { number: number; isDeclared: boolean };
+  /** The backend that the route had, or the workloads that mounted the claim. */
+  before?: readonly string[];
+};
+
 /** `at` is the time of the wall clock in ms when the site found the loss. */
-export type StoredLoss = Loss & { at: number };
+export type StoredLoss = PossibleLoss & { at: number };
 
 /** An object that was in the cluster before the bundle applied it. */
 export interface Takeover {

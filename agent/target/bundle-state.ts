@@ -71,6 +71,7 @@ export function startUpdate(
     ...(before?.recreated && { recreated: before.recreated }),
     ...(before?.losses && { losses: before.losses }),
     ...(before?.admitted && { admitted: before.admitted }),
+    ...(before?.working && { working: before.working }),
     ...(before?.newReleases && before.state !== "committed" && { newReleases: before.newReleases }),
   };
   const revert = !up && before !== null && isPrevious(running, before) && { isRevert: true as const };

@@ -115,7 +115,9 @@ function checkStart({ desired, images = PRESENT, ...site }: DecisionInput): Bloc
   // failure.
   const waitsForImages =
     isMissing(images) && !(bundleState?.committed && isSameRevision(bundleState.committed, desired));
-  if (waitsForImages) return firstBlocker(desired, site) ?? blocked("downloading", images.message);
+  // Disk pressure also closes a node, but the state of the images says more about it.
+  const checked = images.needsDiskSpace ? { ...site, unplacedPods: null } : site;
+  if (waitsForImages) return firstBlocker(desired, checked) ?? blocked("downloading", images.message);
   return firstBlocker(desired, site) ?? start(desired, site, failed !== undefined);
 }
 

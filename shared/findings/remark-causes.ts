@@ -217,10 +217,10 @@ export const REMARK_CAUSES = {
     severity: "warning",
     label: "cordoned",
     delaysBundles: true,
-    what: () => "has only cordoned nodes",
+    what: () => "has no node that accepts a new Pod",
     title: ({ sites, either, first }) =>
-      `${sites} ${either("waits", "wait")} to update ${first.bundle}, because all nodes are cordoned`,
-    next: () => "The update starts by itself when a node accepts Pods again.",
+      `${sites} ${either("waits", "wait")} to update ${first.bundle}, because a node is cordoned or tainted`,
+    next: () => "The update starts by itself when the node accepts Pods again.",
   }),
   "settings-given-up": siteRow({
     severity: "warning",

@@ -13,6 +13,15 @@ import { AppError } from "../errors.ts";
 export const DOCUMENT_MAX_BYTES = 4 * 1024 * 1024;
 export const OCI_MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 const OCI_INDEX = "application/vnd.oci.image.index.v1+json";
+/**
+ * This is the `Accept` header for a manifest. Indexes come first, because they cover all platforms.
+ */
+export const MANIFEST_TYPES: string = [
+  "application/vnd.oci.image.index.v1+json",
+  "application/vnd.docker.distribution.manifest.list.v2+json",
+  "application/vnd.oci.image.manifest.v1+json",
+  "application/vnd.docker.distribution.manifest.v2+json",
+].join(", ");
 const IMAGE_CONFIG =
   /^application\/(?:vnd\.oci\.image\.config\.v1\+json|vnd\.docker\.container\.image\.v1\+json|octet-stream)$/;
 
@@ -53,21 +62,15 @@ export async function resolveImage(
   read: (digest: string, kind: "manifest" | "config") => Promise<Uint8Array>,
 ): Promise<PlatformImage> {
   const documents: PlatformImage["documents"] = [];
-  const load = async (next: string, kind: "manifest" | "config"): Promise<object> => {
+  const load = async (next: string, kind: "manifest" | "config"): Promise<Uint8Array> => {
     const bytes = await read(next, kind);
     documents.push({ digest: next, bytes });
-    return parseDocument(bytes, next);
+    return bytes;
   };
-  let document = await load(digest, "manifest");
-  if ("manifests" in document) {
-    const entries = validate(index, document, digest).manifests.flatMap(({ platform, digest }) =>
-      platform === undefined || platform.os === "unknown" ? [] : [{ ...platform, digest }],
-    );
-    document = await load(choosePlatform(entries, wanted, digest).digest, "manifest");
-  }
-  const { config: configDescriptor, layers } = validate(manifest, document, digest);
+  const { config: configDescriptor, layers } = await resolveManifest(digest, wanted, (next) => load(next, "manifest"));
   if (!IMAGE_CONFIG.test(configDescriptor.mediaType)) throw artifactError(configDescriptor, digest);
-  const { rootfs, config: run, ...built } = validate(config, await load(configDescriptor.digest, "config"), digest);
+  const document = parseDocument(await load(configDescriptor.digest, "config"), configDescriptor.digest);
+  const { rootfs, config: run, ...built } = validate(config, document, digest);
   // An image without a command has only data, such as a model, and can be mounted on any platform.
   const isData = run != null && !run.Entrypoint?.length && !run.Cmd?.length;
   // For an image without an index, container runtimes ignore the variant.
@@ -79,6 +82,23 @@ export async function resolveImage(
     config: configDescriptor,
     layers: layers.map((layer, at) => ({ ...layer, diffId: rootfs.diff_ids[at] ?? "" })),
   };
+}
+
+/** Follows a digest to the manifest for a platform. `read` must check the digest. */
+export async function resolveManifest(
+  digest: string,
+  wanted: string,
+  read: (digest: string) => Promise<Uint8Array>,
+): Promise<{ config: Descriptor; layers: Descriptor[] }> {
+  let document = parseDocument(await read(digest), digest);
+  if ("manifests" in document) {
+    const entries = validate(index, document, digest).manifests.flatMap(({ platform, digest }) =>
+      platform === undefined || platform.os === "unknown" ? [] : [{ ...platform, digest }],
+    );
+    const chosen = choosePlatform(entries, wanted, digest).digest;
+    document = parseDocument(await read(chosen), chosen);
+  }
+  return validate(manifest, document, digest);
 }
 
 function artifactError({ mediaType: type }: Descriptor, where: string): AppError {

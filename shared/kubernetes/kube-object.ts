@@ -136,6 +136,8 @@ export interface ObservedObject extends Fingerprint {
   isPartOfK3s?: true;
   /** Another field manager has written the object, and not only its status or its scale. */
   hasOtherManagers?: true;
+  /** Is set for a Secret into which another client has written data. */
+  hasForeignData?: true;
   /** The value of the label `skerry.dev/bundle`. */
   bundle: string;
   /** Who owns the number of replicas: the agent, or somebody who used `/scale`. */
@@ -266,6 +268,8 @@ export interface LiveView {
   jobsForbidden?: ReadonlySet<string>;
   /** Returns the Jobs of CronJobs that cannot start at this monotonic time. */
   stalledJobs?(now: number): readonly { ref: ObjectRef; uid: string; cronJob: string; template: string }[];
+  /** Says until when the Job of a CronJob needs this object, or returns null if none needs it. */
+  whyJobNeeds?(ref: ObjectRef): string | null;
   downNodes?: readonly DownNode[];
   /** When a node was last down, in monotonic ms. It is Infinity while a node is down. */
   nodeDownAt?: number;

@@ -33,7 +33,7 @@ const PREDICATES: Readonly<Record<Loss["kind"], (what: string) => string>> = {
   nodes: () => "no longer selects any node",
   pods: () => "no longer selects any Pod",
   port: (port) => `sends its port ${port} to a port that its Pods do not have`,
-  backend: (backend) => `sends requests to ${backend}, which does not exist`,
+  backend: (backend) => `sends requests to ${backend}, which does not exist or has no Pods`,
   claim: (claim) => `no longer mounts the claim ${claim}`,
   needed: (what) => `cannot start a new Pod without ${what}`,
   refused: (refusal) => `cannot get a new Pod (${refusal})`,

@@ -1,8 +1,7 @@
 /**
  * A gate judges only the Pods that still run, so it misses a wrong selector or a deleted ConfigMap.
- * This file finds such losses: something worked with the earlier objects, an object that remains
- * still needs it, and it no longer works. It reads no status, so manifests and live objects give
- * the same result.
+ * This file forecasts such losses from manifests, for the warnings of `skerry`. A site reads the
+ * same fields of its live objects, and reports only what it finds there.
  */
 
 import {
@@ -27,14 +26,16 @@ export type ManifestLoss = Loss & { kind: Exclude<Loss["kind"], "refused"> };
 type Found = Pick<ManifestLoss, "kind" | "what">;
 type Objects = readonly KubeObject[];
 
-/** Without the labels of real nodes, a DaemonSet is assumed to have run on such a node. */
+/** The forecast assumes that a DaemonSet has run on such a node. */
 const USUAL_NODE = { "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64" };
+/** Kubernetes gives the Pods of a StatefulSet these labels, which no template shows. */
+const ADDED_LABELS = /^(?:statefulset|apps)\.kubernetes\.io\/pod-(?:name|index)$/;
 
 /**
  * Both sets may include the objects of other bundles, but no Pods or ReplicaSets that belong to a
- * workload. `after` has only what is left after pruning. `nodes` has the labels of each node.
+ * workload. `after` has only what is left after pruning.
  */
-export function findLosses(before: Objects, after: Objects, nodes?: readonly JsonObject[]): ManifestLoss[] {
+export function forecastLosses(before: Objects, after: Objects): ManifestLoss[] {
   const formers = new Map(before.map((object) => [identityOf(refOf(object)), object]));
   const gone = lostOffers(before, after);
   const [oldPods, pods] = [before, after].map(podsByNamespace) as [PodsByNamespace, PodsByNamespace];
@@ -47,7 +48,7 @@ export function findLosses(before: Objects, after: Objects, nodes?: readonly Jso
       ...(former === undefined
         ? []
         : [
-            ...lostNodes(former, object, nodes),
+            ...lostNodes(former, object),
             ...lostClaims(former, object),
             ...lostPods(former, object, oldPods, pods),
             ...lostBackends(former, object, oldServices, newServices),
@@ -55,32 +56,6 @@ export function findLosses(before: Objects, after: Objects, nodes?: readonly Jso
     ];
     return distinctLosses(found.map((each) => ({ ...each, object: formatRef(refOf(object)) })));
   });
-}
-
-/** Returns the losses that these objects still have. Only a dry run can end a refusal. */
-export function lastingLosses<Each extends Loss>(
-  losses: readonly Each[],
-  objects: Objects,
-  nodes: readonly JsonObject[],
-): Each[] {
-  if (losses.length === 0) return [];
-  const offers = new Set([...objects.flatMap(offersOf), ...objects.flatMap(secretsMadeBy)]);
-  const pods = podsByNamespace(objects);
-  const lasts: Record<Loss["kind"], (object: KubeObject, what: string) => boolean> = {
-    nodes: (object) => !podTemplatesOf(object).some(({ spec }) => nodes.some((labels) => selectsNode(spec, labels))),
-    pods: (object) => podsBehind(object, pods)?.length === 0,
-    port: (object, what) =>
-      portsOf(object).some(
-        (port) => `${port["port"]}` === what && reaches(port, podsBehind(object, pods) ?? []) === false,
-      ),
-    backend: (object, what) => [...backendsOf(object).values()].includes(what) && !offers.has(what),
-    claim: (object, what) => !mountedClaims(object).includes(what),
-    needed: (object, what) => needsOf(object).includes(what) && !offers.has(what),
-    refused: () => true,
-  };
-  return losses.filter(({ kind, object: name, what }) =>
-    objects.some((object) => formatRef(refOf(object)) === name && lasts[kind](object, what)),
-  );
 }
 
 /** Names the objects, keys and ports that others may need, and that `after` no longer has. */
@@ -91,7 +66,8 @@ export function lostOffers(before: Objects, after: Objects): Set<string> {
   return new Set(lost.filter((offer) => !kept.has(offer)));
 }
 
-function offersOf(object: KubeObject): string[] {
+/** Names the object, and those of its keys or ports that others may need. */
+export function offersOf(object: KubeObject): string[] {
   const name = identityOf(refOf(object));
   if (isService(object))
     return portsOf(object).flatMap(({ port, name: alias = port }) => [`${name}:${port}`, `${name}:${alias}`]);
@@ -111,7 +87,7 @@ function secretsMadeBy(object: KubeObject): string[] {
 }
 
 /** Names what a new Pod of the workload cannot start without, in the words of `offersOf`. */
-function needsOf(object: KubeObject): string[] {
+export function needsOf(object: KubeObject): string[] {
   const { namespace } = refOf(object);
   const accounts = podTemplatesOf(object).map(({ spec }) => spec["serviceAccountName"] ?? "default");
   return [
@@ -124,12 +100,11 @@ function needsOf(object: KubeObject): string[] {
 }
 
 /** Other workloads turn unhealthy without a node, so a guess about the nodes is not worth it. */
-function lostNodes(former: KubeObject, object: KubeObject, known: readonly JsonObject[] | undefined): Found[] {
+function lostNodes(former: KubeObject, object: KubeObject): Found[] {
   const [[old], [next]] = [podTemplatesOf(former), podTemplatesOf(object)];
-  if (!old?.isComplete || next === undefined || (known === undefined && object.kind !== "DaemonSet")) return [];
-  const nodes = known ?? [{ ...USUAL_NODE, ...objectAt(old.spec, "nodeSelector") }];
-  const hasNode = ({ spec }: PodTemplate): boolean => nodes.some((labels) => selectsNode(spec, labels));
-  return hasNode(old) && !hasNode(next) ? [{ kind: "nodes", what: "" }] : [];
+  if (object.kind !== "DaemonSet" || !old?.isComplete || next === undefined) return [];
+  const node = { ...USUAL_NODE, ...objectAt(old.spec, "nodeSelector") };
+  return selectsNode(old.spec, node) && !selectsNode(next.spec, node) ? [{ kind: "nodes", what: "" }] : [];
 }
 
 function selectsNode(pod: JsonObject, labels: JsonObject): boolean {
@@ -145,7 +120,7 @@ function selectsNode(pod: JsonObject, labels: JsonObject): boolean {
   return hasTerm && hasLabels(labels, objectAt(pod, "nodeSelector"));
 }
 
-function hasLabels(labels: JsonObject, selector: JsonObject): boolean {
+export function hasLabels(labels: JsonObject, selector: JsonObject): boolean {
   return Object.entries(selector).every(([key, value]) => labels[key] === value);
 }
 
@@ -154,7 +129,7 @@ function lostClaims(former: KubeObject, object: KubeObject): Found[] {
   return mountedClaims(former).flatMap((what) => (kept.includes(what) ? [] : { kind: "claim", what }));
 }
 
-function mountedClaims(workload: KubeObject): string[] {
+export function mountedClaims(workload: KubeObject): string[] {
   const templates = objectsAt(objectAt(workload, "spec"), "volumeClaimTemplates").map((claim) => {
     const { name } = objectAt(claim, "metadata");
     return [name, `${name}-${workload.metadata.name}-0`] as const;
@@ -192,19 +167,29 @@ function lostPods(former: KubeObject, service: KubeObject, oldPods: PodsByNamesp
 }
 
 /** Returns undefined unless the object is a Service that selects its Pods by their labels. */
-function podsBehind(service: KubeObject, pods: PodsByNamespace): PodTemplate[] | undefined {
+export function selectorOf(service: KubeObject): JsonObject | undefined {
   const spec = objectAt(service, "spec");
   const selector = objectAt(spec, "selector");
-  if (!isService(service) || spec["type"] === "ExternalName" || Object.keys(selector).length === 0) return undefined;
-  return (pods.get(refOf(service).namespace) ?? []).filter(({ labels }) => hasLabels(labels, selector));
+  return isService(service) && spec["type"] !== "ExternalName" && Object.keys(selector).length > 0
+    ? selector
+    : undefined;
+}
+
+function podsBehind(service: KubeObject, pods: PodsByNamespace): PodTemplate[] | undefined {
+  const selector = selectorOf(service);
+  if (selector === undefined) return undefined;
+  const ofTemplate = Object.fromEntries(Object.entries(selector).filter(([key]) => !ADDED_LABELS.test(key)));
+  return (pods.get(refOf(service).namespace) ?? []).filter(({ labels }) => hasLabels(labels, ofTemplate));
+}
+
+export function declaredPorts(pod: JsonObject): JsonObject[] {
+  return containersOf(pod).flatMap(({ container }) => objectsAt(container, "ports"));
 }
 
 /** A container need not declare its ports, so a number is unknown if the Pods declare none. */
 function reaches(port: JsonObject, pods: readonly PodTemplate[]): boolean | undefined {
   const target = port["targetPort"] ?? port["port"];
-  const declared = pods.flatMap(({ spec }) =>
-    containersOf(spec).flatMap(({ container }) => objectsAt(container, "ports")),
-  );
+  const declared = pods.flatMap(({ spec }) => declaredPorts(spec));
   if (declared.length === 0 && typeof target === "number") return undefined;
   return declared.some(({ name, containerPort }) => name === target || containerPort === target);
 }
@@ -218,7 +203,7 @@ function lostBackends(former: KubeObject, ingress: KubeObject, had: Set<string>,
 }
 
 /** Maps the host and path of each route of an Ingress to the port of a Service. */
-function backendsOf(ingress: KubeObject): Map<string, string> {
+export function backendsOf(ingress: KubeObject): Map<string, string> {
   const spec = groupKindOf(ingress) === "Ingress.networking.k8s.io" ? objectAt(ingress, "spec") : {};
   const routes = objectsAt(spec, "rules").flatMap((rule) =>
     objectsAt(objectAt(rule, "http"), "paths").map(
@@ -238,10 +223,10 @@ function isService(object: KubeObject): boolean {
   return groupKindOf(object) === "Service";
 }
 
-function portsOf(service: KubeObject): JsonObject[] {
+export function portsOf(service: KubeObject): JsonObject[] {
   return objectsAt(objectAt(service, "spec"), "ports");
 }
 
-function protocolOf({ protocol = "TCP" }: JsonObject): Json {
+export function protocolOf({ protocol = "TCP" }: JsonObject): Json {
   return protocol;
 }

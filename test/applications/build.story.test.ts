@@ -6,7 +6,7 @@ import { healthOf } from "../../agent/observe/health.ts";
 import { readBundleSource } from "../../cli/build/bundle-source.ts";
 import { rolloutFile } from "../../shared/documents/rollout.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
-import { findLosses } from "../../shared/render/losses.ts";
+import { forecastLosses } from "../../shared/render/losses.ts";
 import { readYaml } from "../../shared/yaml/read-yaml.ts";
 import type { FleetFixture } from "../cli/fleet-fixture.ts";
 import { pathWithBuiltTools } from "../k8s/build-tools.ts";
@@ -63,7 +63,7 @@ test.for(RENDERED)("new images for examples/%s lose nothing, and need no dry run
   const bump = (line: string) => line.replaceAll(/sha256:|"app.kubernetes.io\/version":"/g, "$&0");
   const parse = (line: string): KubeObject => JSON.parse(line);
   const [old, next] = [out.map(parse), out.map(bump).map(parse)];
-  expect(findLosses(old, next, [{ "kubernetes.io/os": "linux" }])).toEqual([]);
+  expect(forecastLosses(old, next)).toEqual([]);
   expect(workloadsToProbe(old, next)).toEqual([]);
 });
 

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect } from "vitest";
-import { MIRROR_ANNOTATION } from "../../agent/images/nodes.ts";
+import { MIRROR_ANNOTATION } from "../../agent/observe/nodes.ts";
 import { hexOf } from "../../shared/images/image-layout.ts";
 import { DEPLOYMENT_VARIABLE } from "../../shared/kubernetes/agent-deployment.ts";
 import { startFakeRegistry } from "../cli/build/fake-registry.ts";
@@ -50,7 +50,9 @@ export function curlOfManual(shop: LabShop, env: Record<string, string> = {}): R
   return shop.run(["sh", "-c", command.replace("hub.example.com:8443", HUB_HOST)], env);
 }
 
-/** The machine joins, gets its assignment, the bundle and the image, and reports that to the hub. */
+/**
+ * The machine joins, gets its assignment, the bundle and the image, and reports that to the hub.
+ */
 export async function expectToBeServed(
   lab: NetworkLab,
   shop: LabShop,

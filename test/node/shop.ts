@@ -26,6 +26,8 @@ export interface ShopOptions extends FleetOptions {
   quickEviction?: boolean;
   /** Runs the Helm controller and the volume provisioner of k3s, which Go builds once. */
   k3s?: boolean;
+  /** The default is `4G`. The disk is a sparse file, so even `1T` takes little room. */
+  diskSize?: string;
 }
 
 /** Starts a shop for the tests of this file, and removes it after them. */

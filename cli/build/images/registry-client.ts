@@ -7,19 +7,13 @@ import { AppError } from "../../../shared/errors.ts";
 import { isPlainAnswer, systemCode } from "../../../shared/http/explain-failure.ts";
 import { HttpClient, type HttpResponse, readBody } from "../../../shared/http/http-client.ts";
 import { authorizationHeader } from "../../../shared/http/source-address.ts";
+import { MANIFEST_TYPES } from "../../../shared/images/oci.ts";
 import { shellLine } from "../../../shared/shell-line.ts";
 import { withDetails } from "../../error-details.ts";
 import { trustSystemAuthorities } from "../../system-authorities.ts";
 import { RateLimit } from "./rate-limit.ts";
 import { findRegistryLogin, type RegistryLogin } from "./registry-login.ts";
 
-/** Indexes come first, because their digest covers all platforms of an image. */
-const ACCEPT = [
-  "application/vnd.oci.image.index.v1+json",
-  "application/vnd.docker.distribution.manifest.list.v2+json",
-  "application/vnd.oci.image.manifest.v1+json",
-  "application/vnd.docker.distribution.manifest.v2+json",
-].join(", ");
 const IDLE_TIMEOUT_MS = 30_000;
 const MAX_REDIRECTS = 5;
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -170,7 +164,7 @@ export class RegistryClient {
     const earlier = this.#authorizations.get(scope()) ?? null;
     let authorization = earlier;
     for (let redirects = 0; redirects <= MAX_REDIRECTS; ) {
-      const headers = { accept: ACCEPT, ...(authorization !== null && { authorization: authorization.value }) };
+      const headers = { accept: MANIFEST_TYPES, ...(authorization !== null && { authorization: authorization.value }) };
       const response = await this.#request(url, { method, headers }, streamed);
       const { status, headers: responseHeaders } = response;
       const { location } = responseHeaders;

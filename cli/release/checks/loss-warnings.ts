@@ -1,7 +1,7 @@
 import { keepMarkOf } from "../../../shared/kubernetes/keep-marks.ts";
 import { formatRef, identityOf, type KubeObject, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { movesToOf } from "../../../shared/kubernetes/moves-to.ts";
-import { findLosses, lostOffers, type ManifestLoss } from "../../../shared/render/losses.ts";
+import { forecastLosses, lostOffers, type ManifestLoss } from "../../../shared/render/losses.ts";
 import { readNewestManifests } from "../../git/bundle-history.ts";
 import type { Repository } from "../../git/repository.ts";
 import type { BundleVersion } from "../../inspect/diff-bundles.ts";
@@ -10,12 +10,12 @@ import { orNull } from "../moves/other-bundles.ts";
 import { contentPairs, objectsByIdentity } from "../site-content.ts";
 
 const SENTENCES: Readonly<Record<ManifestLoss["kind"], (what: string) => string>> = {
-  nodes: () => "now selects other nodes. If a site has no such node, it loses these Pods",
-  pods: () => "no longer selects any Pod, so its requests fail",
-  port: (port) => `sends its port ${port} to a port that its Pods no longer have, so these requests fail`,
-  backend: (backend) => `sends requests to ${backend}, which does not exist`,
-  claim: (claim) => `no longer mounts the claim ${claim}, so it runs without that data`,
-  needed: (what) => `needs ${what}, which this version deletes, so its next Pod cannot start`,
+  nodes: () => "selects other nodes than before. If a site has no such node, it loses these Pods",
+  pods: () => "no longer selects any Pod, so its requests would fail",
+  port: (port) => `sends its port ${port} to a port that its Pods no longer declare, so these requests may fail`,
+  backend: (backend) => `sends requests to ${backend}, which no bundle has`,
+  claim: (claim) => `no longer mounts the claim ${claim}, so it would run without that data`,
+  needed: (what) => `needs ${what}, which this version deletes, so its next Pod could not start`,
 };
 
 /** Warns of what stops working at the sites although all Pods stay ready, also in other bundles. */
@@ -32,12 +32,12 @@ export async function lossWarnings(
     return { had, has: [...next.objects.values(), ...staying] };
   });
   // Most versions lose nothing, and so need not read the other bundles.
-  if (pairs.every(({ had, has }) => lostOffers(had, has).size + findLosses(had, has).length === 0)) return [];
+  if (pairs.every(({ had, has }) => lostOffers(had, has).size + forecastLosses(had, has).length === 0)) return [];
   const others = await objectsNextTo(repository, before);
-  const losses = pairs.flatMap(({ had, has }) => findLosses([...others, ...had], [...others, ...has]));
+  const losses = pairs.flatMap(({ had, has }) => forecastLosses([...others, ...had], [...others, ...has]));
   const warnings = losses.map(
     ({ kind, object, what }) =>
-      `${object} ${SENTENCES[kind](what)}. A run pauses for such a loss, so correct it unless you mean it`,
+      `${object} ${SENTENCES[kind](what)}. This is a forecast from the manifests. The run pauses if a site finds this loss in its cluster`,
   );
   return [...new Set(warnings)];
 }

@@ -62,13 +62,15 @@ function start({ bytesPerSecond = Number.POSITIVE_INFINITY, bytesPerDay = Number
     const chunks = await stick.imageFile?.(...file);
     return chunks ? counted(chunks) : null;
   };
+  const disk = { free: 1e9, reserve: 1e8 };
   const store = new ImageStore(join(folder, "site"));
   let onChange = () => {};
   const downloader = new ImageDownloader({
     store,
     clock,
     log: quiet,
-    freeSpace: () => 1e9,
+    freeSpace: () => disk.free,
+    reserve: () => disk.reserve,
     sources: [{ ...stick, address: "https://hub.example.com/mirror", imageFile }],
     limit: new TransferLimit({ bytesPerSecond, bytesPerDay, file: join(folder, "budget.json"), clock }),
     onChange: () => onChange(),
@@ -81,7 +83,7 @@ function start({ bytesPerSecond = Number.POSITIVE_INFINITY, bytesPerDay = Number
     });
     return downloader.stateOf(first);
   };
-  return { link, store, stick, downloader, attempt };
+  return { link, disk, store, stick, downloader, attempt };
 }
 
 const waiting = (message: RegExp, state = "downloading") => ({
@@ -247,4 +249,27 @@ it("waits as long as a mirror asks with Retry-After", async () => {
   expect(link.bytes).toBe(0);
   link.now = 31 * MINUTE;
   expect(await attempt(request(V1))).toMatchObject({ at: "agent" });
+});
+
+it.each<[string, number, Partial<ImageRequest>, boolean]>([
+  ["for its own copy alone", 1.5, {}, false],
+  ["for the node's copies too", 5, {}, true],
+  ["for a copy that no node needs", 1.5, { isNeeded: false }, true],
+  ["only in the reserve", 0, { isNeeded: false }, false],
+  ["only in the reserve, for a revert", 0, { isUrgent: true }, true],
+])("with room %s, it follows the rule for disks", async (_, copies, more, downloads) => {
+  const { attempt, disk, link } = start();
+  disk.free = disk.reserve + copies * APP.length;
+  expect(await attempt(request(V1, more))).toMatchObject(
+    downloads ? { at: "agent" } : { state: { needsDiskSpace: true } },
+  );
+  expect(link.bytes > APP.length / 2).toBe(downloads);
+});
+
+it("under disk pressure, deletes at once what only a version that has not started needs", async () => {
+  const { attempt, downloader, store } = start();
+  await attempt(request(V1));
+  await attempt(request(OTHER), request(V1));
+  downloader.want([request(V1), request(V1, { isGivenUp: true }), request(OTHER, { isGivenUp: true })]);
+  expect([V1, OTHER].map((image) => store.has(layerOf(image)))).toEqual([true, false]);
 });

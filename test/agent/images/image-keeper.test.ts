@@ -3,9 +3,10 @@ import type { ImageRequest } from "../../../agent/images/image-downloader.ts";
 import { ImageKeeper, type ImageKeeperDeps, type WantedImages } from "../../../agent/images/image-keeper.ts";
 import type { MirroredImage } from "../../../agent/images/image-state.ts";
 import { neededImages } from "../../../agent/images/needed-images.ts";
-import { MIRROR_ANNOTATION } from "../../../agent/images/nodes.ts";
 import type { RegistryAnswer } from "../../../agent/images/registry-probe.ts";
 import { KubeError } from "../../../agent/kube/kube.ts";
+import { MIRROR_ANNOTATION } from "../../../agent/observe/nodes.ts";
+import type { Descriptor } from "../../../shared/images/oci.ts";
 import { agentDeployment } from "../../../shared/kubernetes/agent-deployment.ts";
 import {
   formatRef,
@@ -18,7 +19,7 @@ import {
 import { ignoredFieldsOf } from "../../../shared/render/ignored-fields.ts";
 import { FakeClock } from "../../support/clock.ts";
 
-const HOUR = 3_600_000;
+const [HOUR, GB] = [3_600_000, 1e9];
 const IGNORE = [{ kind: "Secret", name: "refreshed", paths: ["/data/.dockerconfigjson"] }];
 const RUNS = { running: {} };
 
@@ -62,7 +63,7 @@ function cluster(...present: KubeObject[]) {
   const faults = new Map<string, Error>();
   const clock = new FakeClock(0);
   let uids = 0;
-  const disk = { free: 20, reads: 0, isSilent: false };
+  const disk = { free: 20, size: 32 * GB, reads: 0, isSilent: false };
   const kube: ImageKeeperDeps["kube"] = {
     get: async ({ kind, name }) => objects.get(`${kind} ${name}`) ?? null,
     list: async ({ kind }) => ({ objects: all(kind), resourceVersion: "1" }),
@@ -77,7 +78,10 @@ function cluster(...present: KubeObject[]) {
     kubeletStats: async () => {
       disk.reads += 1;
       if (disk.isSilent) throw new KubeError("unreachable", "no answer", { status: 0, reason: "Timeout" });
-      return { summary: { node: { fs: { availableBytes: disk.free, capacityBytes: 100 } } }, certificate: null };
+      return {
+        summary: { node: { fs: { availableBytes: (disk.free * disk.size) / 100, capacityBytes: disk.size } } },
+        certificate: null,
+      };
     },
   };
   const mirror = {
@@ -86,11 +90,16 @@ function cluster(...present: KubeObject[]) {
     asked: [] as string[],
     want: (requests: readonly ImageRequest[]) => void (mirror.requests = requests),
     stateOf: ({ image }: { image: string }): MirroredImage => mirror.images.get(image) ?? { at: "registry" },
+    layersOf: () => undefined,
     wasAskedFor: (image: string): boolean => mirror.asked.includes(image),
   };
   const registries = {
     answer: null as RegistryAnswer | null,
     hasProxy: false,
+    /** The registry does not tell the size of other images. */
+    layers: new Map<string, Descriptor[] | undefined>(),
+    layersOf: (image: string) => (registries.layers.has(image) ? registries.layers.get(image) : null),
+    forgetLayers: () => {},
     answerFor: (): RegistryAnswer | null => registries.answer,
   };
   const start = () => new ImageKeeper({ kube, clock, deployment: "skerry-agent", mirror, registries });
@@ -116,7 +125,7 @@ function cluster(...present: KubeObject[]) {
       disk.free = percent;
       clock.advance(10_000);
     },
-    retry: () => keeper.diskWaits.endPauses(),
+    retry: () => keeper.endDiskWaits(),
     restart: () => {
       keeper = start();
     },
@@ -238,16 +247,21 @@ describe("a version", () => {
     ["more free space", (site) => site.setFreeDisk(15), NEXT],
     ["a request", (site) => site.retry(), NEXT],
     ["it has become urgent", () => {}, { ...NEXT, isUrgent: true }],
-  ])("starts a download below 15 percent of free disk only after %s, and completes it", async (_, endWait, next) => {
-    const site = cluster();
-    site.setFreeDisk(11);
-    expect(await site.sync(OLD, NEXT)).toMatch(/^downloading waiting for disk space on node a.*15 %.* true$/);
-    expect(site.holders()).toEqual(["a till:1"]);
-    await endWait(site);
-    await site.sync(OLD, next);
-    site.setFreeDisk(8);
-    expect(await site.sync(OLD, next)).toBe("downloading till:2 to node a");
-  });
+  ])(
+    "starts a download of unknown size below 15 percent of free disk only after %s, and completes it",
+    async (_, endWait, next) => {
+      const site = cluster();
+      site.setFreeDisk(11);
+      expect(await site.sync(OLD, NEXT)).toMatch(
+        /^downloading waiting for disk space on node a.* 2000 MB more.* true$/,
+      );
+      expect(site.holders()).toEqual(["a till:1"]);
+      await endWait(site);
+      await site.sync(OLD, next);
+      site.setFreeDisk(8);
+      expect(await site.sync(OLD, next)).toBe("downloading till:2 to node a");
+    },
+  );
 
   it.each<[string, (site: ReturnType<typeof cluster>) => unknown]>([
     ["the disk has filled since the last download", () => {}],
@@ -260,6 +274,53 @@ describe("a version", () => {
     happen(site);
     await site.sync(OLD, NEXT);
     expect(site.holders()).toEqual(["a till:1"]);
+  });
+
+  const layer = (digest: string, gigabytes: number): Descriptor => ({
+    mediaType: "application/vnd.oci.image.layer.v1.tar+gzip",
+    digest,
+    size: gigabytes * GB,
+  });
+
+  it.each<[size: number, percentFree: number, packed: number | null, starts: boolean]>([
+    [1000, 14, 0.05, true],
+    [1000, 14, null, true],
+    [1000, 6, 0.05, true],
+    [1000, 6, 3, false],
+    [1000, 6, null, false],
+    [32, 14, 0.05, true],
+    [32, 6, 0.05, false],
+    [32, 30, 1, true],
+    [32, 30, 3, false],
+  ])(
+    "on a disk of %d GB with %d percent free, and with an image of %s GB, starts: %s",
+    async (size, free, packed, starts) => {
+      const site = cluster();
+      Object.assign(site.disk, { size: size * GB, free });
+      if (packed !== null) site.registries.layers.set("till:2", [layer("new", packed)]);
+      expect(await site.sync(OLD, NEXT)).toMatch(starts ? /till:2 to node a$/ : /waiting for disk space/);
+      expect(site.holders().includes("a till:2")).toBe(starts);
+    },
+  );
+
+  it("starts no download before the registry has answered, and counts no layer that the node has", async () => {
+    const site = cluster();
+    await site.sync(OLD);
+    site.kubelet("a till:1", RUNS);
+    site.registries.layers.set("till:2", undefined).set("till:1", [layer("base", 5)]);
+    expect(await site.sync(OLD, NEXT)).toBe("downloading checking the size of the images");
+    expect(site.holders()).toEqual(["a till:1"]);
+    site.registries.layers.set("till:2", [layer("base", 5), layer("new", 0.1)]);
+    expect(await site.sync(OLD, NEXT)).toBe("downloading till:2 to node a");
+  });
+
+  it("does not start two downloads that fit only one at a time", async () => {
+    const site = cluster();
+    const office = { ...revision("next", app("office:1")), key: "office", bundle: "office" };
+    site.registries.layers.set("till:2", [layer("till", 0.6)]).set("office:1", [layer("office", 0.6)]);
+    for (const _ of [1, 2]) expect(await site.sync(NEXT, office)).toMatch(/waiting for disk space/);
+    expect(site.holders()).toEqual(["a till:2"]);
+    expect(await site.sync(office)).toBe("downloading office:1 to node a");
   });
 
   it("goes on waiting for disk space while the kubelet does not answer", async () => {

@@ -5,10 +5,10 @@ import { Command } from "commander";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { installCommand } from "../../../agent/cli/install.ts";
-import { MIRROR_ANNOTATION } from "../../../agent/images/nodes.ts";
 import { splitJoinFile } from "../../../agent/install/install-source.ts";
 import { K3S_HOSTS } from "../../../agent/install/node-files.ts";
 import { remindOfNodes, writeNodeFiles } from "../../../agent/install/set-up-node.ts";
+import { MIRROR_ANNOTATION } from "../../../agent/observe/nodes.ts";
 
 const AGENT = "http://10.43.0.7:9465";
 const TABLE = `[host."${AGENT}"]\ncapabilities = ["pull", "resolve"]\n`;

@@ -14,8 +14,11 @@ import { reconcilingSite, type SiteOptions } from "./reconciling-site.ts";
  * One bundle on the API server of the lab. There is no hub and no source: the test stores the
  * versions on disk.
  */
-export async function labSite(journal: Journal = () => {}, options: Omit<SiteOptions, "journal"> = {}) {
-  const lab = await startLabCluster({ podDelayMs: 10 });
+export async function labSite(
+  journal: Journal = () => {},
+  options: Omit<SiteOptions, "journal"> & { hasNodes?: boolean } = {},
+) {
+  const lab = await startLabCluster({ podDelayMs: 10, hasNodes: options.hasNodes === true });
   const tokenFile = temporaryFile("token");
   writeFileSync(tokenFile, lab.token);
   const kube = await connect({ server: lab.server, tokenFile });

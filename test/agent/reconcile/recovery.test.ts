@@ -72,7 +72,7 @@ it("a site that may not delete an abandoned Job completes its revert, and report
   const site = await labSite();
   site.lab.forbid.push({ user: "skerry", verb: "delete", resource: "jobs.batch" });
   await revertWithJobs(site, "shop");
-  await untilSays(site, "Job shop/abandoned came from an abandoned version, and cannot start: delete it");
+  await untilSays(site, "Job shop/abandoned came from an earlier version, and cannot start: delete it");
 });
 
 it.each(["delete", "*"])("a site without the right `%s` for Pods says what its StatefulSet needs", async (verb) => {

@@ -1,9 +1,9 @@
 /** A rollback and a revert end in the same state. These scripts also run on a real API server. */
 import { expect } from "vitest";
 import type { BundleManifest } from "../../../shared/documents/bundle-manifest.ts";
-import { type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
+import { type JsonObject, type KubeObject, objectAt, refOf } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment } from "./lab-site.ts";
-import { gone, map, type OrderSite, type Stage } from "./order.ts";
+import { gone, map, type OrderSite, type Stage, uidOf } from "./order.ts";
 import { reach, rollBack, specOf, untilSays, withPod } from "./recovery.ts";
 
 type Script = (stage: Stage) => Promise<void>;
@@ -44,14 +44,14 @@ function replicasReturn(way: "rollback" | "revert", first: number | undefined, b
   };
 }
 
-function report(namespace: string, fate: "ready" | "stuck"): KubeObject {
-  const pods = withPod(deployment("report", fate, {}, namespace), { hostname: fate, restartPolicy: "Never" });
+function report(namespace: string, fate: "ready" | "stuck", pod: JsonObject = {}, spec: JsonObject = {}): KubeObject {
+  const pods = withPod(deployment("report", fate, {}, namespace), { hostname: fate, restartPolicy: "Never", ...pod });
   const jobTemplate = { spec: { template: objectAt(objectAt(pods, "spec"), "template") } };
   return {
     ...pods,
     apiVersion: "batch/v1",
     kind: "CronJob",
-    spec: { schedule: "0 0 1 1 *", suspend: true, jobTemplate },
+    spec: { schedule: "0 0 1 1 *", suspend: true, jobTemplate, ...spec },
   };
 }
 
@@ -83,6 +83,37 @@ export async function revertWithJobs(site: OrderSite, namespace: string): Promis
   expect(await site.kube.get(refOf(older))).not.toBeNull();
   await revert(site, 1, [good]);
   return [older, abandoned];
+}
+
+function secret(namespace: string, rest: JsonObject = {}): KubeObject {
+  return { apiVersion: "v1", kind: "Secret", metadata: { name: "keys", namespace }, type: "Opaque", ...rest };
+}
+
+const IGNORES_KEYS: Partial<BundleManifest> = {
+  drift: { mode: "correct", ignore: [{ kind: "Secret", name: "keys", paths: ["/data"] }] },
+};
+const GENERATED = { data: { key: "Z2VuZXJhdGVk" } };
+
+/** The second version locks the Secret, and the application may have written a key before. */
+function lockedSecretReturns(
+  way: "rollback" | "revert",
+  isWritten: boolean,
+  rules: Partial<BundleManifest> = {},
+): Script {
+  return async ({ site, namespace }) => {
+    const [open, all] = [secret(namespace), { ...IGNORES_KEYS, ...rules }];
+    await reach(site, "committed", 1, [open], all);
+    if (isWritten) await site.edit(secret(namespace, GENERATED));
+    const failing = way === "rollback" ? [deployment("broken", "stuck", {}, namespace)] : [];
+    const locked = [secret(namespace, { immutable: true }), ...failing];
+    await reach(site, way === "rollback" ? "verifying" : "committed", 2, locked, all);
+    await (way === "rollback" ? rollBack(site) : revert(site, 1, [open], all));
+    site.restart();
+    await site.run();
+    const live = await site.kube.get(refOf(open));
+    expect([live?.["data"], live?.["immutable"]]).toEqual(isWritten ? [GENERATED.data, true] : [undefined, undefined]);
+    expect(site.events().includes(`drift v1 Secret ${namespace}/keys`)).toBe(isWritten);
+  };
 }
 
 export const UNDO_SCRIPTS: Readonly<Record<string, Script>> = {
@@ -124,6 +155,63 @@ export const UNDO_SCRIPTS: Readonly<Record<string, Script>> = {
     });
     await rollBack(site);
     await gone(site, refOf(abandoned));
+  },
+
+  "undo: pruning keeps what a running Job needs, until the Job is gone": async ({ site, namespace }) => {
+    const version = (name: string) => [
+      report(namespace, "ready", { volumes: [{ name: "settings", configMap: { name } }] }),
+      map(namespace, name),
+    ];
+    const [cronJob, old] = version("settings-a") as [KubeObject, KubeObject];
+    await reach(site, "committed", 1, [cronJob, old]);
+    const job = await startJob(site, cronJob, "running");
+    await site.until(
+      "the Job is seen",
+      () => site.live().view().whyJobNeeds?.(refOf(old))?.includes("running") === true,
+    );
+    await reach(site, "committed", 2, version("settings-b"), { prune: { share: "100%" } });
+    site.restart();
+    await site.until("the watches", () => site.live().view().stalledJobs?.(Number.POSITIVE_INFINITY).length === 1);
+    await site.run();
+    expect(await site.kube.get(refOf(old))).not.toBeNull();
+    await site.kube.remove(refOf(job), { uid: await uidOf(site, refOf(job)), propagation: "Background" });
+    await gone(site, refOf(old));
+  },
+
+  "undo: an update deletes an outdated Job that cannot start, and blocks its CronJob": async ({ site, namespace }) => {
+    const [first, second] = [{}, { hostname: "fixed" }].map((pod) =>
+      report(namespace, "ready", pod, { concurrencyPolicy: "Forbid" }),
+    ) as [KubeObject, KubeObject];
+    await reach(site, "committed", 1, [first]);
+    const outdated = await startJob(site, first, "outdated");
+    await reach(site, "committed", 2, [second]);
+    const current = await startJob(site, second, "current");
+    await site.until("the outdated Job is gone", async () => {
+      site.skip(10_000);
+      return (await site.kube.get(refOf(outdated))) === null;
+    });
+    expect(await site.kube.get(refOf(current))).not.toBeNull();
+  },
+
+  "undo: a revert does not empty a Secret": lockedSecretReturns("revert", true),
+  "undo: a rollback does not empty a Secret": lockedSecretReturns("rollback", true),
+  "undo: a `recreate` rule lets no revert empty a Secret": lockedSecretReturns("revert", true, {
+    recreate: [{ kind: "Secret" }],
+  }),
+  "undo: a revert unlocks a Secret that has no data of others": lockedSecretReturns("revert", false),
+
+  "undo: a revert keeps a Secret that the version has added, and others have filled": async ({ site, namespace }) => {
+    const conf = map(namespace, "conf");
+    await reach(site, "committed", 1, [conf]);
+    await reach(site, "committed", 2, [conf, secret(namespace)], IGNORES_KEYS);
+    await site.edit(secret(namespace, GENERATED));
+    await site.until(
+      "the key is seen",
+      () => site.live().view().objects.get(`v1 Secret ${namespace}/keys`)?.hasForeignData === true,
+    );
+    await revert(site, 1, [conf]);
+    await untilSays(site, "keys is kept: it holds data that the manifests do not have");
+    expect(await site.kube.get(refOf(secret(namespace)))).toMatchObject(GENERATED);
   },
 
   "undo: a revert starts a workload that the version had stopped": replicasReturn("revert", undefined, 0),

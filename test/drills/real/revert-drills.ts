@@ -95,7 +95,7 @@ export const REVERT_DRILLS: readonly RealDrill[] = [
     },
     released: pos(till(runs("works", { args: ["--new"] }), { strategy: { type: "Recreate" } })),
     expected: { reached: "no site", back: "not needed", isNamed: true },
-    namedBy: /all nodes are cordoned/,
+    namedBy: /node \S+ is cordoned/,
   },
   {
     name: "Fills the disk through a claim",

@@ -88,7 +88,11 @@ async function siteFor(kube: Kube, namespace: string, all: readonly KubeObject[]
       text.replaceAll(/"caBundle":"[^"]+"/g, '"caBundle":"set"'),
     );
   };
-  return { ...site, reach, commit, fields, losses: () => (site.hold()?.losses ?? []).map(describeLoss) };
+  const losses = async (): Promise<string[]> => {
+    await site.until("the site has looked for losses", () => site.hold()?.admitted === undefined);
+    return (site.hold()?.losses ?? []).map(describeLoss);
+  };
+  return { ...site, reach, commit, fields, losses };
 }
 
 // The webhook of ingress-nginx needs cert-manager, which stays installed after its own test.
@@ -119,13 +123,13 @@ it.for(charts)("upgrades of $example lose nothing, and can be undone", { timeout
       await equalsTwin(`the rollback from ${name}`);
 
       await site.commit(seq, objects);
-      expect.soft(site.losses(), `the losses of ${name}`).toEqual([]);
+      expect.soft(await site.losses(), `the losses of ${name}`).toEqual([]);
       expect(differences(await site.fields(), await twin.fields())).not.toEqual([]);
       await site.commit(seq - 2, withImagesOf(`after ${index - 1}`, earlier), { back: true });
       await equalsTwin(`the revert of ${name}`);
     }
     await Promise.all([site, twin].map((each) => each.commit(seq, objects)));
     await Promise.all([site, twin].map((each) => each.commit(seq + 1, withImagesOf(`after ${index}`, objects))));
-    expect.soft(twin.losses(), `the losses of new images for ${name}`).toEqual([]);
+    expect.soft(await twin.losses(), `the losses of new images for ${name}`).toEqual([]);
   }
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
-import { findLosses, lastingLosses } from "../../../shared/render/losses.ts";
+import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { forecastLosses } from "../../../shared/render/losses.ts";
 
 const SHOP = `
 apiVersion: apps/v1
@@ -63,8 +63,8 @@ function objectsWith(edits: Edits): KubeObject[] {
   });
 }
 
-function losses(edits: Edits, nodes?: JsonObject[]): string {
-  const found = findLosses(objectsWith({}), objectsWith(edits), nodes);
+function losses(edits: Edits): string {
+  const found = forecastLosses(objectsWith({}), objectsWith(edits));
   return found.map(({ object, kind, what }) => `${object.split("/").at(-1)} ${kind} ${what}`.trim()).join("; ");
 }
 
@@ -89,9 +89,6 @@ test.each<[Edits, string]>([
   [{ "metadata: { name: cashier }": "metadata: { name: clerk }" }, "till needed ServiceAccount shop/cashier"],
 ])("%j is the loss: %s", (edits, expected) => {
   expect(losses(edits)).toBe(expected);
-  const [good, bad, nodes] = [objectsWith({}), objectsWith(edits), [{ role: "counter" }]];
-  const found = findLosses(good, bad, nodes);
-  expect([lastingLosses(found, bad, nodes), lastingLosses(found, good, nodes)]).toEqual([found, []]);
 });
 
 test.each<Edits>([
@@ -100,6 +97,7 @@ test.each<Edits>([
   { "app: till": "app: pos" },
   { "name: till": "name: pos" },
   { "8080": "9090" },
+  { "selector: { app: till }": "selector: { app: till, statefulset.kubernetes.io/pod-name: till-0 }" },
   { "targetPort: 8080": "targetPort: http" },
   { "ports: [{ name: http, containerPort: 8080 }]": "" },
   { "selector: { app: till }": "type: ExternalName" },
@@ -116,10 +114,3 @@ test.each<Edits>([
       "cert-manager.io/v1, kind: Certificate, metadata: { name: a }, spec: { secretName: tls }",
   },
 ])("%j is no loss", (edits) => expect(losses(edits)).toBe(""));
-
-test("the labels of real nodes decide for each kind of workload", () => {
-  const edits = { "role: counter": "role: gate", "serviceAccountName: cashier": "nodeSelector: { role: office }" };
-  expect(losses(edits, [{ role: "counter" }, { role: "gate" }])).toBe("till nodes");
-  expect(losses(edits, [{ role: "counter" }, { role: "office" }])).toBe("scanner nodes");
-  expect(losses(edits, [{ role: "office" }])).toBe("");
-});

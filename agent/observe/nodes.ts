@@ -1,7 +1,7 @@
 import { NO_AGENT_LABEL } from "../../shared/kubernetes/agent-failover.ts";
 import { type JsonObject, type KubeObject, objectAt, objectsAt } from "../../shared/kubernetes/kube-object.ts";
-import { condition } from "../observe/conditions.ts";
-import { kubeletOf, type ObservedNode } from "../observe/node-facts.ts";
+import { condition } from "./conditions.ts";
+import { kubeletOf, type ObservedNode } from "./node-facts.ts";
 
 /**
  * This annotation marks a node whose containerd asks the agent for images. Its value is the node's
@@ -9,16 +9,16 @@ import { kubeletOf, type ObservedNode } from "../observe/node-facts.ts";
  */
 export const MIRROR_ANNOTATION = "skerry.dev/image-mirror";
 export const MIRROR_PORT = 9465;
+export const CORDON = "node.kubernetes.io/unschedulable";
 
 export interface ClusterNode {
   name: string;
   uid: string;
   labels: JsonObject;
-  /**
-   * The taints that keep Pods away permanently. The taints of a node that is cordoned or under
-   * pressure are temporary, and are left out.
-   */
+  /** The taints that people have set to keep Pods away. */
   taints: readonly JsonObject[];
+  /** The taints that Kubernetes sets while a node is cordoned or under pressure. */
+  temporaryTaints: readonly JsonObject[];
   isReady: boolean;
   hasDiskPressure: boolean;
   kubelet: ObservedNode["kubelet"];
@@ -30,13 +30,17 @@ export interface ClusterNode {
 export function clusterNode(node: KubeObject): ClusterNode {
   const isTrue = (type: string): boolean => condition(objectAt(node, "status"), type)?.["status"] === "True";
   const { operatingSystem, architecture } = objectAt(objectAt(node, "status"), "nodeInfo");
+  const spec = objectAt(node, "spec");
+  const taints = objectsAt(spec, "taints").filter(({ effect }) => effect !== "PreferNoSchedule");
   return {
     name: node.metadata.name,
     uid: String(node.metadata["uid"]),
     labels: objectAt(node.metadata, "labels"),
-    taints: objectsAt(objectAt(node, "spec"), "taints").filter(
-      ({ key, effect }) => effect !== "PreferNoSchedule" && !String(key).startsWith("node.kubernetes.io/"),
-    ),
+    taints: taints.filter(({ key }) => !String(key).startsWith("node.kubernetes.io/")),
+    temporaryTaints: [
+      ...(spec["unschedulable"] === true ? [{ key: CORDON, effect: "NoSchedule" }] : []),
+      ...taints.filter(({ key }) => /^node\.kubernetes\.io\/\w+-pressure$/.test(String(key))),
+    ],
     isReady: isTrue("Ready"),
     hasDiskPressure: isTrue("DiskPressure"),
     kubelet: kubeletOf(node),
@@ -64,8 +68,12 @@ export function mayRunOn(spec: JsonObject, { name, labels, taints }: ClusterNode
   return (
     Object.entries(objectAt(spec, "nodeSelector")).every(([key, value]) => labels[key] === value) &&
     (terms.length === 0 || terms.some(matchesTerm)) &&
-    taints.every((taint) => objectsAt(spec, "tolerations").some((toleration) => tolerates(toleration, taint)))
+    untolerated(spec, taints).length === 0
   );
+}
+
+export function untolerated(spec: JsonObject, taints: readonly JsonObject[]): JsonObject[] {
+  return taints.filter((taint) => !objectsAt(spec, "tolerations").some((toleration) => tolerates(toleration, taint)));
 }
 
 function meets(labels: JsonObject, { key, operator, values }: JsonObject): boolean {

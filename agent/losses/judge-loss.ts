@@ -1,0 +1,188 @@
+/** These functions read in the cluster whether something that used to work is lost. */
+import { formatRef, type JsonObject, type KubeObject, objectAt, refOf } from "../../shared/kubernetes/kube-object.ts";
+import { parseQuantity } from "../../shared/kubernetes/quantity.ts";
+import { replicasIn } from "../../shared/kubernetes/replicas.ts";
+import {
+  backendsOf,
+  declaredPorts,
+  hasLabels,
+  mountedClaims,
+  needsOf,
+  offersOf,
+  portsOf,
+  protocolOf,
+  selectorOf,
+} from "../../shared/render/losses.ts";
+import { podTemplatesOf } from "../../shared/render/pod-template.ts";
+import { condition, isTrue, numberAt } from "../observe/conditions.ts";
+import { clusterNode, mayRunOn } from "../observe/nodes.ts";
+import { workloadOf } from "../observe/observe-pod.ts";
+import type { PossibleLoss } from "../store/store.ts";
+import type { LiveCluster } from "./live-cluster.ts";
+
+/**
+ * A text is the `what` of the loss. Null means no loss, and undefined that the site cannot tell.
+ */
+type Verdict = string | null | undefined;
+
+interface Site {
+  cluster: LiveCluster;
+  /** The manifests of all bundles say what the next Pods will be like. */
+  manifests: readonly KubeObject[];
+}
+
+type Judge = (loss: PossibleLoss, site: Site & { namespace: string }) => Promise<Verdict>;
+
+/** A new Pod counts against these resources of a quota. */
+const OF_PODS = /^(?:(?:count\/)?pods|cpu|memory|ephemeral-storage|hugepages-.*|(?:limits|requests)\.(?!storage$).*)$/;
+
+export function judgeLoss(loss: PossibleLoss, site: Site): Promise<Verdict> {
+  const [namespace = ""] = loss.object.slice(loss.object.lastIndexOf(" ") + 1).split("/");
+  return JUDGES[loss.kind](loss, { ...site, namespace });
+}
+
+const JUDGES: Readonly<Record<PossibleLoss["kind"], Judge>> = {
+  async nodes({ object }, { cluster, manifests, namespace }) {
+    const workloads = object.includes(" DaemonSet ") ? await cluster.list("DaemonSet", namespace) : manifests;
+    const workload = workloads && named(workloads, object);
+    const isPlaced = workload && (await hasNode(workload, cluster));
+    return isPlaced === false ? "" : isPlaced && null;
+  },
+
+  async pods({ object }, site) {
+    const services = await site.cluster.list("Service", site.namespace);
+    const service = services && named(services, object);
+    if (!service) return service;
+    const isEmpty = selectorOf(service) ? await lacksPods(service, site) : lacksEndpoints(service, site.manifests);
+    return isEmpty ? "" : isEmpty === false ? null : undefined;
+  },
+
+  async port({ object, what, route = "TCP", target: old }, { cluster, namespace }) {
+    const [services, pods] = [await cluster.list("Service", namespace), await cluster.list("Pod", namespace)];
+    const service = services && named(services, object);
+    if (!service || !pods) return pods && service && null;
+    const port = portsOf(service).find((each) => String(each["port"]) === what && protocolOf(each) === route);
+    const behind = podsBehind(service, pods.filter(isReady)) ?? [];
+    if (port === undefined || behind.length === 0) return null;
+    const target = targetOf(port, behind);
+    if (target === null) return what;
+    const { pod, number, isDeclared } = target;
+    const isDropped = !isDeclared && old?.isDeclared !== false;
+    if (number === old?.number && !isDropped) return null;
+    const isOpen = route === "TCP" ? await cluster.accepts(pod, number) : undefined;
+    if (isOpen) return null;
+    // A Pod also refuses while it starts, or behind a NetworkPolicy, but then on its old port too.
+    if (isOpen === false && old !== undefined && (await cluster.accepts(pod, old.number))) return what;
+    return isDropped && declaredPorts(objectAt(pod, "spec")).length > 0 ? what : null;
+  },
+
+  async backend({ object, what, route, before = [] }, site) {
+    const { cluster, namespace } = site;
+    const [ingresses, services] = [await cluster.list("Ingress", namespace), await cluster.list("Service", namespace)];
+    if (!ingresses || !services) return undefined;
+    const ingress = named(ingresses, object);
+    const routes = ingress === null ? [] : [...backendsOf(ingress)];
+    const [, backend] = routes.find(([key, value]) => (route === undefined ? value === what : key === route)) ?? [];
+    if (backend === undefined) return null;
+    const service = services.find((each) => offersOf(each).includes(backend));
+    // If the old Service has lost its Pods, that is a loss of its own.
+    return service === undefined || (!before.includes(backend) && (await lacksPods(service, site))) ? backend : null;
+  },
+
+  async claim({ object, what, before = [] }, { cluster, namespace }) {
+    const pods = await cluster.list("Pod", namespace);
+    if (pods === undefined) return undefined;
+    const users = pods.filter((pod) => mountedClaims(pod).includes(what)).map(workloadOf);
+    const isUsed = users.some((user) => user === object || !before.includes(user));
+    return !isUsed && pods.some((pod) => workloadOf(pod) === object) ? what : null;
+  },
+
+  async needed({ object, what }, { cluster, manifests, namespace }) {
+    const workload = named(manifests, object);
+    const readers = workload ? [workload] : (await cluster.list("Pod", namespace))?.filter(isPodOf(object));
+    if (!readers?.some((reader) => needsOf(reader).includes(what))) return readers && null;
+    const [, kind = "", name = ""] = /(\w+) [^ /]*\/(\S+)$/.exec(what) ?? [];
+    const live = await cluster.get(kind, namespace, name);
+    const givers = live === undefined ? manifests : [live ?? []].flat();
+    return givers.some((giver) => offersOf(giver).includes(what)) ? null : what;
+  },
+
+  refused: (_, { cluster, namespace }) => exceededQuota(namespace, cluster),
+};
+
+function named(objects: readonly KubeObject[], name: string): KubeObject | null {
+  return objects.find((object) => formatRef(refOf(object)) === name) ?? null;
+}
+
+function isPodOf(workload: string): (pod: KubeObject) => boolean {
+  return (pod) => workloadOf(pod) === workload;
+}
+
+export function isReady(pod: KubeObject): boolean {
+  return isTrue(condition(objectAt(pod, "status"), "Ready"));
+}
+
+/** Returns undefined for a Service that does not select its Pods by their labels. */
+export function podsBehind(service: KubeObject, pods: readonly KubeObject[]): KubeObject[] | undefined {
+  const selector = selectorOf(service);
+  return selector && pods.filter(({ metadata }) => hasLabels(objectAt(metadata, "labels"), selector));
+}
+
+/** A workload may have no Pod for a while, because it restarts or somebody has scaled it down. */
+async function lacksPods(service: KubeObject, { cluster, manifests }: Site): Promise<boolean | undefined> {
+  const [{ namespace }, selector] = [refOf(service), selectorOf(service)];
+  if (selector === undefined) return false;
+  const willHavePods = manifests
+    .filter((each) => /^(?:Deployment|StatefulSet)$/.test(each.kind) && replicasIn(each) > 0)
+    .filter((each) => refOf(each).namespace === namespace)
+    .some((each) => podTemplatesOf(each).some(({ labels }) => hasLabels(labels, selector)));
+  const pods = willHavePods ? undefined : await cluster.list("Pod", namespace);
+  return !willHavePods && pods && podsBehind(service, pods)?.length === 0;
+}
+
+/** Without its selector, a Service keeps its old endpoints only until these Pods are replaced. */
+function lacksEndpoints(service: KubeObject, manifests: readonly KubeObject[]): boolean {
+  const { name } = service.metadata;
+  const hasEndpoints = manifests.some(({ kind, metadata }) =>
+    kind === "Endpoints" ? metadata.name === name : objectAt(metadata, "labels")["kubernetes.io/service-name"] === name,
+  );
+  return !hasEndpoints && objectAt(service, "spec")["type"] !== "ExternalName";
+}
+
+/** Finds where a Service's port leads. Returns null for a name that none of the Pods declares. */
+export function targetOf(
+  port: JsonObject,
+  pods: readonly KubeObject[],
+): { pod: KubeObject; number: number; isDeclared: boolean } | null {
+  const target = port["targetPort"] ?? port["port"];
+  for (const pod of pods) {
+    const ports = declaredPorts(objectAt(pod, "spec"));
+    const declared = ports.find(({ name, containerPort }) => name === target || containerPort === target);
+    if (declared !== undefined) return { pod, number: Number(declared["containerPort"]), isDeclared: true };
+  }
+  return typeof target === "number" && pods[0] ? { pod: pods[0], number: target, isDeclared: false } : null;
+}
+
+/**
+ * A DaemonSet counts its nodes. A CronJob has no Pods between its runs, so its next Pod decides.
+ */
+export async function hasNode(workload: KubeObject, cluster: LiveCluster): Promise<boolean | undefined> {
+  if (workload.kind === "DaemonSet") return numberAt(objectAt(workload, "status"), "desiredNumberScheduled") > 0;
+  const nodes = (await cluster.list("Node", ""))?.map(clusterNode);
+  return nodes?.some((node) => podTemplatesOf(workload).some(({ spec }) => mayRunOn(spec, node)));
+}
+
+/** A full quota admits a Pod in place of an old one, but a quota below its use does not. */
+export async function exceededQuota(namespace: string, cluster: LiveCluster): Promise<Verdict> {
+  const quotas = await cluster.list("ResourceQuota", namespace);
+  for (const quota of quotas ?? []) {
+    const used = objectAt(objectAt(quota, "status"), "used");
+    for (const [resource, limit] of Object.entries(objectAt(objectAt(quota, "spec"), "hard"))) {
+      if (!OF_PODS.test(resource) || !(parseQuantity(used[resource]) > parseQuantity(limit))) continue;
+      // This shows whether Pods are still being deleted, after which the use may fit.
+      await cluster.list("Pod", namespace);
+      return `its quota ${quota.metadata.name} limits ${resource} to ${limit}, but the Pods already use ${used[resource]}`;
+    }
+  }
+  return quotas && null;
+}
