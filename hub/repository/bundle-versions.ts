@@ -1,9 +1,11 @@
 import { sha256Hex } from "../../shared/crypto/sha256.ts";
 import { compareVersionOrder } from "../../shared/documents/schema-types.ts";
 import { AppError } from "../../shared/errors.ts";
+import { keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import type { Json, KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { replicasOfWorkloads } from "../../shared/kubernetes/runs-pods.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { backendsOf, needsOf, offersOf } from "../../shared/render/losses.ts";
 import type { BlobChunk, Source, VersionRef } from "../../shared/source/source.ts";
 import { verifyManifest } from "../../shared/verify/bundle.ts";
 import {
@@ -14,7 +16,7 @@ import {
   startFile,
 } from "../../shared/verify/bundle-file.ts";
 import type { TrustedRoot } from "../../shared/verify/root.ts";
-import type { BundleVersion } from "./repository-state.ts";
+import type { BundleVersion, VersionContent } from "./repository-state.ts";
 import { refusalOrThrow } from "./signed-documents.ts";
 
 export interface ReadVersions {
@@ -60,14 +62,14 @@ export async function readVersions(
 
 /**
  * Compares all files of a version with its signed manifest. Returns the reason for refusing the
- * version, or else the replicas of its workloads.
+ * version, or else what the hub must know of its objects.
  */
 export async function checkFiles(
   source: Source,
   name: string,
   version: { ref: VersionRef; digest: string },
   root: TrustedRoot,
-): Promise<AppError | Json[]> {
+): Promise<AppError | VersionContent> {
   const { ref, digest } = version;
   const document = await source.manifest(ref);
   if (sha256Hex(document.body) !== digest) {
@@ -75,15 +77,17 @@ export async function checkFiles(
   }
   const { files, overlays = [] } = verifyManifest(document, name, root).manifest;
   const expected = new Map(files.map((file) => [file.path, startFile(file)]));
-  const replicas: Json[] = [];
+  const [replicas, offers, needs]: [Json[], string[], Set<string>] = [[], [], new Set()];
   for await (const chunk of source.blobs(ref, files)) {
     const object = addFileChunk(expected, chunk);
     if (object instanceof AppError) return object;
-    if (object !== null && !overlays.some(({ patch }) => patch === chunk.path))
-      replicas.push(...replicasOfWorkloads([object]));
+    if (object === null || overlays.some(({ patch }) => patch === chunk.path)) continue;
+    replicas.push(...replicasOfWorkloads([object]));
+    if (keepMarkOf(object) === undefined) offers.push(...offersOf(object));
+    for (const need of [...needsOf(object), ...backendsOf(object).values()]) needs.add(need);
   }
   const [missing] = expected.keys();
-  if (missing === undefined) return replicas;
+  if (missing === undefined) return { replicas, offers, needs: [...needs] };
   return new AppError("digest", "this file is missing", { where: `bundles/${name} files/${missing}` });
 }
 

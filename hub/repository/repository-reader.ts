@@ -1,6 +1,5 @@
 import { delegationFor } from "../../shared/documents/root.ts";
 import { AppError } from "../../shared/errors.ts";
-import type { Json } from "../../shared/kubernetes/kube-object.ts";
 import type { Journal, SignedDocument } from "../../shared/ports.ts";
 import { signedDocuments, siteOfPath } from "../../shared/repository/document-files.ts";
 import { verifyFleetHead } from "../../shared/verify/fleet-head.ts";
@@ -15,6 +14,7 @@ import type {
   FleetSource,
   RepositoryState,
   RolloutFile,
+  VersionContent,
 } from "./repository-state.ts";
 import { readRolloutFiles } from "./rollout-file.ts";
 import {
@@ -276,7 +276,7 @@ export class RepositoryReader {
       const published = this.bundles.get(bundle)?.get(version);
       if (published?.kind !== "accepted" || published.filesChecked) continue;
       const what = `bundles/${bundle} ${published.ref.id}`;
-      let result: AppError | Json[];
+      let result: AppError | VersionContent;
       try {
         result = await this.fetch((source) => checkFiles(source, bundle, published, root));
       } catch (error) {
@@ -287,13 +287,14 @@ export class RepositoryReader {
           continue;
         }
       }
-      const checked: BundleVersion = Array.isArray(result)
-        ? { ...published, filesChecked: true, replicas: result }
-        : { kind: "refused", error: result };
+      const checked: BundleVersion =
+        result instanceof AppError
+          ? { kind: "refused", error: result }
+          : { ...published, filesChecked: true, ...result };
       this.bundles.get(bundle)?.set(version, checked);
       this.readVersionsByBundle.get(bundle)?.set(published.ref.id, { ...checked, version });
-      if (Array.isArray(result)) this.refusals.delete(what);
-      else this.refuse(what, result);
+      if (result instanceof AppError) this.refuse(what, result);
+      else this.refusals.delete(what);
       this.hasChanged = true;
     }
   }

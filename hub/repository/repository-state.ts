@@ -89,8 +89,18 @@ export interface Publication {
   source: Pick<BundleManifest["source"], "repo" | "commit" | "path">;
 }
 
+/** This is known once the files of a version are checked. */
+export interface VersionContent {
+  /** The replicas of each workload. */
+  replicas: readonly Json[];
+  /** Names the objects, keys and ports that others may need, and that pruning would delete. */
+  offers: readonly string[];
+  /** Names what its Pods and Ingresses need, in the same words. */
+  needs: readonly string[];
+}
+
 export type BundleVersion =
-  | {
+  | ({
       kind: "accepted";
       ref: VersionRef;
       digest: string;
@@ -118,10 +128,8 @@ export type BundleVersion =
       logSites?: LabelSelector | null;
       actions?: BundleManifest["actions"];
       filesChecked: boolean;
-      /** The replicas of each workload. They are known once the files are checked. */
-      replicas?: readonly Json[];
       publication: Publication;
-    }
+    } & Partial<VersionContent>)
   | { kind: "refused"; error: AppError };
 
 export type AcceptedVersion = Extract<BundleVersion, { kind: "accepted" }>;

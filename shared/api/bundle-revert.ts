@@ -27,7 +27,7 @@ const siteGroup = z.object({
   limit: z.optional(z.string()),
 });
 
-const { left, jobs, migrated, mayFail, deletes } = revertView.shape;
+const { left, jobs, migrated, mayFail, deletes, needed } = revertView.shape;
 
 /** `GET` answers with what the revert would do, and `POST` with what it has begun to do. */
 export const bundleRevertView = z.object({
@@ -48,6 +48,7 @@ export const bundleRevertView = z.object({
   migrated,
   mayFail,
   deletes,
+  needed,
   /** This command takes the change out of `main`. It is null if the hub cannot name the source. */
   git: z.nullable(z.string()),
 });

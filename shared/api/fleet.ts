@@ -492,6 +492,11 @@ export const revertView = z.object({
     z.readonly(z.array(z.object({ object: z.string(), movedFrom: z.optional(dnsLabel), sites: count }))),
   ),
   /**
+   * Lists what sites would delete although another bundle needs it, such as `ConfigMap shop/proxy`.
+   * It is left out if there is nothing, and by hubs before 0.12.0.
+   */
+  needed: z.optional(z.readonly(z.array(z.object({ what: z.string(), neededBy: z.optional(dnsLabel), sites: count })))),
+  /**
    * Lists the runs of other rollouts whose sites would keep the version. It is left out if there
    * are none, and by hubs before 0.9.0.
    */

@@ -66,8 +66,13 @@ export function revertWarnings({
   migrated,
   olderValues,
   deletes = [],
+  needed = [],
   mayFail,
-}: Pick<RevertView, "mayFail" | "migrated" | "olderValues" | "deletes">): string[] {
+}: Pick<RevertView, "mayFail" | "migrated" | "olderValues" | "deletes" | "needed">): string[] {
+  const missed = needed.map(
+    ({ what, neededBy = "another bundle", sites }) =>
+      `${what} (needed by ${neededBy} at ${formatCount(sites, "site")})`,
+  );
   const deleted = deletes.map(
     ({ object, movedFrom = "another bundle", sites }) =>
       `${object} (from ${movedFrom}, at ${formatCount(sites, "site")})`,
@@ -75,6 +80,8 @@ export function revertWarnings({
   return [
     deleted.length > 0 &&
       `A revert deletes these moved objects, because neither the earlier version nor their old bundle has them: ${listFirst(deleted, 10)}. To keep them, release a fix instead`,
+    missed.length > 0 &&
+      `A revert deletes what another bundle needs: ${listFirst(missed, 10)}. That bundle's next Pods or requests would fail. To keep it, release a fix instead`,
     mayFail !== undefined && recreateWarning(formatCount(mayFail, "site")),
     migrated !== undefined &&
       `${formatCount(migrated, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`,

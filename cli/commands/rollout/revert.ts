@@ -39,7 +39,8 @@ export async function planRevert(
       `other rollouts keep ${releaseName(run)}: ${otherRolloutsText(others)}. To revert them too, run ${command(`rollout revert ${run.rollout} --run ${run.id} --all-rollouts`)}`,
     ]);
   }
-  if (previews.every(({ deletes }) => deletes === undefined) || context.isInteractive !== true) return included;
+  if (previews.every(({ deletes, needed }) => (deletes ?? needed) === undefined) || context.isInteractive !== true)
+    return included;
   return (await confirm(context, "Revert, and delete these objects?")) ? included : null;
 }
 

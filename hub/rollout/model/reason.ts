@@ -95,8 +95,8 @@ export interface Figures {
   "unhealthy-before": { leftOut: number };
   "lost-claims": None;
   "no-pods": None;
-  /** Each loss is listed once, with the first site that has it. */
-  losses: { losses: readonly (Loss & { site: string })[] };
+  /** Each loss is listed once, with the first site that has it, and the other sites. */
+  losses: { losses: readonly (Loss & { site: string; others?: readonly string[] })[]; hasEnded?: true };
   "too-many-offline": { of: number; atMost: string };
 
   // Something else blocks the run.

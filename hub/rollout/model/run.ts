@@ -50,7 +50,7 @@ export interface Run extends Order, Interventions {
   suspicion?: { since: number; certainSince?: number; rates?: Readonly<Record<string, number>> };
   /** Is set if the version takes all Pods away, until a person has accepted that. */
   stopsPods?: true | undefined;
-  /** Has the keys of the losses that were accepted before the run started. */
+  /** Has the losses that were accepted before the run started, as keys or by `keyAtSite`. */
   knownLosses?: readonly string[];
 
   /** Holds the sites of the plan and the sites that joined later. */

@@ -76,7 +76,7 @@ export const CONFLICT = "another bundle has one of its objects";
 /** A site is deferred with this code while the version has no Pod there that could run. */
 export const NO_PODS = "not-found" satisfies ErrorCode;
 
-/** A site is deferred with this code while all of its nodes are cordoned. */
+/** A site is deferred with this code while the node for a new Pod is cordoned or tainted. */
 export const CORDONED = "kube" satisfies ErrorCode;
 
 export const FAILURES: ReadonlySet<SiteOutcome> = new Set(["failed", "reverted", "timedOut"]);

@@ -88,8 +88,8 @@ function losesClaim({ wave }: SiteProgress, { item, member }: SiteState, { run }
   return versionKey(item.lostClaim) === versionKey(run.target) && ownValue(run.plan.had, member.id) === undefined;
 }
 
-function hasLosses({ outcome }: SiteProgress, { item }: SiteState, { run }: SiteContext): boolean {
-  return outcome === "succeeded" && openWave(run) !== null && unacceptedLosses(item, run).length > 0;
+function hasLosses({ outcome }: SiteProgress, { member, item }: SiteState, { run }: SiteContext): boolean {
+  return outcome === "succeeded" && openWave(run) !== null && unacceptedLosses(member.id, item, run).length > 0;
 }
 
 /** If the previous version is unhealthy too, the site's failure may have another cause. */

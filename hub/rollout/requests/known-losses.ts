@@ -2,6 +2,7 @@ import { keyOfLoss } from "../../../shared/messages/losses.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { itemOf } from "../facts/evidence.ts";
+import { keyAtSite } from "../model/losses.ts";
 import { isStopped, type Run } from "../model/run.ts";
 
 /**
@@ -10,18 +11,29 @@ import { isStopped, type Run } from "../model/run.ts";
  * `earlier` are the runs whose place the new run takes.
  */
 export function withKnownLosses(run: Run, earlier: readonly Run[], fleet: readonly FleetMember[]): Run {
+  const items = fleet.flatMap(({ id, site }) => {
+    const item = itemOf(site, run.target.bundle);
+    return item && run.sites.has(id) ? { id, item, keys: item.losses?.map(keyOfLoss) ?? [] } : [];
+  });
   const reportedWith = (target: Run["target"] | null): string[] =>
-    fleet.flatMap(({ id, site }) => {
-      const item = itemOf(site, run.target.bundle);
-      const isCounted = item?.losses && run.sites.has(id) && (target === null || isSameVersion(item, target));
-      return isCounted ? (item.losses?.map(keyOfLoss) ?? []) : [];
-    });
+    items.flatMap(({ item, keys }) => (target === null || isSameVersion(item, target) ? keys : []));
   const inherited = earlier.flatMap((each): readonly string[] => {
     const { knownLosses = [], acceptedLosses = [] } = each;
     // A person who has stopped the version no longer accepts its losses.
     if (isStopped(each)) return knownLosses;
     return each.stage.kind === "completed" ? reportedWith(each.target) : [...knownLosses, ...acceptedLosses];
   });
-  const knownLosses = [...new Set(earlier.length === 0 ? reportedWith(null) : inherited)];
+  // A loss that a version has caused at only some sites would be new at each of the others.
+  const narrowed = (key: string): string[] => {
+    const having = items.filter(({ keys }) => keys.includes(key));
+    const digests = new Set(having.map(({ item }) => item.digest));
+    const isSpared = items.some(
+      ({ item, keys }) => item.state === "committed" && digests.has(item.digest) && !keys.includes(key),
+    );
+    return isSpared ? having.map(({ id }) => keyAtSite(key, id)) : [key];
+  };
+  const accepted = [...new Set(earlier.length === 0 ? reportedWith(null) : inherited)];
+  const reported = new Set(reportedWith(null));
+  const knownLosses = [...new Set(accepted.flatMap((key) => (reported.has(key) ? narrowed(key) : key)))];
   return knownLosses.length === 0 ? run : { ...run, knownLosses };
 }

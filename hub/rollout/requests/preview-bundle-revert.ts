@@ -50,7 +50,7 @@ export function previewBundleRevert(
     .flatMap(({ name }) => [...(facts.history.rollouts.get(name)?.reverted.values() ?? [])])
     .map((each) => each.target)
     .filter((each) => choices === undefined && (target === null || compareVersions(each, target) > 0));
-  const { migrated, mayFail, deletes, jobs } = summary;
+  const { migrated, mayFail, deletes, needed, jobs } = summary;
   return {
     bundle,
     to: target?.version ?? null,
@@ -65,6 +65,7 @@ export function previewBundleRevert(
     ...(migrated && { migrated }),
     ...(mayFail && { mayFail }),
     ...(deletes && { deletes }),
+    ...(needed && { needed }),
   };
 }
 

@@ -15,7 +15,13 @@ import type { AnyRun } from "../model/archived-run.ts";
 import { isAboutRecords, isRollbackRun, jobsOfRollbackRun } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
 import { keptVersions } from "./kept-versions.ts";
-import { type OrphanedObject, orphanedObjects, type VersionObjects } from "./orphaned-objects.ts";
+import {
+  type NeededObject,
+  neededObjects,
+  type OrphanedObject,
+  orphanedObjects,
+  type VersionObjects,
+} from "./orphaned-objects.ts";
 import { cannotUndoRecreate } from "./recreated-objects.ts";
 
 /** Describes what a revert would do, for the people who decide about it. */
@@ -37,6 +43,7 @@ export interface RollbackPreview {
   kept?: RevertView["kept"];
   /** Lists the objects that have moved here from another bundle, and that sites would delete. */
   deletes?: readonly OrphanedObject[];
+  needed?: readonly NeededObject[];
   /** Lists the sites that took the version and cannot roll back. */
   left: readonly ExcludedSite[];
   /** Lists the Jobs that ran, because a rollback does not undo them. */
@@ -156,6 +163,7 @@ export function summarizeRollbacks(
     else destinations.push(rollback.target.version);
   }
   const deletes = versions.length === 0 ? [] : orphanedObjects(bundle, rollbacks, versions);
+  const needed = versions.length === 0 ? [] : neededObjects(bundle, rollbacks, versions);
   const withRules = versions.filter((each) => each.bundle === bundle && each.recreate !== undefined);
   const mayFail = rollbacks.filter((rollback) => cannotUndoRecreate(bundle, rollback, withRules)).length;
   const to = Array.from(Map.groupBy(destinations, String), ([version, same]) => ({ version, sites: same.length }));
@@ -164,6 +172,7 @@ export function summarizeRollbacks(
     ...(to.length > 0 && { to: to.toSorted((a, b) => b.sites - a.sites) }),
     ...(alreadyBack > 0 && { alreadyBack }),
     ...(deletes.length > 0 && { deletes }),
+    ...(needed.length > 0 && { needed }),
     ...(migrated > 0 && { migrated }),
     ...(olderValues > 0 && { olderValues }),
     ...(mayFail > 0 && { mayFail }),

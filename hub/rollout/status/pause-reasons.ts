@@ -4,7 +4,7 @@ import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
 import { describeLoss, keyOfLoss, MAX_LOSSES } from "../../../shared/messages/losses.ts";
 import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";
-import { ALL_PODS, withLossesAccepted } from "../model/losses.ts";
+import { ALL_PODS, atSites, sitesWith, withLossesAccepted } from "../model/losses.ts";
 import { allOf, idsOf, type Reason, type ReasonKind } from "../model/reason.ts";
 import { type Run, withTroubleAccepted } from "../model/run.ts";
 import { FAILURES, isFailure, NEVER_COUNTED } from "../model/site-progress.ts";
@@ -151,21 +151,28 @@ export const PAUSE_REASONS = {
   losses: {
     ...BY_GATE,
     meaning: "An updated site reports a loss that nobody has accepted",
-    cause: ({ wave, losses: [first] }, version) =>
-      `because after the update to ${version} in wave "${wave}", ${first ? describeLoss(first) : "something no longer works"}`,
+    cause: ({ wave, losses: [first], hasEnded }, version) =>
+      hasEnded
+        ? `because the update to ${version} caused a loss in wave "${wave}", which has ended since`
+        : `because after the update to ${version} in wave "${wave}", ${first ? describeLoss(first) : "something no longer works"}`,
     briefly: ({ wave }) => `because sites in wave "${wave}" have lost something in the update`,
     sites: ({ sites, losses, partial }) => [
       ...losses.slice(partial ? 0 : 1, MAX_LOSSES).map((loss) => `${partial ? "" : "Also, "}${describeLoss(loss)}`),
       losses.length > MAX_LOSSES && `The sites report ${losses.length} losses in all`,
       aboutSites(idsOf(sites), (names) => `That happened at ${names}`),
     ],
-    remedy: (_, run) =>
-      `If that is a mistake, release a fix, or run ${command("revert", run)}. To accept it at all sites, run ${command("resume", run)}`,
-    limited: ({ wave, losses }, own) => {
-      const seen = losses.filter(
-        ({ site, bundle }) => own.seesSite(site) && (bundle === undefined || own.seesBundle(bundle, site)),
-      );
-      return own.part(wave) === null && seen.length === losses.length ? null : { losses: seen };
+    remedy: ({ hasEnded }, run) =>
+      hasEnded
+        ? `When the other sites also have what has ended the loss, run ${command("resume", run)}`
+        : `If that is a mistake, release a fix, or run ${command("revert", run)}. To accept it at all sites, run ${command("resume", run)}`,
+    limited: ({ wave, losses, hasEnded }, own) => {
+      const seen = losses.flatMap((loss) => {
+        const sees = (site: string) =>
+          own.seesSite(site) && (loss.bundle === undefined || own.seesBundle(loss.bundle, site));
+        return atSites(loss, sitesWith(loss).filter(sees));
+      });
+      const seesAll = own.part(wave) === null && seen.flatMap(sitesWith).length === losses.flatMap(sitesWith).length;
+      return seesAll ? null : { losses: seen, ...(hasEnded && { hasEnded }) };
     },
     accept: (run, { losses }) => withLossesAccepted(run, losses.map(keyOfLoss)),
   },

@@ -124,16 +124,16 @@ export function limitedHub(hub: HubPort, grants: readonly Grant[]): HubPort {
   };
 }
 
-function withoutHiddenBundles<Preview extends Pick<RevertView, "deletes">>(
+function withoutHiddenBundles<Preview extends Pick<RevertView, "deletes" | "needed">>(
   preview: Preview,
   grants: readonly Grant[],
 ): Preview {
-  const deletes = preview.deletes?.map(({ movedFrom, ...deleted }) =>
-    movedFrom !== undefined && grants.some((grant) => coversBundle(grant, movedFrom))
-      ? { ...deleted, movedFrom }
-      : deleted,
+  const isVisible = (bundle?: string) => bundle !== undefined && grants.some((grant) => coversBundle(grant, bundle));
+  const deletes = preview.deletes?.map(({ movedFrom, ...rest }) =>
+    isVisible(movedFrom) ? { ...rest, movedFrom } : rest,
   );
-  return { ...preview, ...(deletes && { deletes }) };
+  const needed = preview.needed?.map(({ neededBy, ...rest }) => (isVisible(neededBy) ? { ...rest, neededBy } : rest));
+  return { ...preview, ...(deletes && { deletes }), ...(needed && { needed }) };
 }
 
 /**

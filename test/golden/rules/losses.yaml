@@ -55,6 +55,21 @@
     - rule: It does not inherit an accepted loss
       when: resume north, north names v3 canary, each of bc has lost web, sites follow
       expect: { north is: completed }
+    - rule: The status no longer names a loss that has ended, and a person decides
+      when: a no longer has its losses
+      expect: { north says: /caused a loss in wave "lab". which has ended since/, b gets: nothing }
+    - rule: Resume does not accept a loss that has ended
+      when: a no longer has its losses, resume north, b has lost web, b commits
+      expect: { north says: /wave "early". Service shop.web no longer selects any Pod/, c gets: nothing }
+    - rule: An accepted loss of one site is no excuse for another site in the next version
+      when: resume north, sites follow, north names v3 three-waves, a commits, b has lost web, b commits
+      expect: { north says: /wave "early". Service shop.web no longer selects any Pod. That happened at b/, c gets: nothing }
+    - rule: That also holds if the run has not completed
+      when: resume north, b commits, north names v3 three-waves, a commits, b has lost web, b commits
+      expect: { north is: paused, c gets: nothing }
+    - rule: The site itself stays excused
+      when: resume north, sites follow, north completes v3, north names v4 three-waves, sites follow
+      expect: { north is: completed }
     - rule: A revert takes the acceptance back
       when: resume north, revert north, north names v3 canary, a commits
       expect: { north is: paused }

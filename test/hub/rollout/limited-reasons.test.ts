@@ -132,6 +132,11 @@ it("a loss of the run's own bundle is shown to a role that sees no other bundle"
   expect(seenBy({ ...ONE_BUNDLE, seesBundle: () => false }, reason).heldBy).toEqual([reason]);
 });
 
+it("a loss is shown to a limited role whose site was not the first to report it", () => {
+  const reason = reasonWith("losses", { losses: [{ ...LOSS, site: "foreign-1", others: ["foreign-2", LOSS.site] }] });
+  expect(seenBy(SOME_SITES, reason).heldBy).toEqual([expect.objectContaining({ losses: [LOSS] })]);
+});
+
 it("a loss at an own site does not reveal the other sites that have it", () => {
   expect(JSON.stringify(seenBy(SOME_SITES, reasonWith("losses", { losses: [LOSS] })))).not.toContain("foreign");
 });

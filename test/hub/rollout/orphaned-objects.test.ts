@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { orphanedObjects } from "../../../hub/rollout/requests/orphaned-objects.ts";
+import { neededObjects, orphanedObjects } from "../../../hub/rollout/requests/orphaned-objects.ts";
 import { rollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import { digestOf, memberOf, reportOf, withReport } from "./samples.ts";
@@ -69,4 +69,23 @@ it("the preview of a revert names the version that sites return to, and the move
   });
   expect(previewWith(versions.slice(1))).not.toHaveProperty("deletes");
   expect(rollbackPreview(hub.run("north"), hub.facts(), [])).not.toHaveProperty("to");
+});
+
+const [PROXY, PORT] = ["ConfigMap shop/proxy", "the key port of ConfigMap shop/paper"];
+
+it.each<[string, string[] | undefined, string[]]>([
+  ["the files of the earlier version", ["ConfigMap shop/paper"], [PROXY, PORT]],
+  ["only the names of its objects", undefined, [PROXY]],
+])("a revert warns of what another bundle needs, if the hub knows %s", (_, offers, expected) => {
+  const versions = [
+    { bundle: "pos", digest: digestOf(1), objects: [], needs: [] },
+    { bundle: "pos", digest: digestOf(2), objects: [], needs: [PROXY, PORT, "ConfigMap shop/paper", "Secret shop/a"] },
+    { bundle: "printer", digest: digestOf(3), objects: ["configmap-paper"], ...(offers && { offers }) },
+    { bundle: "printer", digest: digestOf(4), objects: [], offers: [PROXY, PORT, "ConfigMap shop/paper"] },
+  ];
+  const needed = neededObjects("printer", [revertedAt("a", 1), revertedAt("b", 2), revertedAt("c", 2)], versions);
+  expect(needed).toEqual(expected.map((what) => ({ what, neededBy: "pos", sites: 2 })));
+  expect(revertWarnings({ needed })).toEqual([
+    expect.stringContaining(`deletes what another bundle needs: ${PROXY} (needed by pos at 2 sites)`),
+  ]);
 });

@@ -89,6 +89,10 @@ const OF_SITE: Events<TableSite> = {
     const services = names.split(" and ").map((name) => `v1 Service shop/${name}`);
     site.losses = names === "nothing" ? undefined : services.map((object) => ({ kind: "pods", object, what: "" }));
   },
+  "no longer has its losses": (site) => {
+    site.losses = undefined;
+    site.accept({ items: site.disk.item(86_400, 0) });
+  },
   "is ready": (site) => site.accept({ prepared: [site.wanted()] }),
   "would change (\\d) values?": (site, count) =>
     site.accept({ prepared: [{ ...site.wanted(), diff: count.repeat(16), ...(count === "0" && { harmless: true }) }] }),
