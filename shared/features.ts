@@ -3,6 +3,7 @@ import { isAtLeast } from "./semver.ts";
 /**
  * This table names the first release that has each feature. Released programs refuse a field that
  * they do not know, so code asks for a feature here before it uses that feature with a peer.
+ * `test/docs/releases.ts` describes each feature for the manual.
  */
 export const SINCE = {
   // Agents know these parts of a bundle or of a site record.

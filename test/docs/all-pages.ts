@@ -8,6 +8,7 @@ import { findingsPage, findingTextsOf } from "./findings.ts";
 import { PAGES, TYPES } from "./pages.ts";
 import { REASONS_TITLE, reasonsPage } from "./reasons.ts";
 import { code, markdown, pageOf, readTexts, table, textsOf } from "./reference.ts";
+import { RELEASES_TITLE, releasesPage } from "./releases.ts";
 
 const indexTexts = z.strictObject({
   title: z.string(),
@@ -28,6 +29,7 @@ export function referencePages(): Map<string, string> {
     ...PAGES.map((page): [string, string] => [`${page.name}.md`, pageOf(page)]),
     ["findings.md", findingsPage()],
     ["reasons.md", reasonsPage()],
+    ["releases.md", releasesPage()],
     ["errors.md", errorsPage()],
     ["commands.md", commandsPage()],
     ["api.md", apiPage()],
@@ -78,6 +80,7 @@ function indexPage(): string {
     { name: "site-messages", of: "Messages about a site" },
     { name: "findings", of: findingTextsOf().title },
     { name: "reasons", of: REASONS_TITLE },
+    { name: "releases", of: RELEASES_TITLE },
     { name: "errors", of: errorTextsOf().title },
     { name: "commands", of: COMMANDS_TITLE },
     { name: "api", of: apiTextsOf().title },
