@@ -24,25 +24,29 @@ broker:
 fleet:
   - apply-message.ts
   - blocked.ts
+  - chances.ts
   - clones.ts
   - commits.ts
   - compared-crashes.ts
   - daily-limit.ts
+  - downtime.ts
   - earlier-crashes.ts
   - earlier-records.ts
+  - gaps.ts
   - healthy-time.ts
   - import-report.ts
   - lost-decisions.ts
+  - outages.ts
   - pause-entry.ts
   - reconnects.ts
   - requests.ts
   - share-parts.ts
   - site.ts
+  - trouble-record.ts
   - trouble-times.ts
   - unhealthy-object.ts
   - unhealthy-since.ts
   - used-passwords.ts
-  - usual-trouble.ts
   - values-since.ts
   - wrong-clock.ts
 
@@ -70,6 +74,7 @@ rollout:
   - facts/history.ts
   - facts/lineage.ts
   - facts/passed-record.ts
+  - facts/unusual-break.ts
   - gates/gate-list.ts
   - model/archived-run.ts
   - model/progress-map.ts

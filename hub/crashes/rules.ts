@@ -1,4 +1,5 @@
 import type { CrashPeriod } from "../../shared/messages/crashes.ts";
+import { binomialTail } from "../fleet/chances.ts";
 import { FACTOR } from "../fleet/compared-crashes.ts";
 
 /**
@@ -82,16 +83,4 @@ function hoursWithCrash(sites: readonly Comparison[]) {
     sums.pastHours += pastHours;
   }
   return sums;
-}
-
-/** Returns the probability of at least `least` hits in `trials`. `least` must exceed the mean. */
-function binomialTail(least: number, trials: number, chance: number): number {
-  let logTerm = least * Math.log(chance) + (trials - least) * Math.log(1 - chance);
-  for (let index = 0; index < least; index += 1) logTerm += Math.log((trials - index) / (index + 1));
-  let [sum, term] = [0, Math.exp(logTerm)];
-  for (let hits = least; hits <= trials && term > sum * Number.EPSILON; hits += 1) {
-    sum += term;
-    term *= ((trials - hits) / (hits + 1)) * (chance / (1 - chance));
-  }
-  return sum;
 }

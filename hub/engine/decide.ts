@@ -76,7 +76,7 @@ export interface Decision {
   cache: DecisionCache;
 }
 
-/** Even an idle hub makes a decision this often. */
+/** Even an idle hub makes a decision this often, because the downtime of sites grows meanwhile. */
 export const MAX_IDLE_MS = 60_000;
 /** Sets are renewed after half of their lifetime, so a check after each 1% is enough. */
 const SET_CHECKS_PER_LIFETIME = 100;

@@ -6,10 +6,10 @@ import { BUILT_AT } from "../../shared/process/built-at.ts";
 import { SerialQueue } from "../../shared/process/serial-queue.ts";
 import type { Bus, BusEvents } from "../broker/bus.ts";
 import { mustWaitToConnect } from "../fleet/clones.ts";
+import { missingAtStart } from "../fleet/gaps.ts";
 import { lastHeardAt, lostDecisions } from "../fleet/lost-decisions.ts";
 import { hasNewFailure } from "../fleet/requests.ts";
-import type { Site } from "../fleet/site.ts";
-import type { UsualTrouble } from "../fleet/usual-trouble.ts";
+import type { Site, Span } from "../fleet/site.ts";
 import { Inbox } from "../messages/inbox.ts";
 import { type IncomingMessage, receiveMessage } from "../messages/open-message.ts";
 import { type Signer, signAssignments } from "../messages/sign-frame.ts";
@@ -136,9 +136,19 @@ export class Engine implements HubPort, BusEvents {
     // down, and because a restored hub may have lost the pause that withdrew them.
     const resume = this.publisher.start(bus);
     const pauseIfRestored = () => (this.state.meta.restored === null ? undefined : this.decide({}));
+    this.runInBackground(() => this.noteMissingSites());
     this.runInBackground(() => this.followTime().then(pauseIfRestored).finally(resume));
     this.onTimer();
     this.repositoryPoller.start();
+  }
+
+  private async noteMissingSites(): Promise<void> {
+    const { store, clock } = this.options;
+    const disconnects = await store.lastDisconnects();
+    for (const { id, site } of this.state.members.values()) {
+      if (site.heardAt <= this.heardBeforeStartAt)
+        this.state.setPresence(missingAtStart(site, disconnects.get(id), clock.now()));
+    }
   }
 
   /** Resolves after the last task. Waiting messages are refused, so that sites send them again. */
@@ -479,7 +489,7 @@ export class Engine implements HubPort, BusEvents {
       const fleetState = {
         ...state.hubFacts(more.meta),
         suspectsClock: this.clockWatch.wrongClock(state.members) !== null,
-        usual: this.options.usual?.(),
+        gaps: this.options.gaps?.(),
         assignments: state.assignments,
         crashes: state.crashes,
         rootNumber,
@@ -662,7 +672,7 @@ interface EngineOptions {
     Snapshot,
     "connected" | "dependencies" | "upkeep" | "trouble" | "alerts" | "lostHistory" | "isDatabaseGone"
   >;
-  usual?(): UsualTrouble;
+  gaps?(): readonly Span[] | undefined;
   assignKey: PrivateKey;
   /** Says how long an assignment set is valid. */
   lifetimeMs: number;

@@ -66,7 +66,8 @@ function moveSite(before: Site, move: Move): Site {
   const heard = update(moveKeys(before, ["heardAt", "offlineAt"], move), "valuesChangedAt", (times) =>
     updateEach(times, move),
   );
-  const site = update(heard, "report", (report) => moveKeys(report, ["at"], move));
+  const reported = update(heard, "report", (report) => moveKeys(report, ["at"], move));
+  const site = update(reported, "outages", (outages) => moveEach(outages, (one) => moveKeys(one, ["since"], move)));
   return update(site, "asked", (asked) =>
     updateEach(asked, (one) => update(one, "pin", (pin) => moveKeys(pin, ["at"], move))),
   );
@@ -75,23 +76,21 @@ function moveSite(before: Site, move: Move): Site {
 function moveRun(before: Run, move: Move, now: number): Run {
   const latestDeadline = now + durationMs(before.spec.site.deadline);
   const sites = [...before.sites].flatMap(([site, progress]): [string, SiteProgress][] => {
-    const past = moveKeys(
-      progress,
-      ["since", "assignedAt", "updatedAt", "exposedAt", "silentSince", "recoveredAt"],
-      move,
-    );
+    const past = moveKeys(progress, ["since", "assignedAt", "updatedAt", "exposedAt", "silentSince"], move);
     const next = update(past, "dueAt", (dueAt) => Math.min(dueAt, latestDeadline));
     return next === progress ? [] : [[site, next]];
   });
-  let run = moveKeys(before, ["startedAt", "begunAt", "place", "soaksSince"], move);
+  let run = moveKeys(before, ["startedAt", "begunAt", "place", "soaksSince", "harmCountsFrom"], move);
   run = update(run, "openedAt", (times) => updateEach(times, move));
-  run = update(run, "suspicion", (suspicion) => moveKeys(suspicion, ["since", "certainSince"], move));
+  run = update(run, "suspicion", (suspicion) =>
+    update(moveKeys(suspicion, ["since"], move), "certain", (times) => updateEach(times, move)),
+  );
   run = update(run, "lateSites", (lateSites) => moveKeys(lateSites, ["resumedAt"], move));
   for (const key of ["phase", "stage", "revert", "abort", "superseded"] as const) {
     run = update(run, key, (fact) => moveKeys(fact as typeof fact & Timed, ["since", "at", "finishedAt"], move));
   }
   run = update(run, "milestones", (milestones) => moveKeys(milestones, ["failed", "completed", "reverted"], move));
-  run = update(run, "slotsTakenAt", (times) => (changed(times, move).length === 0 ? times : times.map(move)));
+  run = update(run, "slotsTakenAt", (times) => moveEach(times, move));
   return sites.length === 0 ? run : { ...run, sites: run.sites.with(sites) };
 }
 
@@ -112,6 +111,10 @@ function update<T, K extends keyof T>(object: T, key: K, change: (value: NonNull
 
 function updateEach<T>(record: Readonly<Record<string, T>>, change: (value: T) => T): Readonly<Record<string, T>> {
   return Object.keys(record).reduce((all, key) => update(all, key, change), record);
+}
+
+function moveEach<T>(items: readonly T[], move: (item: T) => T): readonly T[] {
+  return changed(items, move).length === 0 ? items : items.map(move);
 }
 
 function changed<T>(items: readonly T[], change: (item: T) => T): T[] {

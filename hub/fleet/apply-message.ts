@@ -10,6 +10,7 @@ import { withKnownCrashes } from "./known-crashes.ts";
 import { rememberOutages } from "./outages.ts";
 import { hasNewFailure } from "./requests.ts";
 import type { Refusal, Site } from "./site.ts";
+import { rememberTrouble } from "./trouble-record.ts";
 import { unhealthySince } from "./unhealthy-since.ts";
 
 /** A report names at most this many refusals. */
@@ -33,6 +34,11 @@ export function newSite(id: string): Site {
  * start of the agent is ignored. A new report proves that the site is connected.
  */
 export function applyMessage(site: Site, message: SiteMessage, at: number): Site {
+  const isBack = site.missingSince !== undefined && (message.kind !== "presence" || message.body.online);
+  return rememberTrouble(withMessage(isBack ? { ...site, missingSince: undefined } : site, message, at), site, at);
+}
+
+function withMessage(site: Site, message: SiteMessage, at: number): Site {
   switch (message.kind) {
     case "presence":
       if (!message.body.online && site.boot !== null && message.body.boot !== site.boot) return site;

@@ -1,4 +1,5 @@
 import type { Site } from "./site.ts";
+import { rememberRestart } from "./trouble-record.ts";
 
 /** A site reconnects all the time if it has connected this often within `PERIOD_MS`. */
 const CONNECTS = 10;
@@ -31,7 +32,7 @@ const RESTARTS = 4;
 /** `before` is the site before the hello that has led to `site`. */
 export function recordRestart(site: Site, before: Site, now: number): Site {
   if (before.boot === null || before.boot === site.boot) return site;
-  return { ...site, restarts: [...(site.restarts ?? []), now].slice(-RESTARTS) };
+  return rememberRestart({ ...site, restarts: [...(site.restarts ?? []), now].slice(-RESTARTS) }, before, now);
 }
 
 /** Returns the mean time between the starts of an agent that keeps restarting, or null. */

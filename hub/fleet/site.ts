@@ -17,6 +17,10 @@ export interface Site {
   /** Says when the broker last reported that the connection had ended. */
   offlineAt?: number;
   /**
+   * A hub that has started has not heard from the site yet, and counts its silence from this time.
+   */
+  missingSince?: number | undefined;
+  /**
    * Holds the newest report and the time at which it was stored. With `hasOldCrashes`, its crash
    * counts were taken from the report before it. With `imported`, a person has brought it on a USB
    * drive, so it says what the site ran, and proves nothing about the present.
@@ -45,6 +49,8 @@ export interface Site {
   earlierCrashes?: Readonly<Record<string, readonly StoredCrashCounts[]>>;
   /** Lists the bundles that were healthy at the site, and have not been healthy since. */
   outages?: readonly Outage[] | undefined;
+  /** Keeps the trouble that has ended. Use `troubleOf` to read it with the trouble that lasts. */
+  trouble?: TroubleRecord;
   /** Keeps by bundle the seconds of earlier healthy periods. Use `healthySeconds` to read them. */
   healthyBefore?: Readonly<Record<string, number>> | undefined;
   /** This is the highest event number that is stored. */
@@ -95,12 +101,22 @@ export interface KnownMark {
 
 export interface Outage {
   bundle: string;
-  /** After the bundle's own update, this is when its rollback turned out not to help. */
+  /** If the bundle turned unhealthy during an update, this is when that update ended. */
   since: number;
-  /** Says for the recently updated bundles how many ms before the outage their update had ended. */
-  after: Readonly<Record<string, number>>;
-  /** Is set while the bundle's own update or rollback explains the outage. */
+  /** Is set while an update or a rollback at the site explains the outage. */
   isOwn?: true;
+}
+
+export type TroubleKind = "silence" | "restarts" | `bundle ${string}`;
+
+/** This form is short, because every report rewrites its whole site in the store. */
+export type Span = readonly [since: number, ms: number];
+
+export interface TroubleRecord {
+  /** The record has all trouble that has ended since this time. */
+  since: number;
+  /** The oldest span comes first. A restart has no length. */
+  ended: Readonly<Partial<Record<TroubleKind, readonly Span[]>>>;
 }
 
 export interface SiteOrder {

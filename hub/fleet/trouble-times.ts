@@ -1,3 +1,5 @@
+import type { Span } from "./site.ts";
+
 /** Says since when sites have had their trouble. All times are in ms. */
 export interface TroubleTimes {
   /** The hub has last looked at all sites at this time. */
@@ -17,6 +19,8 @@ export interface TroubleTimes {
   usualEnds?: Readonly<Record<string, number>>;
   /** Says for each run that should be moving by when its open wave should pass. */
   runs?: Readonly<Record<string, readonly [wave: number, dueAt: number]>>;
+  /** Lists the recent times in which the hub could not hear its sites. */
+  gaps?: readonly Span[];
 }
 
 /** After `alerts.offline` and `alerts.stuck`, a silence or an update needs a person. */

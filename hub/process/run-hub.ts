@@ -156,10 +156,6 @@ export async function runHub(
     const trouble = new TroubleWatch({
       stored: stored.trouble,
       members: [...state.members.values()],
-      firstRunAt: [...state.archive.values(), ...state.runs.values()].reduce(
-        (first, { startedAt }) => Math.min(first, startedAt),
-        clock.now(),
-      ),
       offlineMs: durationMs(config.alerts?.offline ?? DEFAULT_OFFLINE),
       stuckMs: durationMs(config.alerts?.stuck ?? DEFAULT_STUCK),
       read: () => engine.read(),
@@ -175,7 +171,7 @@ export async function runHub(
       writer,
       state,
       repository: counters.countPolls({ poll }),
-      usual: () => trouble.usual,
+      gaps: () => trouble.gaps,
       observe: () => ({
         connected: bus.connections(),
         lostHistory: history.lost(),

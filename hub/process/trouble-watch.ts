@@ -3,9 +3,9 @@ import { formatError } from "../../shared/errors.ts";
 import { ownValue } from "../../shared/own-value.ts";
 import type { Clock, Log } from "../../shared/ports.ts";
 import { withTimeout } from "../../shared/process/with-timeout.ts";
-import type { FleetMember } from "../fleet/site.ts";
+import { withGap } from "../fleet/gaps.ts";
+import type { FleetMember, Span } from "../fleet/site.ts";
 import type { Absence, EndedFault, Fault, TroubleLimits, TroubleTimes } from "../fleet/trouble-times.ts";
-import { NO_HISTORY, ratesOfLastWeek, type UsualTrouble, WEEK_MS } from "../fleet/usual-trouble.ts";
 import type { Store, Writer } from "../store/store.ts";
 import { fleetContext } from "../views/findings/detector.ts";
 import { currentFaults, endedFaults, RECENT_MS } from "../views/findings/faults.ts";
@@ -13,11 +13,10 @@ import { companionsOf, incidentsBeganAt } from "../views/findings/incidents.ts";
 import { dueTimes } from "../views/findings/late-runs.ts";
 import { siteFindings } from "../views/findings/site-findings.ts";
 import { nextTimes, timesAtStart } from "../views/findings/trouble-ages.ts";
-import { HISTORY_MS, usualEndOf, usualSilence } from "../views/findings/usual-silence.ts";
+import { HISTORY_MS, usualEndOf } from "../views/findings/usual-silence.ts";
 import type { Snapshot } from "../views/snapshot.ts";
 
 const EVERY_MS = 60_000;
-const RATES_EVERY_MS = 3_600_000;
 /** A database that hangs must not delay a handover. */
 const LAST_WRITE_MS = 1_000;
 const MAX_LOADED_FAULTS = 100_000;
@@ -26,8 +25,6 @@ const MAX_FAULTS_OF_SITE = 1_000;
 interface TroubleWatchOptions extends TroubleLimits {
   stored: TroubleTimes | undefined;
   members: readonly FleetMember[];
-  /** The hub has known the fleet since this time. */
-  firstRunAt: number;
   read(): Snapshot;
   store: Pick<Store, "faults">;
   writer: Pick<Writer, "commit">;
@@ -48,9 +45,6 @@ export class TroubleWatch {
   #faults: readonly Fault[] = [];
   /** These silences have been compared with the earlier ones of their sites. */
   readonly #compared = new WeakSet<Absence>();
-  #rates: Omit<UsualTrouble, "silentAsUsual"> = NO_HISTORY;
-  #ratesAt = 0;
-  #silentAsUsual: ReadonlySet<string> = new Set();
   #isStoring = false;
   #cancel = (): void => {};
 
@@ -70,7 +64,6 @@ export class TroubleWatch {
     try {
       this.#remember(await store.faults({ since, until, withUsual: true, limit: MAX_LOADED_FAULTS }));
       await this.#findUsualEnds();
-      await this.#findRates(this.#sitesAtStart);
     } catch (error) {
       log.warn({}, `the hub cannot read past faults, so it may misjudge incidents: ${formatError(error)}`);
     }
@@ -81,8 +74,8 @@ export class TroubleWatch {
     return { ...this.#times, offlineMs, stuckMs, startedAt: this.#startedAt, faults: this.#faults };
   }
 
-  get usual(): UsualTrouble {
-    return { ...this.#rates, silentAsUsual: this.#silentAsUsual };
+  get gaps(): readonly Span[] | undefined {
+    return this.#times.gaps;
   }
 
   start(): void {
@@ -108,12 +101,12 @@ export class TroubleWatch {
         ({ site }) => site,
       );
       const times = nextTimes(last, snapshot.members, (member) => siteFindings(member, context).findings, snapshot.now);
-      this.#times = { ...times, runs: dueTimes(last, snapshot) };
+      const gaps = cannotHearSites(snapshot) ? withGap(last.gaps, last.at, snapshot.now) : last.gaps;
+      this.#times = { ...times, runs: dueTimes(last, snapshot), ...(gaps && { gaps }) };
       const ended = endedFaults(last, this.#times, snapshot.members, (site) => silences.get(site) ?? []);
       this.#unstored = [...this.#unstored, ...ended];
       this.#remember([...this.#ended, ...ended]);
       await Promise.all([this.#store(this.#times), this.#findUsualEnds()]);
-      await this.#findRates(snapshot.members.length);
     } catch (error) {
       this.#options.log.debug({}, `the ages of findings are not stored yet: ${formatError(error)}`);
     }
@@ -142,21 +135,11 @@ export class TroubleWatch {
     this.#remember(this.#ended);
   }
 
-  async #findRates(sites: number): Promise<void> {
-    const [{ store, firstRunAt }, now] = [this.#options, this.#times.at];
-    if (Math.abs(now - this.#ratesAt) < RATES_EVERY_MS) return;
-    const faults = await store.faults({ since: now - WEEK_MS, until: now, limit: MAX_LOADED_FAULTS });
-    this.#rates = ratesOfLastWeek(faults, { sites, watchedMs: now - firstRunAt, now });
-    this.#ratesAt = now;
-  }
-
   #remember(ended: readonly EndedFault[]): void {
     const [current, now] = [currentFaults(this.#times), this.#times.at];
     const companions = new Set(companionsOf(current, ended, now));
     this.#ended = ended.filter((fault) => companions.has(fault) || isRecentSilence(fault, now));
     this.#faults = [...current, ...companions];
-    const usual = Object.keys(this.#times.usualEnds ?? {});
-    this.#silentAsUsual = new Set(usual.filter((site) => usualSilence(this.#times, site, now)?.isLate === false));
   }
 
   /**
@@ -174,6 +157,10 @@ export class TroubleWatch {
     this.#stored = trouble;
     this.#unstored = this.#unstored.slice(faults.length);
   }
+}
+
+function cannotHearSites({ dependencies = [] }: Snapshot): boolean {
+  return dependencies.some(({ name, state }) => state === "failed" && (name === "broker" || name === "database"));
 }
 
 function isRecentSilence({ cause, until }: EndedFault, now: number): boolean {

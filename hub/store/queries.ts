@@ -14,6 +14,7 @@ import { withStoredBlockCodes } from "../old-releases/old-agents.ts";
 import { runFromRow } from "../old-releases/run-row.ts";
 import { alertsFromRow } from "../old-releases/stored-alerts.ts";
 import { assignedFromRow, progressFromRow } from "../old-releases/stored-names.ts";
+import { withStoredRestarts } from "../old-releases/stored-restarts.ts";
 import type { Session } from "../people/session.ts";
 import type { ArchivedRun } from "../rollout/model/archived-run.ts";
 import type { Run } from "../rollout/model/run.ts";
@@ -39,7 +40,17 @@ export type Query = <Row>(sql: string, ...values: Value[]) => Row[] | Promise<Ro
 
 type Reads = Pick<
   Store,
-  "load" | "run" | "findPerson" | "listPeople" | "audit" | "diff" | "events" | "eventsCutAt" | "connections" | "faults"
+  | "load"
+  | "run"
+  | "findPerson"
+  | "listPeople"
+  | "audit"
+  | "diff"
+  | "events"
+  | "eventsCutAt"
+  | "connections"
+  | "lastDisconnects"
+  | "faults"
 >;
 
 interface Body {
@@ -128,6 +139,13 @@ export function readsOver(all: Query): Reads {
         isLate: row.usual === 2 || undefined,
       }));
     },
+    lastDisconnects: async () => {
+      const rows = await all<{ site: string; at: number | null }>(
+        `SELECT id AS site, (SELECT at FROM connections WHERE site = sites.id AND online = 0 ORDER BY at DESC LIMIT 1) AS at
+         FROM sites`,
+      );
+      return new Map(rows.flatMap(({ site, at }) => (at === null ? [] : [[site, at] as const])));
+    },
     connections: async ({ site, limit }) => {
       const rows = await all<{ at: number; online: number }>(
         "SELECT at, online FROM connections WHERE site = ? ORDER BY at DESC LIMIT ?",
@@ -164,7 +182,9 @@ async function loadMeta(all: Query): Promise<Meta> {
 
 function loadSites(all: Query): Promise<Site[]> {
   const share = sharingParts();
-  return inPages(all, "id", "body FROM sites", ({ body }: Body) => withStoredBlockCodes(share(parseRow(body) as Site)));
+  return inPages(all, "id", "body FROM sites", ({ body }: Body) =>
+    withStoredRestarts(withStoredBlockCodes(share(parseRow(body) as Site))),
+  );
 }
 
 /** The text of all rows at once would take several times the memory of what the hub keeps. */

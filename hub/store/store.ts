@@ -64,6 +64,8 @@ export interface Store {
   eventsCutAt(site?: string): Promise<number | null>;
   /** Returns a site's most recent connects and disconnects, oldest first. */
   connections(query: { site: string; limit: number }): Promise<ConnectionChange[]>;
+  /** Returns for each site when its connection last ended, as far as that is stored. */
+  lastDisconnects(): Promise<ReadonlyMap<string, number>>;
   /** Returns the faults that have ended, with the latest end first. */
   faults(query: FaultQuery): Promise<EndedFault[]>;
   /** Returns when `skerry-hub backup` last copied the store, in ms, or null if it never has. */

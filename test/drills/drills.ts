@@ -122,7 +122,7 @@ export const DRILLS: readonly Drill[] = [
     change: (fleet) => fleet.release("dns"),
     effect: breaks("pos"),
     expected: { reached: "first wave", back: "by a revert", isNamed: true },
-    namedBy: /dns 2.0.0 may harm another bundle.*pos turned unhealthy/,
+    namedBy: /dns 2.0.0 may harm another bundle.*pos has been unhealthy/,
   },
   {
     name: "Breaks a bundle that is released with it",
@@ -132,7 +132,7 @@ export const DRILLS: readonly Drill[] = [
     },
     effect: breaks("pos"),
     expected: { reached: "first wave", back: "by a revert", isNamed: true },
-    namedBy: /dns 2.0.0 may harm another bundle.*pos turned unhealthy/,
+    namedBy: /dns 2.0.0 may harm another bundle.*pos has been unhealthy/,
   },
   {
     name: "Drops the only Deployment",

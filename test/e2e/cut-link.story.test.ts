@@ -65,5 +65,5 @@ test("a site that is cut off as its first object is written makes the version su
   site.onWrite(() => site.line.silence());
   // A prepared version is on disk, so the site starts it at once.
   site.rollOut(2, "v2", {}, "prepare: { ready: 100% }\nsite: { offlineAfter: 3s, deadline: 6s }\n");
-  await site.hubSays("rollouts/pos/runs/pos-2", /1 of 1 sites .* fell silent after the update/);
+  await site.hubSays("rollouts/pos/runs/pos-2", /1 of 1 sites .* has been offline .*since its update/);
 });

@@ -25,8 +25,6 @@ class Play {
   version = "";
   #changes = 0;
   readonly #failedAt = new Map<string, number>();
-  /** At these sites, `base` went down without a harmful version, and has not worked since. */
-  readonly #downAnyway = new Set<string>();
 
   async begin(): Promise<void> {
     const { world } = this;
@@ -109,8 +107,7 @@ class Play {
     const isBaseDown = (site: string): boolean => world.site(site).base.isBroken();
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       const before = this.north();
-      const isUsual = WAVES[1].some((site) => this.#downAnyway.has(site));
-      const isLabHarmed = WAVES[0].every(isBaseDown) && !WAVES[2].some(isBaseDown) && !isUsual;
+      const isLabHarmed = WAVES[0].every(isBaseDown) && !WAVES[2].some(isBaseDown);
       await world.pass(STEP_MS);
       const moment = { ...this, now: world.now, failedAt: this.#failedAt, isLabHarmed };
       for (const [index, version = ""] of this.north().entries())
@@ -126,12 +123,10 @@ class Play {
   }
 
   #playEffects(): void {
-    for (const [site, { agent, pos, base }] of this.world.sites) {
-      const isHarmed = this.faults.get(pos.history.at(-1)?.version ?? "")?.has("harms base") === true;
-      const isDown = this.isBackendDown || isHarmed;
+    for (const { agent, pos, base } of this.world.sites.values()) {
+      const isDown =
+        this.isBackendDown || this.faults.get(pos.history.at(-1)?.version ?? "")?.has("harms base") === true;
       if (isDown === base.isBroken()) continue;
-      if (isDown && !isHarmed) this.#downAnyway.add(site);
-      else this.#downAnyway.delete(site);
       // A simulated cluster breaks down only once, unless it forgets its repair.
       if (isDown) delete base.history.at(-1)?.repairedAt;
       agent.changeHealth("base", isDown ? "breakDown" : "repair");

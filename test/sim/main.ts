@@ -22,14 +22,14 @@ export async function main(args: string[]): Promise<void> {
       releases: { type: "string" },
       "bad-releases": { type: "string" },
       file: { type: "string" },
-      trouble: { type: "string" },
-      shares: { type: "string" },
+      situation: { type: "string" },
+      worlds: { type: "string" },
       twice: { type: "boolean", default: false },
     },
   });
   if ((values.releases ?? values["bad-releases"]) !== undefined) {
     const { measure } = await import("./releases/measure.ts");
-    const isMet = measure(values, (line) => process.stdout.write(`${line}\n`));
+    const isMet = await measure(values, (line) => process.stdout.write(`${line}\n`));
     return closeWith({ passed: isMet ? 1 : 0, failed: isMet ? 0 : 1, skipped: 0 });
   }
   leaveOutSignatures();

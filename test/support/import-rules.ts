@@ -71,6 +71,7 @@ const CONVERTS_FOR: Readonly<Record<string, string>> = {
   "run-row.ts": "hub/store",
   "stored-alerts.ts": "hub/store",
   "stored-names.ts": "hub/store",
+  "stored-restarts.ts": "hub/store",
   "released-fields.ts": "hub/views/findings",
   stores: "hub/engine",
 };

@@ -4,8 +4,7 @@ import type { SiteRecord } from "../../../shared/documents/site-record.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { PauseEntry } from "../../fleet/pause-entry.ts";
-import type { Assigned, Fleet } from "../../fleet/site.ts";
-import type { UsualTrouble } from "../../fleet/usual-trouble.ts";
+import type { Assigned, Fleet, Span } from "../../fleet/site.ts";
 import type { ArchivedRun } from "../model/archived-run.ts";
 import { keepsVersions } from "../model/purpose.ts";
 import { isPausedByRestore, isStopped, type Run, rulesOf, servesOnlyLateSites } from "../model/run.ts";
@@ -34,8 +33,8 @@ export interface HubFacts {
   records?: ReadonlyMap<string, { record: Pick<SiteRecord, "id" | "labels" | "values"> }>;
   /** Holds the digests of the versions that sites cannot download from the hub's mirror. */
   unavailable?: ReadonlySet<string>;
-  /** Without it, the hub has no history to compare with. */
-  usual?: UsualTrouble | undefined;
+  /** Lists the recent times in which the hub could not hear its sites. */
+  gaps?: readonly Span[] | undefined;
   /** The oldest run comes first. */
   runs: ReadonlyMap<string, Run>;
   archive: ReadonlyMap<string, ArchivedRun>;
@@ -111,7 +110,8 @@ export function bundleFacts(
     run.stage,
     run.purpose.kind === "return" && [run.purpose.confirmedIn, run.purpose.provenFrom],
     run.takeovers.length,
-    run.suspicion !== undefined,
+    run.suspicion && (run.suspicion.isInherited ?? false),
+    run.harmCountsFrom,
     run.lateSites.rules,
     run.lateSites.pause?.kind,
     held.map(({ id }) => id),

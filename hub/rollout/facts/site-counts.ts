@@ -130,7 +130,7 @@ export class SiteCounts {
     this.offline += offline - (this.#isOffline[index] ?? 0);
     this.#isOffline[index] = offline;
     for (const { belongs, sites } of counts.groups) {
-      if (belongs(progress, member?.site)) sites.set(index, progress);
+      if (belongs(progress)) sites.set(index, progress);
       else sites.delete(index);
     }
     if (progress.since > this.#lateAfter) this.#updateLate(index, progress);

@@ -1,79 +1,124 @@
 /**
- * Trouble after an update counts against a version only if the updated sites have more of it than
- * is usual. This file has the arithmetic, for one kind of trouble in one wave.
+ * Downtime counts against a version only if neither the fleet's past nor the sites without the
+ * version explain it. This file has the arithmetic, for one kind of trouble in one wave.
  */
+import { binomialTail, fisherTail } from "../../fleet/chances.ts";
+import { HISTORY_DAYS } from "../../fleet/downtime.ts";
 
-/** Even a calm fleet has some trouble, so one site of a large wave never decides. */
-const MIN_SHARE = 0.001;
-const MINUTE_MS = 60_000;
+/** The version is suspect if everyday trouble explains what has happened less often than this. */
+export const SUSPECT_BELOW = 1 / 300;
+/** Even a calm fleet has some trouble. A hub that has not watched its fleet yet assumes more. */
+const MIN_SHARE = 0.000_2;
+const SHARE_WITHOUT_HISTORY = 0.001;
+/** A common cause does not reach all sites at once, so slightly less downtime is as much. */
+const AS_MUCH = 0.9;
 
-/** Describes the updated sites of a wave. Times are in ms. */
-interface Sample {
-  /** The first of the sites could get the trouble from the version at this time. */
-  from: number;
-  sites: number;
-  /** Says when the trouble began at the sites that still have it. */
-  onsets: readonly number[];
+/** Describes a site of the wave that has had unusual downtime, which began at `onset`. */
+export interface Troubled {
+  downtime: number;
+  onset: number;
+  lasts: boolean;
 }
 
-/** Describes a site of the fleet, which can be compared with until it gets the version. */
-export interface Peer {
+/** Describes a site that lacked the version in the wave's hours, until `exposedAt`. */
+export interface Other {
   exposedAt: number;
-  /** Says when the trouble began at the site, if it still lasts. */
-  onset: number | undefined;
+  downtime: number;
+  lasts: boolean;
 }
 
-export interface Usual {
-  /** Says how often the trouble began in the fleet's last week, for each site and millisecond. */
-  rate: number;
-  /** A common cause may reach the other sites this much later. */
-  slackMs: number;
-  /** This reads the whole fleet, so it is called only if the rate does not explain the trouble. */
-  peers(): readonly Peer[];
+export interface Baseline {
+  /** Lists the unusual downtime that sites had on earlier days, in descending order. */
+  past: readonly number[];
+  /** Counts the days of history of all `sites` together. */
+  siteDays: number;
+  sites: number;
+  others: readonly Other[];
+  /** Amounts that differ by no more than this are equal. */
+  resolution: number;
 }
 
-/**
- * Returns the chance that everyday trouble alone hits so many sites, or 1 if that chance is not
- * below `limit`. A long soak dilutes the evidence, so each period up to an onset is judged.
- */
-export function chanceOf({ from, sites, onsets }: Sample, usual: Usual, limit: number): number {
-  const sorted = onsets.toSorted((a, b) => a - b);
-  let least = 1;
-  for (const [index, end] of sorted.entries()) {
-    // One outage can have thousands of onsets, and the last of each minute stands for the others.
-    if (Math.floor((sorted[index + 1] ?? 0) / MINUTE_MS) === Math.floor(end / MINUTE_MS) && index + 1 < sorted.length)
-      continue;
-    const predicted = Math.max(MIN_SHARE, usual.rate * (end - from));
-    if (binomialTail(index + 1, sites, predicted) >= Math.min(limit, least)) continue;
-    const { troubled, of } = countPeers(usual, from, end);
-    least = Math.min(least, binomialTail(index + 1, sites, Math.max(predicted, troubled / Math.max(1, of))));
-  }
-  return least < limit ? least : 1;
+/** So many of the wave's sites have had at least this downtime, which has this chance. */
+export interface Evidence {
+  count: number;
+  downtime: number;
+  chance: number;
+  /** This share of all sites had as much on an earlier day. */
+  usualShare: number;
+  others: { unhealthy: number; of: number };
 }
 
-/** Counts the sites that lacked the version until `end`, and those of them that got the trouble. */
-export function countPeers({ peers, slackMs }: Usual, from: number, end: number): { troubled: number; of: number } {
-  const counts = { troubled: 0, of: 0 };
-  for (const { exposedAt, onset = Number.POSITIVE_INFINITY } of peers()) {
-    if (exposedAt <= end || onset < from - slackMs) continue;
-    counts.of += 1;
-    if (onset <= end + slackMs && onset < exposedAt) counts.troubled += 1;
-  }
-  return counts;
+export function hasHistory({ siteDays, sites }: Baseline): boolean {
+  return siteDays > 0 && 2 * siteDays >= sites;
+}
+
+/** Is false if no fleet could be so calm that this many troubled sites are evidence. */
+export function mayBeSuspect(troubled: number, of: number): boolean {
+  return binomialTail(troubled, of, MIN_SHARE) < SUSPECT_BELOW;
 }
 
 /**
- * Returns the chance that at least `count` of `of` sites have trouble, if each has it with `share`.
+ * Takes each amount of downtime in the wave, and returns the least likely count of sites, if that
+ * makes the version suspect. `troubled` must have the most downtime first. `sites` of the wave have
+ * the version, and `isAlone` says that the wave has no other site.
  */
-export function binomialTail(count: number, of: number, share: number): number {
-  // The exact value is near one half or above, which no caller needs.
-  if (count <= of * share) return 1;
-  let logTerm = count * Math.log(share) + (of - count) * Math.log1p(-share);
-  for (let taken = 1; taken <= count; taken += 1) logTerm += Math.log((of - count + taken) / taken);
-  let sum = 0;
-  for (let [hits, term] = [count, Math.exp(logTerm)]; hits <= of && term > sum * 1e-6; hits += 1) {
-    sum += term;
-    term *= ((of - hits) / (hits + 1)) * (share / (1 - share));
+export function strongestEvidence(
+  troubled: readonly Troubled[],
+  { sites, isAlone }: { sites: number; isAlone: boolean },
+  baseline: Baseline,
+): Evidence | undefined {
+  let strongest: Evidence | undefined;
+  // One outage can hit thousands of sites, so each count is a tenth above the last one.
+  let nextCount = 1;
+  for (const [index, { downtime, lasts }] of troubled.entries()) {
+    const count = index + 1;
+    if (troubled[count]?.downtime === downtime || (count < nextCount && count < troubled.length)) continue;
+    if (count === 1 && !isAlone && (hasHistory(baseline) || !lasts)) continue;
+    nextCount = count * 1.1;
+    const limit = strongest?.chance ?? SUSPECT_BELOW;
+    if (binomialTail(count, sites, usualShareOf(downtime, baseline)) > limit) continue;
+    const evidence = evidenceOf(troubled.slice(0, count), sites, baseline);
+    // Of several equal chances, the one with the most sites tells people the most.
+    if (evidence.chance < SUSPECT_BELOW && evidence.chance <= limit) strongest = evidence;
   }
-  return sum;
+  return strongest;
+}
+
+/** Compares these sites of the wave. The last of them has the least downtime. */
+export function evidenceOf(troubled: readonly Troubled[], sites: number, baseline: Baseline): Evidence {
+  const { length: count } = troubled;
+  const { downtime } = troubled[count - 1] as Troubled;
+  const usualShare = usualShareOf(downtime, baseline);
+  const compared = othersAtOnset(troubled, baseline);
+  const least = AS_MUCH * downtime - baseline.resolution;
+  const unhealthy = compared.filter((other) => other.downtime > 0 && other.downtime >= least).length;
+  const byOthers = unhealthy === 0 ? 0 : fisherTail(count, sites, unhealthy, compared.length);
+  const chance = Math.max(binomialTail(count, sites, usualShare), byOthers);
+  return { count, downtime, chance, usualShare, others: { unhealthy, of: compared.length } };
+}
+
+/**
+ * Returns true if less than a quarter of the other sites have this trouble at the moment. The
+ * version may prolong the trouble of a site that got it later, so such sites count only if no other
+ * is left.
+ */
+export function sparesOthers(troubled: readonly Troubled[], baseline: Baseline): boolean {
+  const without = baseline.others.filter(({ exposedAt }) => exposedAt === Number.POSITIVE_INFINITY);
+  const compared = without.length > 0 ? without : othersAtOnset(troubled, baseline);
+  return 4 * compared.filter(({ lasts }) => lasts).length < Math.max(1, compared.length);
+}
+
+/** A site that got the version after the trouble had begun still shows what else was going on. */
+function othersAtOnset(troubled: readonly Troubled[], { others }: Baseline): Other[] {
+  const onsets = troubled.map(({ onset }) => onset).toSorted((a, b) => a - b);
+  return others.filter(({ exposedAt }) => exposedAt > (onsets[onsets.length >> 1] as number));
+}
+
+function usualShareOf(downtime: number, baseline: Baseline): number {
+  const { past, siteDays, sites } = baseline;
+  const fewer = past.findIndex((amount) => amount < downtime);
+  const seen = fewer === -1 ? past.length : fewer;
+  if (!hasHistory(baseline)) return SHARE_WITHOUT_HISTORY;
+  // Half a site in a week is added, because a small fleet may just have been lucky.
+  return Math.max(MIN_SHARE, seen / siteDays + 0.5 / (HISTORY_DAYS * sites));
 }

@@ -6,6 +6,7 @@ import { lossGate } from "./losses.ts";
 import { lostClaimGate } from "./lost-claims.ts";
 import { noPodsAfterOtherRolloutGate, noPodsGate } from "./no-pods.ts";
 import { brokenGate, silentGate } from "./passed-gate.ts";
+import { staysBrokenGate } from "./stays-broken.ts";
 import { troubleGate } from "./trouble-gate.ts";
 import { failureGate, offlineGate, waveGate } from "./wave-gate.ts";
 
@@ -21,6 +22,7 @@ const GATES: readonly ({ guards: "entry"; check: EntryGate } | { guards: "end"; 
   { guards: "end", check: troubleGate },
   { guards: "end", check: brokenGate },
   { guards: "end", check: waveGate },
+  { guards: "end", check: staysBrokenGate },
   { guards: "end", check: lostClaimGate },
   { guards: "end", check: noPodsGate },
   { guards: "end", check: lossGate },

@@ -16,7 +16,8 @@ import { failuresOf, type WaveSites, waveSites } from "./wave-sites.ts";
  * once if failures have made that impossible. Broken and silent sites may recover, so it waits for
  * them.
  */
-export function waveGate({ run, open, counts, facts, isBlocked }: GateInput): ReturnType<Gate> {
+export function waveGate(input: GateInput): ReturnType<Gate> {
+  const { run, open, counts, facts, isBlocked } = input;
   const byDrive = driveReasons(run, open, counts, facts);
   if (byDrive !== null) return byDrive;
   const { name: wave, success } = run.plan.waves[open] as PlannedWave;
@@ -50,7 +51,7 @@ export function waveGate({ run, open, counts, facts, isBlocked }: GateInput): Re
     reasons.push({ kind: "too-few-healthy", ...progress, sites: sampleOf(lacking) });
   else if (of > 0 && healthy < needed) reasons.push({ kind: "updating", ...progress });
   else if (of > 0) {
-    const soak = soakOfWave(run, open, counts, { healthy, needed, quorum }, facts.now);
+    const soak = soakOfWave(input, { needed, quorum });
     const isSoaking = soak.shortestSeconds < soak.soakSeconds;
     if (isSoaking && counted >= quorum && run.soaksSince === undefined)
       return { run: { ...run, soaksSince: facts.now - counts.healthySeconds(open, needed) * 1000 } };

@@ -47,12 +47,18 @@ interface Shortfall {
 export type Trouble = "broken" | "harm" | "silence" | "restarts";
 
 /**
- * Counts the sites without the update, and those of them that have the same trouble. A person with
- * a limited role may see neither the bundle nor the other sites.
+ * Has the figures of the comparison. A person with a limited role may see neither the bundle nor
+ * the other sites, and the pauses of hubs before 0.12.0 have only these two.
  */
-interface Harm {
+export interface Compared {
   bundle?: string;
+  /** Each of the sites has had at least so much unusual downtime, or so many breaks or restarts. */
+  seconds?: number;
+  times?: number;
+  /** Counts the sites without the version, and those of them that have had as much. */
   others?: { unhealthy: number; of: number };
+  /** On earlier days, one in so many sites had as much. A hub without history cannot say that. */
+  usualOneIn?: number;
 }
 
 interface ByPerson {
@@ -79,7 +85,8 @@ export interface Figures {
   broken: Progress;
   "too-few-healthy": Progress;
   "rolling-back": None;
-  suspect: Harm & { trouble: Trouble; of: number; since: number };
+  /** With `isInherited`, the downtime counts from an earlier version that has not completed. */
+  suspect: Compared & { trouble: Trouble; of: number; since: number; isInherited?: true };
   silent: Quorum;
   approval: { given: readonly string[]; needed: number; notBy: string | null };
   takeovers: { notBy: string | null };
@@ -88,8 +95,8 @@ export interface Figures {
   failures: { ended: number; over: string };
   "cannot-pass": Shortfall;
   "stayed-broken": Shortfall;
-  harmed: Shortfall & Harm;
-  restarted: Pick<Harm, "others"> & { counted: number };
+  harmed: Shortfall & Compared;
+  restarted: Compared & { counted: number };
   "not-ready": Shortfall;
   "no-sites": { leftOut: number };
   "unhealthy-before": { leftOut: number };

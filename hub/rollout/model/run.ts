@@ -43,11 +43,11 @@ export interface Run extends Order, Interventions {
   /** Says when the soak of the open wave began. */
   soaksSince?: number;
   /**
-   * Is set while the version is suspect, so that no further site gets it. `certainSince` says since
-   * when the evidence has been strong enough for a pause. `rates` says for each kind of the trouble
-   * how often it usually began, so that a later outage of the fleet does not clear the version.
+   * Is set while the version is suspect, so that no further site gets it. `certain` says for each
+   * wave and kind of trouble since when the evidence has been strong enough for a pause. With
+   * `isInherited`, only the downtime since an earlier, unfinished version speaks against this one.
    */
-  suspicion?: { since: number; certainSince?: number; rates?: Readonly<Record<string, number>> };
+  suspicion?: { since: number; certain?: Readonly<Record<string, number>>; isInherited?: true };
   /** Is set if the version takes all Pods away, until a person has accepted that. */
   stopsPods?: true | undefined;
   /** Has the losses that were accepted before the run started, as keys or by `keyAtSite`. */

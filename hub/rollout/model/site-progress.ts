@@ -41,8 +41,6 @@ export interface SiteProgress {
    * Is set until the rollback of such a site has ended, and shows whether the version has failed.
    */
   isRollingBack?: true;
-  /** Says when the site's last break ended, which counts against the soak. */
-  recoveredAt?: number;
   /** Is set if the hub has given the version to the site again, which it does only once. */
   isSecondTry?: true;
   /**

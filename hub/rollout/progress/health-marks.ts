@@ -45,7 +45,6 @@ export function withHealthMarks(
     silentSince: silentSince(after, site, context),
     isBroken: isBroken || undefined,
     isRollingBack: rollback === "reverting" || undefined,
-    recoveredAt: endsBreak(before, after, isBroken, site, context) ? context.now : after.recoveredAt,
     isExcusable: (isSame === true && hasEnded) || undefined,
     unhealthyBefore,
     hasLostClaim: after.hasLostClaim || losesClaim(after, site, context) || undefined,
@@ -115,20 +114,6 @@ function hasBroken(progress: SiteProgress, sent: Assigned | undefined, site: Sit
 function isUnwell({ outcome }: SiteProgress, sent: Assigned | undefined, { item }: SiteState): boolean {
   const hasCommitted = item !== undefined && sent !== undefined && isSettled(item) && isReportOf(item, sent);
   return hasCommitted && (outcome === "verifying" || outcome === "timedOut" || outcome === "offline");
-}
-
-/** Pods stop and start with their machine, so a short break around a restart does not count. */
-function endsBreak(
-  before: SiteProgress,
-  after: SiteProgress,
-  isBroken: boolean,
-  { member }: SiteState,
-  { run, now, timeouts }: SiteContext,
-): boolean {
-  if (!before.isBroken || before.isExcusable || before.wave !== openWave(run)) return false;
-  if (before.outcome === "timedOut") return after.outcome !== "timedOut";
-  const hasJustRestarted = now - (member.site.restarts?.at(-1) ?? Number.NEGATIVE_INFINITY) < timeouts.deadline;
-  return !isBroken && after.outcome === "succeeded" && !hasJustRestarted;
 }
 
 /** The site has given the version up during trouble of its own, and that trouble has ended. */

@@ -24,12 +24,14 @@ const OF_SITE: (keyof Site)[] = [
   "event",
   "healthyBefore",
   "heardAt",
+  "missingSince",
   "offlineAt",
   "outages",
   "passwords",
   "presence",
   "restarts",
   "today",
+  "trouble",
 ];
 const OF_REPORT: (keyof Report)[] = ["items", "assignment", "at", "boot", "facts", "head", "network", "number"];
 const OF_ITEM: (keyof ReportItem)[] = ["crashes", "healthyFor"];

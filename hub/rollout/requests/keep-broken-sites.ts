@@ -1,15 +1,14 @@
 import type { Plan } from "../../../shared/waves/plan.ts";
 import type { Run } from "../model/run.ts";
+import type { SiteProgress } from "../model/site-progress.ts";
 
 /**
- * An edit of the rollout file plans the waves anew. A site that is broken or silent with the
- * version must not move to a later wave then, or the edit would open the gate that the site keeps
- * closed.
+ * An edit of the rollout file or a new version plans the waves anew. A site that is broken or
+ * silent with the `unfinished` run's version must not move to a later wave then, or the change
+ * would open the gate that the site keeps closed.
  */
-export function withBrokenSitesKept(plan: Plan, continued: Run | undefined): Plan {
-  const broken = [...(continued?.sites ?? [])].filter(
-    ([, each]) => (each.isBroken || each.silentSince !== undefined) && !each.isWaived && !each.isExcusable,
-  );
+export function withBrokenSitesKept(plan: Plan, unfinished: Run | undefined): Plan {
+  const broken = [...(unfinished?.sites ?? [])].filter(([, progress]) => holdsItsWave(progress));
   if (broken.length === 0) return plan;
   const formerWave = new Map(broken.map(([site, { wave }]) => [site, wave]));
   const waves = plan.waves.map((wave, index) => {
@@ -29,4 +28,10 @@ export function withBrokenSitesKept(plan: Plan, continued: Run | undefined): Pla
       ],
     })),
   };
+}
+
+function holdsItsWave({ isBroken, silentSince, exposedAt, outcome, isWaived, isExcusable }: SiteProgress): boolean {
+  // A site that an earlier version has killed never begins the later ones.
+  const isSilent = silentSince !== undefined || (exposedAt !== undefined && outcome === "offline");
+  return (isBroken === true || isSilent) && !isWaived && !isExcusable;
 }

@@ -5,7 +5,7 @@ import type { BundleFacts } from "../facts/bundle-facts.ts";
 import { isStopped, isWayOut, type Run, troubleCountsFrom } from "../model/run.ts";
 import { exposureOf, type SiteProgress } from "../model/site-progress.ts";
 
-const KEPT_BY_EDIT = ["updatedAt", "exposedAt", "silentSince", "isBroken", "recoveredAt", "unhealthyBefore"] as const;
+const KEPT_BY_EDIT = ["updatedAt", "exposedAt", "silentSince", "isBroken", "unhealthyBefore"] as const;
 
 /**
  * Gives a new run what speaks against its version, so that neither an edit of the file nor an
@@ -13,7 +13,8 @@ const KEPT_BY_EDIT = ["updatedAt", "exposedAt", "silentSince", "isBroken", "reco
  */
 export function withDoubts(run: Run, earlier: readonly Run[], facts: BundleFacts): Run {
   if (isWayOut(run)) return run;
-  const unfinished = earlier.filter(({ stage }) => stage.kind !== "completed");
+  // A revert accepts the downtime so far.
+  const unfinished = earlier.filter(({ stage, revert }) => stage.kind !== "completed" && revert === undefined);
   const same = unfinished.filter((each) => isSameVersion(each.target, run.target) && !isStopped(each));
   // Only a run that a person began with `start` has a reason.
   const failedIn =

@@ -54,7 +54,8 @@ export function startRun(
   const isUnfinished = last !== undefined && last.stage.kind !== "completed" && last.revert === undefined;
   // A new run with the same version continues the change that an unfinished run began.
   const continued = isUnfinished && versionKey(last.target) === version ? last : undefined;
-  const plan = withBrokenSitesKept(planOwnSites({ ...order, seed }, succession.continued, facts, fleet), continued);
+  const planned = planOwnSites({ ...order, seed }, succession.continued, facts, fleet);
+  const plan = withBrokenSitesKept(planned, isUnfinished ? last : undefined);
   const members = new Map(fleet.map((member) => [member.id, member]));
   const isProven = (site: string) =>
     hasProved(past, siteState(members.get(site) as FleetMember, target.bundle), history);

@@ -10,7 +10,7 @@ import { type Run, withTroubleAccepted } from "../model/run.ts";
 import { FAILURES, isFailure, NEVER_COUNTED } from "../model/site-progress.ts";
 import { command, leastNeeded, type OwnView, type PauseRow, type Rows } from "./reason-row.ts";
 import { aboutSites } from "./sentences.ts";
-import { describeTrouble, limitTrouble, stepPastSites, stepPastTrouble } from "./trouble-texts.ts";
+import { describeBaseline, describeTrouble, limitTrouble, stepPastSites, stepPastTrouble } from "./trouble-texts.ts";
 
 const BY_GATE = { effect: "pauses", finding: "run-failed" } as const;
 
@@ -73,8 +73,9 @@ export const PAUSE_REASONS = {
     cause: (reason, version) =>
       `because ${describeTrouble({ ...reason, trouble: "harm", of: reason.counted }, version)}`,
     briefly: () => "because another bundle turned unhealthy at too many updated sites",
-    sites: ({ sites }) => [
-      aboutSites(idsOf(sites), (names) => `It did not recover in time at ${names}`) ?? "Your role does not show where",
+    sites: (reason) => [
+      describeBaseline(reason),
+      aboutSites(idsOf(reason.sites), (names) => `It was unhealthy at ${names}`) ?? "Your role does not show where",
     ],
     limited: (reason, own) => {
       const seen = limitTrouble(reason, own);
@@ -87,7 +88,10 @@ export const PAUSE_REASONS = {
     cause: (reason, version) =>
       `because ${describeTrouble({ ...reason, trouble: "restarts", of: reason.counted }, version)}`,
     briefly: () => "because too many updated sites kept restarting",
-    sites: ({ sites }) => [aboutSites(idsOf(sites), (names) => `The agent restarted at ${names}`)],
+    sites: (reason) =>
+      [describeBaseline(reason), aboutSites(idsOf(reason.sites), (names) => `The agent restarted at ${names}`)].filter(
+        Boolean,
+      ),
     limited: (reason, own) => {
       const seen = limitTrouble(reason, own);
       return seen && { sites: seen.sites, counted: seen.sites.count };
@@ -197,7 +201,9 @@ export function passOfLostClaim(site: string): string {
 
 /** A pause outlasts its cause, and nobody should revert a version for trouble that has ended. */
 function afterTrouble(_reason: Reason, run: Run, heldBy: readonly Reason[]): string {
-  if (run.suspicion === undefined) return `The version is no longer suspect. To go on, run ${command("resume", run)}`;
+  // A hub that has just started has not compared the sites yet.
+  const isCleared = run.suspicion === undefined && !heldBy.some(({ kind }) => kind === "reconnecting");
+  if (isCleared) return `The version is no longer suspect. To go on, run ${command("resume", run)}`;
   return `Release a fix, or run ${command("revert", run)}. ${stepPastTrouble(run, heldBy)}`;
 }
 

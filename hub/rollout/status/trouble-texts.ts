@@ -1,32 +1,49 @@
 /** The reasons that the comparison gives share these sentences and limits. */
 import type { SiteSample } from "../../../shared/api/run-status.ts";
+import { formatCount, formatDuration } from "../../../shared/texts/labels.ts";
 import { sitesOf } from "../../../shared/texts/site-health.ts";
-import { allOf, type Reason, type Trouble } from "../model/reason.ts";
+import { allOf, type Compared, type Reason, type Trouble } from "../model/reason.ts";
 import { openWave, type Run } from "../model/run.ts";
 import { command, type OwnView } from "./reason-row.ts";
 
-type Compared = Pick<Reason<"suspect">, "wave" | "sites" | "trouble" | "of" | "bundle" | "others" | "partial">;
+type Described = Compared & Pick<Reason<"suspect">, "wave" | "sites" | "trouble" | "of" | "partial" | "isInherited">;
 
 /**
- * Returns a clause such as `5 of 15 sites in wave "canary" fell silent after the update to 1.5.0`.
+ * Returns a clause such as `5 of 15 sites in wave "canary" have been offline for 3 h or more since
+ * their update to 1.5.0`.
  */
-export function describeTrouble(reason: Compared, version: string): string {
-  const { wave, trouble, bundle = "another bundle", others, partial } = reason;
+export function describeTrouble(reason: Described, version: string): string {
+  const { wave, trouble, bundle = "another bundle", seconds = 0, times = 0, partial, isInherited } = reason;
   const sites = `${partial ? "too many sites" : sitesOf(reason.sites.count, reason.of)} in wave "${wave}"`;
+  const isOne = !partial && reason.sites.count === 1;
+  const have = isOne ? "has" : "have";
+  const long = seconds < 60 ? "" : ` for ${formatDuration(seconds)} or more`;
+  const amount = times < 2 ? long : ` ${times} times or more`;
   const clauses: Record<Trouble, string> = {
-    broken: `${sites} turned unhealthy`,
-    harm: `${bundle} turned unhealthy at ${sites}`,
-    silence: `${sites} fell silent`,
-    restarts: `${sites} kept restarting`,
+    broken: `${sites} ${have} been unhealthy${amount}`,
+    harm: `${bundle} has been unhealthy${amount} at ${sites}`,
+    silence: `${sites} ${have} been offline${amount}`,
+    restarts: `${sites} ${have} restarted${amount}`,
   };
-  const counts = others && others.of > 0 && [others.unhealthy, others.of].map((count) => count.toLocaleString("en"));
-  const elsewhere = counts ? `, and ${trouble === "harm" ? "at " : ""}${counts.join(" of ")} elsewhere` : "";
-  return `${clauses[trouble]} after the update to ${version}${elsewhere}`;
+  const update = `${isOne ? "its" : "their"} update to ${isInherited ? "an earlier version that did not complete" : version}`;
+  return `${clauses[trouble]} since ${update}`;
+}
+
+/**
+ * Returns a sentence such as `That happened to 1 of 282 other sites, and is usual for 1 in 200`.
+ */
+export function describeBaseline({ others, usualOneIn }: Compared): string | null {
+  const [unhealthy, usual] = [others?.unhealthy, usualOneIn].map((count) => count?.toLocaleString("en"));
+  const parts = [
+    others !== undefined && others.of > 0 && `happened to ${unhealthy} of ${formatCount(others.of, "other site")}`,
+    usual !== undefined && `is usual for 1 in ${usual}`,
+  ].filter(Boolean);
+  return parts.length === 0 ? null : `That ${parts.join(", and ")}`;
 }
 
 /** The comparison is about the whole fleet. Returns null if the person sees all of it. */
 export function limitTrouble(
-  { bundle, sites: troubled }: Pick<Compared, "bundle" | "sites">,
+  { bundle, sites: troubled }: Pick<Described, "bundle" | "sites">,
   own: OwnView,
 ): { bundle?: string; sites: SiteSample } | null {
   const sees = (site: string): boolean => (bundle === undefined ? own.seesSite(site) : own.seesBundle(bundle, site));

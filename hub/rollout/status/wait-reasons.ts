@@ -18,7 +18,7 @@ import {
   withCode,
   withNote,
 } from "./site-texts.ts";
-import { describeTrouble, limitTrouble, stepPastSites, stepPastTrouble } from "./trouble-texts.ts";
+import { describeBaseline, describeTrouble, limitTrouble, stepPastSites, stepPastTrouble } from "./trouble-texts.ts";
 
 type WaveProgress = Reason<"updating" | "conflict" | "soaking" | "broken" | "too-few-healthy">;
 
@@ -159,20 +159,23 @@ export const WAIT_REASONS = {
   },
   suspect: {
     effect: "doubts",
-    meaning: "The updated sites of a wave have more trouble than is usual, so no further site gets the version",
+    meaning: "The updated sites of a wave have had more downtime than is usual, so no further site gets the version",
     finding: ({ trouble }) => (trouble === "harm" ? "run-harms" : trouble === "silence" ? "run-silent" : "run-suspect"),
     sentences: (reason, { version }) => [
       `The run waits, because ${describeTrouble(reason, version)}`,
+      describeBaseline(reason),
       aboutSample(
         reason.sites,
         ({ site }) => site,
-        (names) => `This still lasts at ${names}`,
+        (names) => `This concerns ${names}`,
       ),
     ],
-    remedy: waitOrAccept,
+    remedy: (_, run, heldBy) =>
+      `The run goes on by itself after one soak without such downtime. ${revertOrAccept(run, heldBy)}`,
     limited: (reason, own) => {
       const seen = limitTrouble(reason, own);
-      return seen && { ...seen, trouble: reason.trouble, of: seen.sites.count, since: reason.since };
+      const { trouble, since, isInherited } = reason;
+      return seen && { ...seen, trouble, of: seen.sites.count, since, ...(isInherited && { isInherited }) };
     },
   },
   silent: {
@@ -212,7 +215,11 @@ export const WAIT_REASONS = {
 } satisfies Partial<Rows<ReasonKind>>;
 
 function waitOrAccept(_reason: Reason, run: Run, heldBy: readonly Reason[]): string {
-  return `${GOES_ON}. If the version is the cause, run ${command("revert", run)}. ${stepPastTrouble(run, heldBy)}`;
+  return `${GOES_ON}. ${revertOrAccept(run, heldBy)}`;
+}
+
+function revertOrAccept(run: Run, heldBy: readonly Reason[]): string {
+  return `If the version is the cause, run ${command("revert", run)}. ${stepPastTrouble(run, heldBy)}`;
 }
 
 function limitBroken(reason: WaveProgress, own: OwnView): ReturnType<typeof limitProgress> {

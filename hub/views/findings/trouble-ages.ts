@@ -6,6 +6,7 @@ import { type Finding, siteRowOf } from "../../../shared/findings/causes.ts";
 import type { Silence } from "../../../shared/findings/site-causes.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { isMoving } from "../../../shared/texts/site-health.ts";
+import { withGap } from "../../fleet/gaps.ts";
 import { lastHeardAt } from "../../fleet/lost-decisions.ts";
 import type { FleetMember, Site } from "../../fleet/site.ts";
 import type { Absence, CauseTimes, TroubleTimes } from "../../fleet/trouble-times.ts";
@@ -136,6 +137,7 @@ export function timesAtStart(
     absences,
     usualEnds,
     runs: stored?.runs ?? {},
+    ...(stoppedAt > 0 && { gaps: withGap(stored?.gaps, stoppedAt, now) }),
   };
 }
 

@@ -100,7 +100,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     ...(first && blamesVersion(first) ? recoveredSites(first, status, run, fleet) : []),
     ...crashes.map((each) => each !== pausing && each.verdict !== "watched" && each.title),
     whatSitesWaitFor(first, run, fleet.members),
-    interruptedSoak(status, run, fleet.now),
+    interruptedSoak(status, run, fleet.members, fleet.now),
     reachOfVersion(seen, fleet),
     ...excusedSentences(status, run, fleet.versions),
     aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),

@@ -6,9 +6,10 @@ import { isOrAre } from "../../../shared/texts/site-health.ts";
 import { isSameVersion } from "../../fleet/commits.ts";
 import type { Fleet } from "../../fleet/site.ts";
 import { itemOf } from "../../rollout/facts/evidence.ts";
+import { unusualBreaks } from "../../rollout/facts/unusual-break.ts";
 import { isAboutRecords } from "../../rollout/model/purpose.ts";
 import type { Reason } from "../../rollout/model/reason.ts";
-import { openWave, type Run } from "../../rollout/model/run.ts";
+import type { Run } from "../../rollout/model/run.ts";
 import { isPausedByFailures } from "../../rollout/status/reasons.ts";
 import { aboutSites, type Sentence } from "../../rollout/status/sentences.ts";
 import type { RunSnapshot } from "../snapshot.ts";
@@ -28,13 +29,9 @@ export function whatSitesWaitFor(reason: Reason | undefined, { sites, target }: 
   return slowest && aboutSites([slowest.site], (name) => `${name} reports: ${slowest.words}`);
 }
 
-/** Names the sites that count against `success` until they have been healthy for a soak. */
-export function interruptedSoak(status: RunStatus, run: Run, now: number): Sentence {
-  if (status.kind !== "soaking") return null;
-  const [open, from] = [openWave(run), now - status.soakSeconds * 1000];
-  const interrupted = [...run.sites].flatMap(([id, { wave, recoveredAt = from }]) =>
-    wave === open && recoveredAt > from ? id : [],
-  );
+/** Names the sites whose unusual break has restarted the soak. */
+export function interruptedSoak(status: RunStatus, run: Run, members: Fleet, now: number): Sentence {
+  const interrupted = status.kind === "soaking" ? unusualBreaks(run, members, now).map(({ site }) => site) : [];
   return aboutSites(interrupted, (names) => `The soak has begun again at ${names}, because the bundle was unhealthy`);
 }
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { newSite } from "../../../hub/fleet/apply-message.ts";
 import type { Batch, Person, Store, Writer } from "../../../hub/store/store.ts";
 import { findBreak } from "../../../shared/audit/chain.ts";
 import type { Journal } from "../../../shared/ports.ts";
@@ -305,6 +306,9 @@ export function storeContract(
       ]);
       expect(await store.connections({ site: "s1", limit: 2 })).toEqual(newest);
       expect(await store.connections({ site: "s3", limit: 10 })).toEqual([]);
+      const sites = ["s1", "s2"].map(newSite);
+      await writer.commit("fourth", { sites, connections: [change("s1", 15, false)] });
+      expect([...(await store.lastDisconnects())]).toEqual([["s1", 20]]);
     });
 
     it("keeps each ended fault once, and finds those that overlap a period", async () => {

@@ -124,7 +124,7 @@ export class HubLab {
       stuckMs: 7_200_000,
     };
     const watch = this.watchesTrouble
-      ? new TroubleWatch({ ...watched, firstRunAt: 0, read: () => hub.read(), store, writer, clock, log })
+      ? new TroubleWatch({ ...watched, read: () => hub.read(), store, writer, clock, log })
       : null;
     await watch?.load();
     watch?.start();
@@ -134,7 +134,7 @@ export class HubLab {
       writer,
       state: engineState,
       repository: this.throughMirror(repository, engineState),
-      ...(watch && { usual: () => watch.usual }),
+      ...(watch && { gaps: () => watch.gaps }),
       observe: () => ({
         dependencies: this.dependencies,
         trouble: watch?.current,

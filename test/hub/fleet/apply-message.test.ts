@@ -58,6 +58,7 @@ it("a site changes with its messages", () => {
     heardAt: 5_000,
     presence: "online",
     report: { body: body(2), at: 5_000 },
+    trouble: { since: 2_000, ended: {} },
     event: 2,
   });
 });

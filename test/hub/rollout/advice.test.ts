@@ -6,20 +6,22 @@ import { fleetAfter, type TableFleet } from "./tables/events.ts";
 
 const FLEET = "each of abcdef runs base, each of abcdef sees base healthy, north completes v1, 2h pass";
 const LAB = `${FLEET}, the hub has history, north names v2 three-soaking, sites follow`;
-const TROUBLED_LAB = `${FLEET}, pos fails daily, links fail daily, north names v2 three-soaking, sites follow, 3h pass`;
-const PASSED = `${FLEET}, pos fails daily, links fail daily, north names v2 patient-waves, a commits, b verifies, 20m pass`;
+const SHORT_SOAK = `${FLEET}, the hub has history, north names v2 lab-of-an-hour, each of abc commits`;
+const HARMED = `${SHORT_SOAK}, each of abc sees base unhealthy, 8h pass`;
+const RESTARTED = `${SHORT_SOAK}${", each of abc restarts, 55m pass".repeat(9)}`;
+const PASSED = `${FLEET}, the hub has history, north names v2 patient-waves, a commits, b verifies, 20m pass`;
 
 /** Each situation names the reason that holds its run first. */
 const SITUATIONS: readonly [reason: string, events: string][] = [
-  ["suspect", `${LAB}, a sees base unhealthy`],
-  ["suspect", `${LAB}, a falls ill`],
+  ["suspect", `${LAB}, each of ab sees base unhealthy`],
+  ["suspect", `${LAB}, each of ab falls ill`],
   ["suspect", `${LAB}, each of ab leaves, 5m pass`],
-  ["harmed", `${LAB}, each of ab sees base unhealthy, 30m pass`],
-  ["restarted", `${LAB}, each of ab restarts, each of ab restarts, 30m pass`],
+  ["harmed", HARMED],
+  ["restarted", RESTARTED],
   ["stayed-broken", `${LAB}, each of abc falls ill, 30m pass`],
-  ["too-few-healthy", `${TROUBLED_LAB}, a falls ill`],
+  ["too-few-healthy", `${LAB}, a falls ill`],
   ["broken", `${PASSED}, b commits, each of cdef verifies, 20m pass, a accepts, b falls ill, each of cdef commits`],
-  ["silent", `${PASSED}, a leaves, 5m pass, b commits`],
+  ["silent", `${PASSED}, a daily had silence for 9h, 2m pass, a leaves, 5m pass, b commits`],
   ["failures", `${FLEET}, north names v2 three-soaking, a fails`],
   ["no-sites", `${FLEET}, north names v2 canary, skip north --site a`],
   ["approval", `${FLEET}, north names v2 approved, a commits`],
@@ -65,9 +67,9 @@ describe.each(SITUATIONS)("the advice for `%s` (situation %#)", (reason, events)
 });
 
 it.each([
-  `${LAB}, each of ab sees base unhealthy, 30m pass, each of ab sees base healthy`,
-  `${LAB}, each of abc falls ill, 30m pass, each of abc recovers`,
-  `${LAB}, each of ab restarts, each of ab restarts, 30m pass, 12h pass`,
+  `${HARMED}, each of abc sees base healthy, 1h pass`,
+  `${SHORT_SOAK}, each of abc falls ill, 30m pass, each of abc recovers, 1h pass`,
+  `${RESTARTED}, 1h pass`,
   `${FLEET}, north names v2 three-soaking, each of bc commits, a verifies, 30m pass, a commits`,
 ])("a pause whose trouble has ended advises only to resume (situation %#)", (events) => {
   const fleet = fleetAfter(events);
@@ -87,7 +89,7 @@ describe("the way past a suspect version", () => {
     ],
     [
       "`promote` if the open wave lacks healthy sites",
-      "a falls ill",
+      "each of ab falls ill",
       /without these sites, run `skerry rollout promote/,
     ],
   ])("is %s", (_, events, advice) => {

@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
-import { ratesOfLastWeek } from "../../../hub/fleet/usual-trouble.ts";
-import { binomialTail, chanceOf, countPeers } from "../../../hub/rollout/gates/comparison.ts";
+import { binomialTail, fisherTail } from "../../../hub/fleet/chances.ts";
+import { type Baseline, strongestEvidence, type Troubled } from "../../../hub/rollout/gates/comparison.ts";
 import { strictWaveWarnings } from "../../../shared/waves/strict-waves.ts";
+import { Random } from "../../sim/random.ts";
 
-const DAY = 86_400_000;
+const [MINUTE, HOUR] = [60_000, 3_600_000];
 
 it.each([
   [1, 3, 0.001, 1 - 0.999 ** 3],
@@ -19,34 +20,63 @@ it("the chance stays a number for thousands of sites", () => {
   expect(binomialTail(130, 10_000, 0.01)).toBeCloseTo(0.002, 3);
 });
 
-it("trouble on a later day does not dilute the evidence of the first minutes", () => {
-  const usual = { rate: 1 / DAY, slackMs: 0, peers: () => [] };
-  const chance = (...onsets: number[]) => chanceOf({ from: 0, sites: 10, onsets }, usual, 1 / 300);
-  expect(chance(60_000, 120_000, DAY)).toBeLessThan(1 / 10_000);
-  expect(chance(DAY - 120_000, DAY - 60_000, DAY)).toBe(1);
+/** The first row is Fisher's lady who tastes tea. */
+it.each([
+  [4, 4, 0, 4, 1 / 70],
+  [3, 4, 1, 4, 17 / 70],
+  [2, 3, 1, 297, (3 * 297 + 1) / ((300 * 299 * 298) / 6)],
+])("%i of %i sites against %i of %i others have the chance %f", (count, of, others, ofOthers, chance) => {
+  expect(fisherTail(count, of, others, ofOthers) / chance).toBeCloseTo(1, 5);
 });
 
-it("a site's trouble is usual only if it began before the site got the version", () => {
-  const peers = () => [10, 30].map((onset) => ({ exposedAt: 20, onset }));
-  expect(countPeers({ rate: 0, slackMs: 100, peers }, 0, 10)).toEqual({ troubled: 1, of: 2 });
+function troubled(...downtimes: number[]): Troubled[] {
+  return downtimes.map((downtime) => ({ downtime, onset: 0, lasts: true }));
+}
+
+/** The other sites have these downtimes, and the fleet has a week of history. */
+function baselineOf(downtimes: readonly number[], past: readonly number[] = []): Baseline {
+  const others = downtimes.map((downtime) => ({ downtime, exposedAt: Number.POSITIVE_INFINITY, lasts: downtime > 0 }));
+  return { past, siteDays: 7 * 300, sites: 300, others, resolution: MINUTE };
+}
+
+const CANARY = { sites: 15, isAlone: false };
+
+it("short drops of all sites do not hide five dead ones", () => {
+  const drops = (count: number): number[] => Array.from({ length: count }, () => 10 * MINUTE);
+  const baseline = baselineOf(
+    [4 * HOUR, ...drops(281)],
+    [...Array.from({ length: 10 }, () => 5 * HOUR), ...drops(1000)],
+  );
+  const evidence = strongestEvidence(
+    troubled(5 * HOUR, 5 * HOUR, 4 * HOUR, 4 * HOUR, 3 * HOUR, ...drops(10)),
+    CANARY,
+    baseline,
+  );
+  expect(evidence).toMatchObject({ count: 5, downtime: 3 * HOUR, others: { unhealthy: 1, of: 282 } });
+  expect(evidence?.usualShare).toBeCloseTo(1 / 200, 6);
 });
 
-it("the rates count the faults of the last week, without usual silences", () => {
-  const ago = (days: number) => ({ site: "a", since: (30 - days) * DAY, until: 30 * DAY });
-  const faults = [
-    { ...ago(1), cause: "offline" },
-    { ...ago(2), cause: "offline", isUsual: true as const },
-    { ...ago(8), cause: "offline" },
-    ...[1, 2].map((days) => ({ ...ago(days), cause: "unhealthy", bundle: "pos" })),
-  ];
-  const { silenceRate, outageRates, hasHistory } = ratesOfLastWeek(faults, {
-    sites: 10,
-    watchedMs: 30 * DAY,
-    now: 30 * DAY,
-  });
-  expect([silenceRate * 70 * DAY, (outageRates.get("pos") ?? 0) * 70 * DAY].map(Math.round)).toEqual([1, 2]);
-  expect(hasHistory).toBe(true);
-  expect(ratesOfLastWeek(faults, { sites: 10, watchedMs: DAY - 1, now: 30 * DAY }).hasHistory).toBe(false);
+it.each([
+  [200, 100],
+  [15, 282],
+  [57, 225],
+])("an outage that hits sites at random rarely makes %i sites suspect next to %i others", (sites, others) => {
+  const random = new Random(sites);
+  const hit = (count: number): number[] => Array.from({ length: count }, () => (random.chance(0.1) ? HOUR : 0));
+  const outages = Array.from({ length: 1500 }, () =>
+    strongestEvidence(troubled(...hit(sites).filter(Boolean)), { sites, isAlone: false }, baselineOf(hit(others))),
+  );
+  // The manual promises 1 in 300, which would be 5 of these outages.
+  expect(outages.filter(Boolean).length).toBeLessThanOrEqual(10);
+});
+
+it("a hub with one day of history is as strict as one with a week", () => {
+  const small = { ...baselineOf([0, 0, 0, 0]), sites: 9 };
+  const chances = [9, 63].map(
+    (siteDays) => strongestEvidence(troubled(HOUR, HOUR), { ...CANARY, sites: 5 }, { ...small, siteDays })?.chance,
+  );
+  expect(chances[0]).toBeLessThan(1 / 300);
+  expect(chances[0]).toBe(chances[1]);
 });
 
 it.each([

@@ -16,11 +16,11 @@ const ELSEWHERE = { kind: "person", who: "hub", reason: "it has failed elsewhere
 it.each<[string, RunStatus, RegExp]>([
   ["a silent wave says how many sites must report", SILENT, /3 of 4 sites fell silent.* hears from 2 sites/],
   ["a limited role sees no counts of a silent wave", { ...SILENT, partial: true }, /^\D*fell silent\D*$/],
-  ["a limited role sees no counts of harmed sites", { ...HARMED, partial: true }, /^\D*dns turned unhealthy\D*$/],
+  ["a limited role sees no counts of harmed sites", { ...HARMED, partial: true }, /^\D*dns has been unhealthy\D*$/],
   [
     "harm is not compared if there are no other sites",
     { ...HARMED, harm: { bundle: "dns", others: { unhealthy: 0, of: 0 } } },
-    /at 2 of 4 sites in wave "lab" after the update to the version\./,
+    /at 2 of 4 sites in wave "lab" since their update to the version\. This concerns/,
   ],
   [
     "a pause for harm names the harmed bundle",
@@ -28,7 +28,7 @@ it.each<[string, RunStatus, RegExp]>([
       kind: "paused",
       why: { kind: "cannotPass", wave: "lab", failed: GATE.waitingFor.first, counted: 4, needed: 2, harm: HARMED.harm },
     },
-    /^Paused because dns turned unhealthy at 2 of 4 sites/,
+    /^Paused because dns has been unhealthy at 2 of 4 sites/,
   ],
   [
     "a run without Pods that has not begun has stopped nothing yet",

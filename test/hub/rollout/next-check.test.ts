@@ -76,9 +76,8 @@ it.each([
     "north names v2 four-soaking, sites follow, 3d pass, each of abcd accepts",
     null,
   ],
-  ["suspect", "when it would pause", "each of ab sees base unhealthy", 1800],
-  ["suspect", "when restarts stop counting", "a restarts, a restarts", DAY / 2 - 1],
-  ["suspect", "only by a report if the evidence is weak", "a sees base unhealthy", null],
+  ["suspect", "when it would pause", "each of abc falls ill", 1800],
+  ["suspect", "at no time of its own if the evidence is weak", "each of ab sees base unhealthy", null],
 ])("a run that is held by `%s` is checked %s", (kind, _, events, seconds) => {
   const { hub } = fleetAfter(`${kind === "soaking" ? WITH_BASE : SOAKING}, ${events}`);
   const { heldBy = [] } = hub.decision?.states.find(({ run }) => run.id === hub.run("north").id) ?? {};

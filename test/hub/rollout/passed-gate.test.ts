@@ -49,10 +49,14 @@ describe("an earlier wave with broken sites", () => {
     expect(status(afterLab(", success: 80%"), `${broken("a", "b")}; ${healthy("m")}`)).toContain("earlier wave");
   });
 
-  it.each(["pause", "revertAll"])("with `then: %s`, only waits for one such site, however long it takes", (then) => {
+  it.each([
+    ["pause", "rolling early"],
+    ["revertAll", "reverting"],
+  ])("with `then: %s`, one such site leaves the run %s after two hours", (then, expected) => {
     const scenario = afterLab("", `failure: { over: 0%, then: ${then} }`);
     status(scenario, `${broken("a")}; ${healthy("m")}`);
-    expect(status(scenario, "", "+2h")).toContain("rolling early");
+    expect(status(scenario, "", "+29m")).toContain("rolling early");
+    expect(status(scenario, "", "+2h")).toContain(expected);
     expect(hasVersion(scenario, "z")).toBe(false);
   });
 

@@ -2,6 +2,7 @@ import { rememberCommits } from "../../../hub/fleet/commits.ts";
 import { rememberHealthyTime } from "../../../hub/fleet/healthy-time.ts";
 import { rememberOutages } from "../../../hub/fleet/outages.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
+import { rememberTrouble } from "../../../hub/fleet/trouble-record.ts";
 import { withBlockCodes } from "../../../hub/old-releases/old-agents.ts";
 import { factsOfBundle, type HubFacts } from "../../../hub/rollout/facts/bundle-facts.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
@@ -114,12 +115,6 @@ export function reportOf(item: Partial<ReportItem>, assignment: [number, number]
 
 export function withReport(member: FleetMember, report: Report, at: number): FleetMember {
   const body = withBlockCodes(report);
-  return {
-    ...member,
-    site: {
-      ...rememberCommits(rememberHealthyTime(rememberOutages(member.site, body, at), body), body),
-      heardAt: at,
-      report: { body, at },
-    },
-  };
+  const known = rememberCommits(rememberHealthyTime(rememberOutages(member.site, body, at), body), body);
+  return { ...member, site: rememberTrouble({ ...known, heardAt: at, report: { body, at } }, member.site, at) };
 }

@@ -205,7 +205,7 @@ it("a site that the version itself has made unhealthy is not excused after an ed
   after(scenario, "report s-1 committed v2 sick=till");
   after(scenario, "rollout v2 seed=b");
   const output = after(scenario, `${each(sitesOf(4).slice(1), HEALTHY)}; report s-1 committed v2 sick=till`);
-  expect(output).toMatch(/pos-2 rolling .* This still lasts at s-1/);
+  expect(output).toMatch(/pos-2 rolling .* 3 of 4 sites are healthy .* waits for s-1/);
 });
 
 describe("a wave that lacks its quorum without such a site", () => {

@@ -13,17 +13,23 @@ const WAVES = {
 const viewFor = (lab: ShopLab, limits: Omit<Grant, "roles">) =>
   fleetView(limitedHub(lab.hub, [{ roles: ["viewer"], ...limits }]).read());
 
-/** `pos` 1.1.0 soaks at s-1 and s-5, where the bundle `pos-scale` has just broken. */
+const HOUR_MS = 3_600_000;
+
+/**
+ * After a calm day, `pos` 1.1.0 soaks at three sites, where the bundle `pos-scale` has just broken.
+ */
 async function harmedLab(): Promise<ShopLab> {
   const lab = await ShopLab.open((each) => {
     each.watchesTrouble = true;
-    each.addSite("s-5", { ring: "lab" });
+    for (const id of ["s-5", "s-6"]) each.addSite(id, { ring: "lab" });
   });
   lab.repository.commit("bundles/pos-scale", lab.bundleFiles(1, { name: "pos-scale" }), "1.0.0");
   const scale = { bundle: "pos-scale", version: "1.0.0" };
   await lab.push({ scale, pos: { version: "1.0.0" } });
+  lab.clock.advance(34 * HOUR_MS);
   await lab.push({ scale, pos: { version: "1.1.0", ...WAVES } });
-  for (const id of ["s-1", "s-5"]) lab.site(id).unhealthy.set("pos-scale", "cannot resolve the name of its server");
+  for (const id of ["s-1", "s-5", "s-6"])
+    lab.site(id).unhealthy.set("pos-scale", "cannot resolve the name of its server");
   await lab.pass(2);
   return lab;
 }
@@ -31,16 +37,18 @@ async function harmedLab(): Promise<ShopLab> {
 test("harm is in the status at once, outlasts a restart, and sends an alert with its pause", async () => {
   const lab = await harmedLab();
   expect(statusAtHub(lab.hub.read()).entries).toMatchObject([
-    { title: "pos 1.1.0 may harm another bundle", explains: [{ title: "pos-scale is unhealthy at 2 sites" }] },
+    { title: "pos 1.1.0 may harm another bundle", explains: [{ title: "pos-scale is unhealthy at 3 sites" }] },
   ]);
   expect(lab.alerts().paused.size).toBe(0);
   expect(lab.view("pos-2")?.forecast).toMatchObject({ nextWave: { at: null }, end: null, waitsFor: { kind: "sites" } });
   expect(statusAtHub(lab.hub.read()).bundles[0]?.stages).toMatchObject([[{ state: "waiting", nextAt: undefined }]]);
   await lab.kill();
   await lab.start();
-  await lab.pass(22);
-  expect(lab.alerts().paused.get("pos-2")?.words).toContain(
-    'pos-scale turned unhealthy at 2 of 2 sites in wave "lab" after the update to 1.1.0, and at 0 of 3 elsewhere',
+  await lab.pass(2);
+  lab.clock.advance(8 * HOUR_MS);
+  await lab.pass(2);
+  expect(lab.alerts().paused.get("pos-2")?.words).toMatch(
+    /pos-scale has been unhealthy for [78] h or more at 3 of 3 sites in wave "lab" since their update to 1.1.0. That happened to 0 of 3 other sites, and is usual for 1 in 84/,
   );
   expect(lab.commitStatus("pos")?.state).toBe("failure");
 });
@@ -51,14 +59,37 @@ test("a limited role learns neither the name of a foreign bundle nor the counts 
     const ofTeam = viewFor(lab, { bundles: ["pos"] });
     expect(ofTeam.runs.at(-1)).toMatchObject({
       phase,
-      words: expect.stringContaining("another bundle turned unhealthy"),
+      words: expect.stringMatching(/another bundle (has been|turned) unhealthy/),
     });
-    expect(JSON.stringify(ofTeam)).not.toMatch(/pos-scale|"others"/);
+    expect(JSON.stringify(ofTeam)).not.toMatch(/pos-scale|"others"|usualOneIn/);
     expect(JSON.stringify(viewFor(lab, { sites: { ring: "shop" } }).runs.at(-1))).not.toMatch(
       /"s-1"|pos-scale|"others"/,
     );
-    await lab.pass(22);
+    lab.clock.advance(8 * HOUR_MS);
+    await lab.pass(2);
   }
+});
+
+test("sites that a version has killed hold the next version after a restart of the hub, too", async () => {
+  const lab = await ShopLab.open((each) => {
+    each.watchesTrouble = true;
+    for (const id of ["s-5", "s-6", "s-7"]) each.addSite(id, { ring: "lab" });
+  });
+  const file = { ...WAVES, waves: [{ name: "lab", sites: { ring: "lab" }, soak: "1m", success: "50%" }] };
+  await lab.push({ pos: { version: "1.0.0" } });
+  await lab.release("1.1.0", file);
+  for (const id of ["s-5", "s-6"]) await lab.disconnect(id);
+  await lab.pass(30);
+  await lab.release("1.2.0", file);
+  lab.clock.advance(HOUR_MS);
+  await lab.pass(2);
+  await lab.kill();
+  lab.clock.advance(5 * HOUR_MS);
+  await lab.start();
+  await lab.pass(90);
+  // The five hours without a hub are no downtime.
+  expect(lab.view("pos-3")?.words).toMatch(/2 of 4 sites in wave "lab" have been offline for 6\d min or more since/);
+  expect(lab.row("s-2")?.bundles).toMatchObject([{ version: "1.0.0" }]);
 });
 
 test("a run quotes an updating site long before its deadline", async () => {
@@ -81,7 +112,7 @@ test("a wave that has fallen silent is a finding with an alert, and its sites ar
   });
   await lab.disconnect("s-1");
   await lab.pass(35);
-  expect(lab.alerts().paused.get("pos-2")?.words).toContain('1 of 1 sites in wave "lab" fell silent');
+  expect(lab.alerts().paused.get("pos-2")?.words).toContain('1 of 1 sites in wave "lab" has been offline');
   expect(JSON.stringify(viewFor(lab, { sites: { ring: "shop" } }))).not.toContain('"s-1"');
   await lab.ask("revert", "pos-2");
   expect(lab.row("s-1")?.findings?.map(({ cause }) => cause)).toEqual([

@@ -27,12 +27,12 @@ const A_BREAKS =
 it("a run that waits for a broken wave says why, what comes next, and how to go on or back", () => {
   const { words, next, heldBy, alert } = shown(rollout("v2"), A_BREAKS);
   expect(words).toBe(
-    'The run waits, because 1 of 2 sites in wave "lab" turned unhealthy after the update to 1.2.0. This still ' +
-      'lasts at a. Also, in the earlier wave "lab", 1 of 2 sites has become unhealthy with 1.2.0. ' +
+    'In the earlier wave "lab", 1 of 2 sites has become unhealthy with 1.2.0. No further wave opens, and the run ' +
+      "does not complete, until that wave has 2 healthy sites again. The run waits for a (unhealthy). " +
       'Also, in wave "rest", 0 of 1 sites are updated and healthy.',
   );
   expect(next).toMatch(/goes on by itself.*rollout revert pos.*rollout resume pos/);
-  expect(heldBy?.[1]).toMatchObject({ reason: "broken", wave: "lab", figures: { healthy: 1, needed: 2 } });
+  expect(heldBy?.[0]).toMatchObject({ reason: "broken", wave: "lab", figures: { healthy: 1, needed: 2 } });
   expect(alert).toBeUndefined();
 });
 

@@ -105,7 +105,7 @@ test("a healthy version that breaks the cluster's DNS holds its run, and a rever
   await untilTillIs("false");
   // Without the harm, the run would complete in this time.
   await sleep((soakSeconds + 15) * 1000);
-  await untilSays("rollout status app-dns", /waits, because app-till turned unhealthy/);
+  await untilSays("rollout status app-dns", /waits, because app-till has been unhealthy/);
 
   await fleet.skerry("rollout", "revert", "app-dns", "--reason", "the tills find no names");
   await untilTillIs("true");

@@ -26,10 +26,7 @@ export interface Moment {
   isLabOffAccepted: boolean;
   /** Says for each version when it failed in the south's cluster. */
   failedAt: ReadonlyMap<string, number>;
-  /**
-   * Is true if `base` is down in all clusters of the first wave, and works in the last wave. The
-   * second wave must not be in an outage from before its update, which would make outages usual.
-   */
+  /** Is true if `base` is down in all clusters of the first wave, and works in the last wave. */
   isLabHarmed: boolean;
 }
 

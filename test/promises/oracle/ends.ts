@@ -204,7 +204,7 @@ function waitsForBrokenSites(past: Past, { file, isDown, plannedAt }: Wish): Reg
     const mayBeSuspect = all.some((held) => isBroken(held, now, now)) && !(isOwnBroken && site === canaryOf(file));
     return [
       ...(isOwnBroken && isExempt ? [new RegExp(` rolling:.*waits for ${site}\\b`)] : []),
-      ...(mayBeSuspect ? [new RegExp(` rolling: The run waits, because .* still lasts at [^.]*\\b${site}\\b`)] : []),
+      ...(mayBeSuspect ? [new RegExp(` rolling: The run waits, because .* This concerns [^.]*\\b${site}\\b`)] : []),
     ];
   });
 }

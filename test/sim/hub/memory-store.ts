@@ -289,6 +289,13 @@ export function memoryStore({
       const times = [...bySite.values()].flatMap(([first]) => (first && first.event.number > 1 ? first.at : []));
       return times.length === 0 ? null : Math.max(...times);
     },
+    lastDisconnects: async () =>
+      new Map(
+        [...state.connections.values()]
+          .filter(({ isOnline }) => !isOnline)
+          .toSorted((a, b) => a.at - b.at)
+          .map(({ site, at }) => [site, at]),
+      ),
     connections: async ({ site: id, limit }) =>
       [...state.connections.values()]
         .filter(({ site }) => site === id)

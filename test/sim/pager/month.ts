@@ -49,7 +49,6 @@ export async function playMonth(fleet: Fleet, days: number, settings: readonly L
     const { trouble: stored } = await store.load();
     const limits = { offlineMs: HOUR * MINUTE_MS, stuckMs: 2 * HOUR * MINUTE_MS };
     const started = new TroubleWatch({
-      firstRunAt: 0,
       ...limits,
       stored,
       members,

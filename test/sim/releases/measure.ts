@@ -1,8 +1,12 @@
 /** Measures both sides of the gates: good releases that need a person, and what bad ones reach. */
-import { FAULTS, playBadRelease } from "./bad-releases.ts";
-import { DAY, HOUR, TROUBLES } from "./everyday-trouble.ts";
-import { playGoodReleases } from "./good-releases.ts";
-import { FILES, type Setting } from "./troubled-fleet.ts";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { durationMs } from "../../../shared/documents/schema-types.ts";
+import { Release, type Result, type Scene } from "./release.ts";
+import { FILES } from "./rollout-files.ts";
+import { SITUATIONS, type Situation } from "./situations.ts";
+import { DAY, type Worlds } from "./world.ts";
+import * as OWN_WORLDS from "./worlds.ts";
 
 export interface Options {
   releases?: string | undefined;
@@ -10,85 +14,104 @@ export interface Options {
   sites?: string | undefined;
   seed?: string | undefined;
   file?: string | undefined;
-  /** Lists kinds of fleets, separated by commas. */
-  trouble?: string | undefined;
-  /** Lists the shares of the sites that a bad version hits, separated by commas. */
-  shares?: string | undefined;
+  situation?: string | undefined;
+  /** This is the path of a module that draws other worlds. */
+  worlds?: string | undefined;
 }
 
-/** Prints each result as it comes, and returns whether the goals of the manual are met. */
-export function measure(options: Options, print: (line: string) => void): boolean {
-  const { sites = "300", seed = "1", file = "recommended", trouble = "usual,night,lumpy" } = options;
-  const common = { sites: Number(sites), seed: Number(seed), file: keyOf(FILES, file) };
-  const settings = trouble.split(",").map((name) => ({ ...common, name, trouble: TROUBLES[keyOf(TROUBLES, name)] }));
-  const shares = (options.shares ?? "0.1,0.3,1").split(",").map(Number);
-  return [
-    options.releases === undefined || measureGood(settings, Number(options.releases), print),
-    options["bad-releases"] === undefined || measureBad(settings, shares, Number(options["bad-releases"]), print),
-  ].every(Boolean);
+/** The manual states these goals for the recommended file. All but `hurt` are shares. */
+const GOALS: Readonly<Record<string, Partial<Record<"needPerson" | "late" | "reachAll" | "hurt", number>>>> = {
+  "300": { needPerson: 0.02, late: 0.1, reachAll: 0.04, hurt: 9 },
+  "40": { needPerson: 0.02, hurt: 5.5 },
+};
+
+type Print = (line: string) => void;
+
+/** Prints each release that goes wrong, and the totals. Returns whether the goals are met. */
+export async function measure(options: Options, print: Print): Promise<boolean> {
+  const { sites = "300", seed: first = "1", file = "recommended", situation = "plain" } = options;
+  const worlds: Worlds = options.worlds ? await import(pathToFileURL(resolve(options.worlds)).href) : OWN_WORLDS;
+  const common = {
+    bundles: worlds.BUNDLES,
+    file: FILES[keyOf(FILES, file)](Number(sites)),
+    situation: SITUATIONS[keyOf(SITUATIONS, situation)] as Situation,
+  };
+  function* scenes(count: string | undefined, isBad: boolean): Generator<Scene> {
+    for (let seed = Number(first); seed < Number(first) + Number(count ?? 0); seed += 1) {
+      const world = worlds.drawWorld(seed, Number(sites));
+      yield { ...common, seed, world, fault: isBad ? worlds.drawFault(seed, world) : undefined };
+    }
+  }
+  const figures = {
+    ...measureGood(scenes(options.releases, false), print),
+    ...measureBad(scenes(options["bad-releases"], true), print),
+  };
+  const goals = file === "recommended" && situation === "plain" ? GOALS[sites] : undefined;
+  return Object.entries(goals ?? {}).every(([name, goal]) => (figures[name] ?? 0) <= goal);
 }
 
-type Named = Setting & { name: string };
-
-function measureGood(settings: readonly Named[], count: number, print: (line: string) => void): boolean {
-  const all = settings.flatMap((setting) => {
-    const releases = playGoodReleases(setting, count);
-    const causes = Map.groupBy(
-      releases.flatMap(({ needsPerson }) => needsPerson ?? []),
-      (cause) => cause,
-    );
-    const soaks = median(releases.map((each) => each.soaks));
-    print(
-      `${count} good releases at ${setting.sites} sites, ${setting.name}: ${[...causes.values()].flat().length} needed a person, ` +
-        `${releases.filter(({ lateMs }) => lateMs > DAY).length} were more than a day late` +
-        (Number.isFinite(soaks) ? `, the last wave opened after ${soaks.toFixed(2)} times the soaks` : ""),
-    );
-    for (const [cause, { length }] of causes) print(`  ${length} ${cause}`);
-    return releases;
+function measureGood(scenes: Iterable<Scene>, print: Print): Record<string, number> {
+  const results = Array.from(scenes, (scene) => {
+    const result = new Release(scene).play();
+    if (result.heldBy !== null) print(`world ${scene.seed}: a good version needs a person: ${result.heldBy}`);
+    return { ...result, isLate: result.lastWaveMs >= undisturbedMs(scene) + DAY };
   });
-  const isAtMost = (share: number, { length }: readonly unknown[]): boolean => length <= Math.ceil(share * all.length);
-  return (
-    isAtMost(
-      0.01,
-      all.filter(({ needsPerson }) => needsPerson !== null),
-    ) &&
-    isAtMost(
-      0.1,
-      all.filter(({ lateMs }) => lateMs > DAY),
-    ) &&
-    (settings[0]?.file !== "recommended" || median(all.map(({ soaks }) => soaks)) <= 1.2)
+  if (results.length === 0) return {};
+  const needPerson = meanOf(results, ({ heldBy }) => heldBy !== null);
+  const late = meanOf(results, ({ isLate }) => isLate);
+  print(
+    `${results.length} good releases: ${percent(needPerson)} need a person, and ${percent(late)} are over a day late`,
   );
+  return { needPerson, late };
 }
 
-function measureBad(
-  settings: readonly Named[],
-  shares: number[],
-  count: number,
-  print: (line: string) => void,
-): boolean {
-  const medians = (Object.keys(FAULTS) as (keyof typeof FAULTS)[]).flatMap((fault) =>
-    [0, 2 * HOUR].flatMap((afterMs) =>
-      shares.map((share) => {
-        const hurt = Array.from({ length: count }, (_, index) => {
-          const setting = settings[index % settings.length] as Named;
-          return playBadRelease({ ...setting, seed: 1000 * setting.seed + index }, { fault, share, afterMs });
-        });
-        const when = afterMs === 0 ? "at once" : "after two hours";
-        print(
-          `A version that ${fault} ${100 * share} % ${when} hurts a median of ${median(hurt)} sites, and at most ${Math.max(...hurt)}`,
-        );
-        return median(hurt);
-      }),
-    ),
-  );
-  // The generated file has no soak that could catch a slow fault.
-  if (settings[0]?.file === "generated") return true;
-  // A median of so few releases has a spread of more than a tenth.
-  return Math.max(...medians) <= 1.1 * Math.max(10, (settings[0]?.sites ?? 0) / 30);
+/** Returns when the last wave opens in a fleet without trouble. Only windows add to the soaks. */
+function undisturbedMs({ world, ...scene }: Scene): number {
+  const sites = world.sites
+    .slice(0, 40)
+    .map(({ index, isLab, region }) => ({ index, isLab, region, link: [], power: [] }));
+  const situation = { watchedMs: DAY, ...(scene.situation.file && { file: scene.situation.file }) };
+  if (situation.file !== undefined)
+    return new Release({ ...scene, world: { ...world, sites }, situation }).play().lastWaveMs;
+  const { waves = [] } = scene.file as { waves?: { soak?: string }[] };
+  return waves.slice(0, -1).reduce((sum, { soak = "0" }) => sum + durationMs(soak), 0);
 }
 
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] as number;
+function measureBad(scenes: Iterable<Scene>, print: Print): Record<string, number> {
+  let isFixed = false;
+  const results = Array.from(scenes, (scene): Result => {
+    const result = new Release(scene).play();
+    const { hasReachedAll, hurt, unmended } = result;
+    isFixed = scene.situation === SITUATIONS.fix;
+    if (hasReachedAll)
+      print(`world ${scene.seed}: a bad version reaches the last wave, and hurts ${hurt}: ${scene.fault?.about}`);
+    if (unmended > 0)
+      print(`world ${scene.seed}: the fix misses ${unmended} sites: ${result.heldBy}: ${scene.fault?.about}`);
+    return result;
+  });
+  if (results.length === 0) return {};
+  const [reachAll, hurt] = [meanOf(results, (each) => each.hasReachedAll), meanOf(results, (each) => each.hurt)];
+  print(
+    `${results.length} bad versions: ${percent(reachAll)} reach the last wave, and one hurts ${hurt.toFixed(1)} sites on average`,
+  );
+  if (isFixed) {
+    const [misses, waits] = [
+      meanOf(results, (each) => each.unmended > 0),
+      meanOf(results, (each) => each.heldBy !== null),
+    ];
+    print(
+      `Of their fixes, ${percent(misses)} miss a site that is reachable, and ${percent(waits)} need a person to complete`,
+    );
+  }
+  return { reachAll, hurt };
+}
+
+function meanOf<T>(list: readonly T[], value: (item: T) => number | boolean): number {
+  return list.reduce((sum, item) => sum + Number(value(item)), 0) / list.length;
+}
+
+function percent(share: number): string {
+  return `${(100 * share).toFixed(1)} %`;
 }
 
 function keyOf<Table extends object>(table: Table, name: string): keyof Table {

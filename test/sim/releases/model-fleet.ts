@@ -13,11 +13,14 @@ export class ModelFleet {
   readonly hub = new TableHub();
   readonly sites = new Map<string, ModelSite>();
   readonly withoutPower = new Set<string>();
-  readonly #timing: Timing;
+  readonly timing: Timing;
+  /** While the hub is down, it does not notice that a connection ends. */
+  isHubDown = false;
+  readonly #seed: number;
   readonly #newest = new Map<string, number>();
 
-  constructor(labels: readonly Labels[], timing: Timing, otherBundles: readonly string[] = []) {
-    this.#timing = timing;
+  constructor(labels: readonly Labels[], timing: Timing, otherBundles: readonly string[] = [], seed = 1) {
+    [this.timing, this.#seed] = [timing, seed];
     for (const [index, each] of labels.entries()) {
       const id = `s-${index}`;
       this.hub.addSite(memberOf(id, each, { bundles: ["*"] }));
@@ -39,7 +42,7 @@ export class ModelFleet {
     const { version, digest } = target;
     this.hub.publish(target);
     const changes = Object.entries(files).map(([name, file]): RolloutChange => {
-      const seen = { name, commit: digest, sha256: sha256Hex(`${digest} ${this.hub.now}`), version, refused: null };
+      const seen = { name, commit: digest, sha256: sha256Hex(`${digest} ${this.#seed}`), version, refused: null };
       const order = { spec: specOf({ ...file, bundle, version }) };
       return { kind: "start", seen, target, order, wentUp: true, where: (pointer) => pointer };
     });
@@ -47,28 +50,42 @@ export class ModelFleet {
     return version;
   }
 
-  /** The sites answer their new assignments at once, until the hub has nothing more for them. */
   tick(ms: number): void {
-    const { hub } = this;
-    hub.now += ms;
-    hub.news = [];
-    let ids: Iterable<string> = this.sites.keys();
-    for (let hasNewSets = true; hasNewSets; ) {
-      for (const id of ids) this.#cycle(id, this.sites.get(id) as ModelSite);
-      hub.settle();
-      const changed = hub.decision?.sets.map(({ site }) => site) ?? [];
-      [ids, hasNewSets] = [changed, changed.length > 0];
-    }
+    this.hub.now += ms;
+    this.exchange(this.sites.keys());
   }
 
-  #cycle(id: string, model: ModelSite): void {
+  /** These sites report. Sites answer their new assignments at once, until the hub has no more. */
+  exchange(first: Iterable<string>): void {
     const { hub } = this;
+    hub.news = [];
+    let ids = [...new Set([...first, ...this.#withNewSets()])];
+    do {
+      for (const id of ids) this.cycle(id);
+      hub.settle();
+      ids = this.#withNewSets();
+    } while (ids.length > 0);
+  }
+
+  cycle(id: string): void {
+    const [{ hub }, model] = [this, this.sites.get(id) as ModelSite];
     const { site } = hub.member(id);
-    const body = this.withoutPower.has(id) ? null : model.cycle(hub.sets.get(id)?.set, this.#timing, hub.now);
+    const body = this.withoutPower.has(id) ? null : model.cycle(hub.sets.get(id)?.set, this.timing, hub.now);
     if (body !== null) {
       const heard = applyMessage(site, { kind: "report", body }, hub.now);
       hub.changeSite(id, {}, recordRestart(heard, site, hub.now));
-    } else if (!model.isOnline && site.presence !== "offline")
-      hub.changeSite(id, {}, { presence: "offline", offlineAt: hub.now });
+    } else if (!model.isOnline && site.presence !== "offline" && !this.isHubDown && site.missingSince === undefined)
+      hub.changeSite(
+        id,
+        {},
+        applyMessage(site, { kind: "presence", body: { online: false, boot: site.boot ?? "" } }, hub.now),
+      );
+  }
+
+  #withNewSets(): string[] {
+    const ids: string[] = [];
+    for (const [id, { isOnline, accepted }] of this.sites)
+      if (isOnline && this.hub.sets.get(id)?.set !== accepted) ids.push(id);
+    return ids;
   }
 }

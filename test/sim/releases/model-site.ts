@@ -35,6 +35,7 @@ export class ModelSite {
   accepted: AssignmentSet | undefined;
   #reportDueAt = 0;
   #reports = 0;
+  #isUpdating = false;
 
   /** The site has run `others` for a long time, and no release concerns them. */
   constructor(others: readonly string[] = []) {
@@ -44,10 +45,16 @@ export class ModelSite {
     }
   }
 
+  /** The site has nothing to do before this time, unless its health or its assignment changes. */
+  get dueAt(): number {
+    return this.#isUpdating ? 0 : this.isOnline ? this.#reportDueAt : Number.POSITIVE_INFINITY;
+  }
+
   /** An agent keeps its healthy time only in memory. */
   restart(now: number): void {
     this.boot = now.toString(16).padStart(16, "0");
-    for (const running of this.bundles.values()) running.healthySince = null;
+    this.#reportDueAt = 0;
+    for (const running of this.bundles.values()) Object.assign(running, { healthySince: null, item: undefined });
   }
 
   /** Returns a report if something has changed, or if one is due. */
@@ -57,7 +64,11 @@ export class ModelSite {
       [this.accepted, isDue] = [set, true];
       for (const assignment of set.items) this.#start(assignment, now);
     }
-    for (const running of this.bundles.values()) isDue = this.#advance(running, timing, now) || isDue;
+    this.#isUpdating = false;
+    for (const running of this.bundles.values()) {
+      isDue = this.#advance(running, timing, now) || isDue;
+      this.#isUpdating ||= running.state === "verifying" || running.state === "reverting";
+    }
     if (!this.isOnline) this.#reportDueAt = 0;
     return this.isOnline && isDue ? this.#report(now) : null;
   }

@@ -2,6 +2,9 @@
 
 import { expect } from "vitest";
 import { versionKey } from "../../../../hub/fleet/commits.ts";
+import { withGap } from "../../../../hub/fleet/gaps.ts";
+import { recordRestart } from "../../../../hub/fleet/reconnects.ts";
+import type { TroubleKind } from "../../../../hub/fleet/site.ts";
 import { askAgain, revertSite } from "../../../../hub/rollout/requests/site-requests.ts";
 import { durationMs, shortenDigest } from "../../../../shared/documents/schema-types.ts";
 import { AppError } from "../../../../shared/errors.ts";
@@ -21,6 +24,8 @@ type Events<Subject> = Readonly<Record<string, (subject: Subject, ...words: stri
 const STOPPED_WORKLOAD = { object: "apps/v1 Deployment shop/db", replicas: 0, wanted: 1 };
 
 /** These events follow the name of a site, which is one letter. */
+const DAYS_AGO = { once: [3], often: [6, 4, 2], daily: [7, 6, 5, 4, 3, 2, 1] };
+
 const OF_SITE: Events<TableSite> = {
   "has a record": () => {},
   opens: (site) => site.report(),
@@ -61,12 +66,17 @@ const OF_SITE: Events<TableSite> = {
     site.disk.endRollback(verb === "ends" ? "reverted" : "stuck");
     site.accept();
   },
-  restarts: (site) => site.store({ restarts: [...(site.state.member.site.restarts ?? []), site.hub.now] }),
+  restarts: (site) => {
+    const before = site.state.member.site;
+    site.store(recordRestart({ ...before, boot: site.hub.now.toString(16) }, before, site.hub.now));
+  },
   "has been healthy for (\\S+)": (site, duration) => {
     site.healthyFor = durationMs(duration) / 1000;
     site.accept();
   },
-  "is usually silent now": ({ hub, id }) => hub.changeUsual({ silentAsUsual: new Set([id]) }),
+  // In each of these, the trouble began in the next minute on earlier days.
+  "(often|daily|once) had (silence|restarts|bundle \\w+)(?: for (\\S+))?": (site, howOften, kind, duration = "0") =>
+    site.addHistory(kind as TroubleKind, lookUp(DAYS_AGO, howOften), durationMs(duration)),
   refuses: (site) => site.accept({ refused: [{ ...site.wanted(), code: "digest" }] }),
   "has a conflict": (site) =>
     site.accept({
@@ -221,10 +231,12 @@ const OF_FLEET: Events<TableFleet> = {
   // Each run keeps its own pause until it is resumed.
   "the restore ends": ({ hub }) => Object.assign(hub.overrides, { restored: null }),
   "the hub suspects its clock": ({ hub }) => Object.assign(hub.overrides, { suspectsClock: true }),
-  "the hub has history": ({ hub }) => hub.changeUsual({ hasHistory: true }),
-  "links fail daily": ({ hub }) => hub.changeUsual({ silenceRate: 1 / durationMs("1d") }),
-  "(\\w+) fails daily": ({ hub }, bundle) =>
-    hub.changeUsual({ outageRates: new Map([[bundle, 1 / durationMs("1d")]]) }),
+  "the hub has history": (fleet) => {
+    for (const id of fleet.hub.fleet.keys()) fleet.site(id).addHistory();
+  },
+  "the hub is down for (\\S+)": ({ hub }, duration) => {
+    hub.overrides.gaps = withGap(hub.overrides.gaps, hub.now, (hub.now += durationMs(duration)));
+  },
   "the hub restarts": ({ hub }) =>
     Object.assign(hub.overrides, { returning: { reconnected: 1, of: 2, missing: ["b"] } }),
   "all sites have reconnected": ({ hub }) => Object.assign(hub.overrides, { returning: null }),

@@ -2,7 +2,6 @@ import { expect } from "vitest";
 import { pauseRuns } from "../../../../hub/crashes/crash-pause.ts";
 import { type Decision, type DecisionInput, decide } from "../../../../hub/engine/decide.ts";
 import { versionKey } from "../../../../hub/fleet/commits.ts";
-import { NO_HISTORY, type UsualTrouble } from "../../../../hub/fleet/usual-trouble.ts";
 import type { ArchivedRun } from "../../../../hub/rollout/model/archived-run.ts";
 import type { Run } from "../../../../hub/rollout/model/run.ts";
 import type { RolloutChange } from "../../../../hub/rollout/requests/apply-file.ts";
@@ -162,10 +161,6 @@ export class TableHub extends FakeHub {
     const blame = { isImprovement: false, wayBack: { kind: "none", code: "not-found" } } as const;
     const entry = { version: versionKey(this.version(name)), name, since: this.now, rollouts: [], blame };
     this.settle({ runs: pauseRuns([{ ...entry, state: "open" }], [...this.runs.values()]).runs });
-  }
-
-  changeUsual(change: Partial<UsualTrouble>): void {
-    this.overrides.usual = { ...(this.overrides.usual ?? NO_HISTORY), ...change };
   }
 
   /** Decides from what has changed, and stores the decision. */

@@ -1,8 +1,9 @@
 import type { Revision } from "../../../../agent/store/store.ts";
 import { isSameRevision } from "../../../../agent/target/bundle-state.ts";
+import { applyMessage } from "../../../../hub/fleet/apply-message.ts";
 import { rememberDrive } from "../../../../hub/fleet/commits.ts";
 import { mayNeedByDrive, withEarlierRecord } from "../../../../hub/fleet/earlier-records.ts";
-import type { FleetMember, Site } from "../../../../hub/fleet/site.ts";
+import type { FleetMember, Site, Span, TroubleKind } from "../../../../hub/fleet/site.ts";
 import { type DriveVersions, versionsForDrive } from "../../../../hub/rollout/desired/versions-for-drive.ts";
 import { type SiteState, siteState } from "../../../../hub/rollout/facts/evidence.ts";
 import { lastCompletions } from "../../../../hub/rollout/facts/passed-record.ts";
@@ -18,6 +19,8 @@ import { memberOf, reportOf, withReport } from "../samples.ts";
 import { ScenarioSite } from "../scenario-site.ts";
 import type { TableHub } from "./table-hub.ts";
 import { nameOf } from "./vocabulary.ts";
+
+const DAY_MS = 86_400_000;
 
 /** Builds the facts about one site from what its agent does. The site begins in the north. */
 export class TableSite {
@@ -96,6 +99,7 @@ export class TableSite {
   /** The report of a site that is offline is lost. */
   report(more: Partial<Report> = {}): void {
     if (!this.isOnline) return;
+    this.changePresence(true);
     const { member } = this.state;
     const at = formatTimestamp(this.hub.now);
     const last = this.state.item;
@@ -113,7 +117,19 @@ export class TableSite {
       { ...reportOf({}, this.#accepted), at, record: member.record, items, ...owner, ...more },
       this.hub.now,
     );
-    this.store({ ...withEndedPins(site, member.assigned, this.hub.runs), presence: "online" });
+    this.store(withEndedPins(site, member.assigned, this.hub.runs));
+  }
+
+  changePresence(online: boolean): void {
+    const { site } = this.state.member;
+    this.store(applyMessage(site, { kind: "presence", body: { online, boot: site.boot ?? "" } }, this.hub.now));
+  }
+
+  /** The site has had this trouble in the same hour on each of these earlier days. */
+  addHistory(kind?: TroubleKind, daysAgo: readonly number[] = [], ms = 0): void {
+    const [{ now }, ended] = [this.hub, this.state.member.site.trouble?.ended];
+    const spans = daysAgo.map((days): Span => [now + 60_000 - days * DAY_MS, ms]);
+    this.store({ trouble: { since: now - 14 * DAY_MS, ended: { ...ended, ...(kind && { [kind]: spans }) } } });
   }
 
   /** Returns what `skerry drive write` would put on a drive for the site now. */

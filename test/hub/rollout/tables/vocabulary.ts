@@ -35,6 +35,13 @@ export const SETTINGS: Readonly<Record<string, object>> = {
     site: { reportEvery: "1d" },
   },
   "three-soaking-approved": { waves: [{ ...THREE_SOAKING, approve: 1 }], quorum: "50%" },
+  "lab-of-an-hour": {
+    waves: [
+      { ...THREE_SOAKING, soak: "1h" },
+      { name: "early", sites: { id: "d" } },
+    ],
+    site: { reportEvery: "1d" },
+  },
   "all-soaking": { waves: [{ name: "all", soak: "30d" }], site: { reportEvery: "1d" } },
   "four-soaking": { waves: [{ ...FOUR, soak: "2d" }], site: { reportEvery: "1d" } },
   "three-of-four-soaking": { waves: [{ ...FOUR, soak: "2d", success: "75%" }], site: { reportEvery: "1d" } },
