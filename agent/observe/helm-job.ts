@@ -20,6 +20,7 @@ import {
   refOf,
   unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
+import { isOurApply, managedFieldsEntries } from "../../shared/kubernetes/managed-fields.ts";
 import type { Selection } from "../kube/kube.ts";
 import { failed, progressing } from "./conditions.ts";
 import { errorOfRevision } from "./helm-error.ts";
@@ -35,7 +36,7 @@ export const HELM_JOBS: Selection = { labels: CHART_LABEL };
 export const HELM_RELEASES: Selection = { labels: "owner=helm,status!=superseded" };
 
 /** After a change of a HelmChart, k3s needs a second or two to replace the old, completed Job. */
-const REPLACE_MS = 10_000;
+export const REPLACE_MS = 10_000;
 
 /** A HelmChartConfig is installed by the Job of the chart with the same name. */
 export function installJobOf({ namespace, name }: ObjectRef): ObjectRef {
@@ -56,9 +57,12 @@ export function helmJobOf(
   const generation = Number(object.metadata["generation"] ?? 0);
   const uid = String(object.metadata["uid"] ?? "");
   const keepsRelease = (failurePolicyOf(object) ?? "reinstall") !== "reinstall";
+  // The controller's own notation also makes a new generation.
+  const appliedAt = managedFieldsEntries(object).find(isOurApply)?.time;
+  const isNew = generation <= 1 || (appliedAt !== undefined && appliedAt === object.metadata["creationTimestamp"]);
   const isSame = previous?.uid === uid && previous.helmJob?.generation === generation;
   return {
-    helmJob: { ref: installJobOf(refOf(object)), generation, release: releaseOf(object), keepsRelease },
+    helmJob: { ref: installJobOf(refOf(object)), generation, release: releaseOf(object), keepsRelease, isNew },
     graceEnds: (isSame ? previous.graceEnds : undefined) ?? now + REPLACE_MS,
   };
 }
@@ -67,18 +71,24 @@ export function helmJobOf(
 export function jobSettings(job: JsonObject): NonNullable<ObservedObject["helmSettings"]> {
   const pod = objectAt(objectAt(objectAt(job, "spec"), "template"), "spec");
   const variables = objectsAt(pod, "containers").flatMap((container) => objectsAt(container, "env"));
-  const [policy, hash] = ["FAILURE_POLICY", "CONFIG_HASH"].map((wanted) =>
+  const [policy, hash, namespace] = ["FAILURE_POLICY", "CONFIG_HASH", "TARGET_NAMESPACE"].map((wanted) =>
     variables.find(({ name }) => name === wanted)?.["value"]?.toString(),
   );
   // The first source has the values of the manifests, and each further one is a Secret.
   const values = objectsAt(pod, "volumes").find(({ name }) => name === "values") ?? {};
-  return { policy, hash, hasSecretValues: objectsAt(objectAt(values, "projected"), "sources").length > 1 };
+  const hasSecretValues = objectsAt(objectAt(values, "projected"), "sources").length > 1;
+  return { policy, hash, namespace, hasSecretValues, isPaused: objectAt(job, "spec")["suspend"] === true };
 }
 
 /** The result is empty unless Helm has written the object, or it is the Job of a chart. */
-export function helmFactsOf(object: KubeObject): Pick<ObservedObject, "helmRevision" | "helmSettings" | "ofRelease"> {
+export function helmFactsOf(
+  object: KubeObject,
+  now: number,
+): Pick<ObservedObject, "helmRevision" | "helmSettings" | "ofRelease" | "graceEnds"> {
   const labels = objectAt(object.metadata, "labels");
-  if (object.kind === "Job" && CHART_LABEL in labels) return { helmSettings: jobSettings(object) };
+  // The controller replaces a Complete Job at once, unless the release is as it should be.
+  if (object.kind === "Job" && CHART_LABEL in labels)
+    return { helmSettings: jobSettings(object), graceEnds: now + REPLACE_MS };
   const { [RELEASE_NAME]: release, [RELEASE_NAMESPACE]: namespace } = objectAt(object.metadata, "annotations");
   if (typeof release === "string") return { ofRelease: `${String(namespace)}/${release}` };
   if (object["type"] !== "helm.sh/release.v1") return {};
@@ -92,7 +102,7 @@ export function helmFactsOf(object: KubeObject): Pick<ObservedObject, "helmRevis
  * replace the Job.
  */
 export function helmJobHealth(
-  { ref, release, generation }: NonNullable<ObservedObject["helmJob"]>,
+  { ref, release: declared, isNew }: NonNullable<ObservedObject["helmJob"]>,
   live: LiveView,
   kind: string,
   mayBeOld: boolean,
@@ -102,7 +112,10 @@ export function helmJobHealth(
   const job = live.helmJobs.objects.get(formatRef(ref));
   // A HelmChartConfig may exist before its chart.
   if (job === undefined) return kind === "HelmChart" ? progressing(`its Job ${ref.name} does not exist`) : HEALTHY;
-  const { verdict, helmSettings: { policy, hash, hasSecretValues } = {} } = job;
+  const { verdict, helmSettings: { policy, hash, namespace, hasSecretValues, isPaused } = {} } = job;
+  if (isPaused) return progressing(`k3s is starting or replacing its Job ${ref.name}`);
+  // Only the Job tells a HelmChartConfig where its release is.
+  const release = kind === "HelmChart" ? declared : { ...declared, namespace: namespace ?? declared.namespace };
   const ofJob = verdict.health === "healthy" ? verdict : { ...verdict, reason: `Job ${ref.name}: ${verdict.reason}` };
   const revisions = revisionsOf(release, live);
   const [newest] = revisions;
@@ -115,7 +128,7 @@ export function helmJobHealth(
   const reason = newest.error === null || hasSecretValues ? hint : `${HELM_FAILED}${newest.error}`;
   // k3s tries again. That may help a first installation, or a release that is yet to be
   // reinstalled.
-  const isFirst = generation <= 1 && revisions.every(({ status }) => status !== "deployed");
+  const isFirst = isNew && revisions.every(({ status }) => status !== "deployed");
   const mayRecover = (policy === "reinstall" && newest.number > 1) || (isFirst && verdict.health === "progressing");
   return newest.status === "failed" && !mayRecover ? failed(reason) : progressing(reason);
 }

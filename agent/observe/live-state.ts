@@ -68,6 +68,7 @@ export class LiveState {
   private readonly cronRuns: CronRuns;
   taintedNodes: readonly ClusterNode[] = [];
   private nodeDownAt = Number.NEGATIVE_INFINITY;
+  private lastDeletionAt = Number.NEGATIVE_INFINITY;
   private closed = false;
   private readonly deps: LiveStateDeps;
 
@@ -175,6 +176,7 @@ export class LiveState {
       whyJobNeeds: (ref) => this.cronRuns.whyNeeded(ref),
       downNodes: this.pods.downNodes,
       nodeDownAt: this.nodeDownAt,
+      lastDeletionAt: this.lastDeletionAt,
       ...(this.helmJobs !== null && { helmJobs: this.helmJobs.view() }),
       ...(this.helmReleases !== null && { helmReleases: this.helmReleases.view() }),
     };
@@ -294,6 +296,7 @@ export class LiveState {
     const known = this.objects.get(name);
     if (known !== undefined && known.uid !== String(object.metadata["uid"])) return;
     this.objects.delete(name);
+    this.lastDeletionAt = this.deps.clock.monotonic();
     this.deletedAt.delete(name);
     this.deletedAt.set(name, String(object.metadata["resourceVersion"] ?? ""));
     const [oldest] = this.deletedAt.keys();

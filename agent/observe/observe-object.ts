@@ -102,7 +102,7 @@ export function observeObject(
     ...(isCronJob(ref) && { jobTemplate: podSpecHash(objectAt(objectAt(object, "spec"), "jobTemplate")) }),
     ...(waitsForOldPods(object) && { waitsForOldPods: true }),
     ...(rule === undefined && helmJobOf(object, now, previous)),
-    ...helmFactsOf(object),
+    ...helmFactsOf(object, now),
     ...(hasGrace && { graceEnds: (previous?.uid === uid ? previous.graceEnds : undefined) ?? now + STATUS_GRACE_MS }),
   };
 }
@@ -208,7 +208,9 @@ function verdictOf(ref: ObjectRef, name: string, live: LiveView, now: number | n
   if (observed === undefined) return { health: "progressing", reason: "does not exist" };
   const { verdict, graceEnds, helmJob } = observed;
   if (verdict.health !== "healthy") return verdict;
-  const isInGrace = graceEnds !== undefined && now !== null && now < graceEnds;
+  // A change of its HelmChartConfig replaces the Job of a chart too.
+  const config = helmJob && live.objects.get(formatRef({ ...ref, kind: "HelmChartConfig" }));
+  const isInGrace = now !== null && [graceEnds, config?.graceEnds].some((end) => end !== undefined && now < end);
   if (helmJob !== undefined) return helmJobHealth(helmJob, live, ref.kind, isInGrace);
   return isInGrace ? { health: "progressing", reason: "has no status yet" } : verdict;
 }

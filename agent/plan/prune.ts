@@ -16,7 +16,7 @@ import { hasPods } from "../observe/observe-pod.ts";
 import type { InventoryRow, Takeover } from "../store/store.ts";
 import type { PlanInput, Step, WaitingObject } from "./apply-plan.ts";
 import { deletionMessage } from "./apply-step.ts";
-import { beforeDeletion, resumesChart } from "./chart-objects.ts";
+import { beforeDeletion } from "./chart-objects.ts";
 import { countLeftToOthers } from "./owner-of-moving-object.ts";
 import { owningBundle, pendingBundle } from "./ownership.ts";
 import { isCustomResource, isUsedByPods, stageOf } from "./stages.ts";
@@ -163,9 +163,7 @@ function dueAt(object: PrunedObject, input: PlanInput): Milestone {
   if (isJob(ref) || isInTheWay || "releases" in step) return "started";
   // The new values may be what has failed, so nothing may become healthy until they are gone.
   if ("values" in step) return "started";
-  if ("part" in step && step.part !== "object") return step.part === "fields" || isAbandoned ? "started" : "committed";
-  // Which objects belong to the chart shows only when Helm has upgraded it.
-  if ("part" in step || (isDeletion(object) && resumesChart(input))) return "committed";
+  if ("part" in step) return step.part === "fields" || isAbandoned ? "started" : "committed";
   // Under its new API version, the object would look like one that the committed version lacks.
   if ("servedAs" in step && !removesBundle) return "committed";
   if (removesBundle || !isDeletion(object)) return "applied";

@@ -148,11 +148,24 @@ export interface ObservedObject extends Fingerprint {
   scaledTo?: number;
   /**
    * For a k3s HelmChart, the Job that installs it, and the chart generation that the Job is for.
-   * `keepsRelease` means that its failure policy is not `reinstall`.
+   * `keepsRelease` means that its failure policy is not `reinstall`, and `isNew` that no apply has
+   * changed it since its creation.
    */
-  helmJob?: { ref: ObjectRef; generation: number; release: { name: string; namespace: string }; keepsRelease: boolean };
+  helmJob?: {
+    ref: ObjectRef;
+    generation: number;
+    release: { name: string; namespace: string };
+    keepsRelease: boolean;
+    isNew: boolean;
+  };
   /** For the Job of a HelmChart, its failure policy and the hash of the chart's configuration. */
-  helmSettings?: { policy: string | undefined; hash: string | undefined; hasSecretValues: boolean };
+  helmSettings?: {
+    policy: string | undefined;
+    hash: string | undefined;
+    namespace: string | undefined;
+    hasSecretValues: boolean;
+    isPaused: boolean;
+  };
   /** For a Secret of Helm, the revision of a release that it records, with its Job's hash. */
   helmRevision?: { release: string; number: number; status: string; hash: string | null; error: string | null };
   /** The Helm release that has last written the object, as `namespace/name`. */
@@ -256,6 +269,8 @@ export interface LiveView {
    * version in which it offers the kind, or null if the kind is gone.
    */
   unserved?: ReadonlyMap<string, string | null>;
+  /** When the watches last saw a deletion, in monotonic ms. */
+  lastDeletionAt?: number;
   /** The Jobs with which k3s installs charts, if a bundle has charts. They lack Skerry's label. */
   helmJobs?: LiveView;
   /** The Secrets with the current and the failed revisions of Helm, if a bundle has charts. */

@@ -60,6 +60,7 @@ async function step(chart: KubeObject, request: Request): Promise<unknown> {
   const env = [
     { name: "FAILURE_POLICY", value: spec["failurePolicy"] ?? "reinstall" },
     { name: "CONFIG_HASH", value: configHash },
+    { name: "TARGET_NAMESPACE", value: spec["targetNamespace"] ?? namespace },
   ];
   const pod = { restartPolicy: "OnFailure", containers: [{ name: "helm", image: "rancher/klipper-helm", env }] };
   const created = { metadata: { name: jobName, labels }, spec: { template: { metadata: { labels }, spec: pod } } };

@@ -145,9 +145,14 @@ it.each([
   ["an earlier Job has failed", { generation: 2, number: 2, policy: "retry", hash: "old" }, /^progressing: .*Job/],
   ["k3s will reinstall it", { generation: 2, number: 2, policy: "reinstall" }, /^progressing: .*bad port/],
   ["k3s has reinstalled it in vain", { generation: 2, number: 1, policy: "reinstall" }, /^failed: .*bad port/],
+  [
+    "only k3s has rewritten a new chart",
+    { generation: 2, number: 1, policy: "reinstall", time: "then" },
+    /^progressing/,
+  ],
   ["its first installation may recover", { generation: 1, number: 1, policy: "reinstall" }, /^progressing: .*bad port/],
 ])("while the next Job of a chart runs, the site sees that %s", (_, facts, expected) => {
-  const { generation, number, policy, hash, sources } = { hash: "new", sources: 1, ...facts };
+  const { generation, number, policy, hash, sources, time } = { hash: "new", sources: 1, time: "now", ...facts };
   const env = [
     { name: "FAILURE_POLICY", value: policy },
     { name: "CONFIG_HASH", value: "new" },
@@ -165,7 +170,8 @@ it.each([
     "helmcharts.helm.cattle.io/configHash": hash,
   };
   follow(CHART);
-  tell(CHART, MADE, { generation });
+  const managedFields = [{ manager: "skerry", operation: "Apply", time, fieldsV1: {} }];
+  tell(CHART, MADE, { generation, creationTimestamp: "then", managedFields });
   tell(
     { ...JOB, spec: { template: { spec: { containers: [{ env }], volumes } } } },
     { active: 1 },
@@ -174,4 +180,16 @@ it.each([
   tell({ ...secret, metadata: { name: "revision", namespace: "shop" } }, {}, { labels });
   clock.advance(10_000);
   expect(words(CHART)).toMatch(expected);
+});
+
+it("a suspended Job does not count, and neither does the Job from before a changed HelmChartConfig", () => {
+  follow(CHART);
+  follow(CONFIG);
+  tell(CHART, MADE);
+  tell({ ...JOB, spec: { suspend: true } }, {}, { labels: { "helmcharts.helm.cattle.io/chart": "till" } });
+  clock.advance(10_000);
+  expect(words(CHART)).toContain("k3s is starting or replacing its Job");
+  tell(JOB, DONE);
+  tell(CONFIG, {});
+  expect(words(CHART)).toContain("k3s may not have processed it yet");
 });

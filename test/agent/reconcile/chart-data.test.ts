@@ -92,6 +92,10 @@ it("a rollback empties a HelmChartConfig, and deletes it only when the chart run
   await site.run();
   expect(await site.specOf(config({}))).toEqual({ failurePolicy: "retry" });
   await site.kube.remove(refOf(job), { uid: String(job.metadata["uid"]), propagation: "Background" });
+  // The controller may be about to create the next Job.
+  await site.until("no Job", () => site.live().view().helmJobs?.objects.size === 0);
+  await site.run();
+  await read(site, config({}));
   site.skip(60_000);
   await gone(site, refOf(config({})));
 });
@@ -111,7 +115,10 @@ it("a release of the old files leaves to Helm what a rendered chart has taken ov
   const { metadata } = await installed(site, "ledger", till);
   const annotations = { "helmcharts.helm.cattle.io/unmanaged": "true" };
   await reach(site, "committed", 2, [{ ...CHART, metadata: { ...CHART.metadata, annotations } }, till, CONF]);
-  await reach(site, "verifying", 3, [CHART], { ...WITH_HELM, health: { ...WITH_HELM.health, holdFor: "30s" } });
+  await reach(site, "verifying", 3, [CHART], {
+    prune: { share: "50%" },
+    health: { ...WITH_HELM.health, holdFor: "30s" },
+  });
   const ofRelease = { "meta.helm.sh/release-name": "ledger", "meta.helm.sh/release-namespace": NAMESPACE };
   const upgraded = { ...deployment("ledger", "ready", { replicas: 2 }, NAMESPACE) };
   // Helm does not force its apply.

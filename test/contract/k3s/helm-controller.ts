@@ -22,7 +22,12 @@ export function helmControllerContract(request: Request, source: () => Promise<J
   const jobWith = (name: string, policy: string) =>
     waitFor(async () => {
       const { body } = await readJob(name);
-      expect(jobSettings(body)).toEqual({ policy, hash: expect.any(String), hasSecretValues: false });
+      expect(jobSettings(body)).toMatchObject({
+        policy,
+        hash: expect.any(String),
+        namespace: "default",
+        hasSecretValues: false,
+      });
       return body;
     }, PATIENCE);
 

@@ -37,7 +37,7 @@ export function roundTrips(shop: Shop): void {
       change === "the rendered chart"
         ? helmChart(name, {}, first, unmanaged) + renderedChart(name, image, "two")
         : pick([helmChart(name, VALUES[change], second), old + helmChartConfig(name, VALUES[change])]);
-    const rules = { prune: { share: "100%" }, health: { holdFor: "2s", deadline: "10m" } };
+    const rules = { health: { holdFor: "2s", deadline: "10m" } };
     const answers = (greeting: string) =>
       eventually(async () => {
         const [answer, ...receipts] = await askTill(shop, name);
