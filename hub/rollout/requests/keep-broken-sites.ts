@@ -30,8 +30,8 @@ export function withBrokenSitesKept(plan: Plan, unfinished: Run | undefined): Pl
   };
 }
 
-function holdsItsWave({ isBroken, silentSince, exposedAt, outcome, isWaived, isExcusable }: SiteProgress): boolean {
+function holdsItsWave({ isBroken, silentSince, exposedAt, updatedAt, isWaived, isExcusable }: SiteProgress): boolean {
   // A site that an earlier version has killed never begins the later ones.
-  const isSilent = silentSince !== undefined || (exposedAt !== undefined && outcome === "offline");
+  const isSilent = silentSince !== undefined || (exposedAt !== undefined && updatedAt === undefined);
   return (isBroken === true || isSilent) && !isWaived && !isExcusable;
 }

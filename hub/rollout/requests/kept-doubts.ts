@@ -37,6 +37,8 @@ function keptProgress({ sites }: Run, earlier: Run, isEdit: boolean): [string, S
   return [...earlier.sites].flatMap(([site, before]): [string, SiteProgress][] => {
     const progress = sites.get(site);
     if (progress === undefined || (before.updatedAt ?? before.exposedAt) === undefined) return [];
+    // A person has let the run go on without this site, which may now be in a much later wave.
+    if (before.isWaived && !isEdit) return [];
     const keys = [...KEPT_BY_EDIT, ...(before.isSecondTry ? (["isSecondTry", "retriedAt"] as const) : [])];
     const kept = Object.fromEntries(keys.flatMap((key) => (key in before ? [[key, before[key]]] : [])));
     return [[site, { ...progress, ...(isEdit ? kept : exposureOf(before)) }]];

@@ -138,6 +138,9 @@
     - rule: Dead sites hold the next versions, which they never get
       when: each of ab leaves, 2d pass, north names v3 any-two, 5m pass, sites follow, north names v4 any-two, 5m pass, sites follow
       expect: { north is held by: /^suspect/, north begins with: a b c f, f runs: v1 }
+    - rule: That also holds if two merges follow each other at once
+      when: each of ab leaves, 2d pass, north names v3 any-two, north names v4 any-two, 5m pass, sites follow
+      expect: { north is held by: /^suspect/, f runs: v1 }
     - rule: A fix ends the downtime of links that came and went
       when: each of ab leaves, 45m pass, each of ab returns, north names v3 three-soaking, sites follow
       expect: { north is held by: soaking }
