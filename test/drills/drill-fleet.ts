@@ -18,7 +18,7 @@ export const SAFE_FILE = {
     { name: "rest", success: "95%" },
   ],
   pace: { concurrent: 10 },
-  failure: { over: "5%", minSample: 5 },
+  failure: { over: "10%", minSample: 5 },
   crashes: "pause",
   site: { deadline: "4m", offlineAfter: "1m", reportEvery: "1m" },
 };

@@ -18,6 +18,7 @@ import { failuresOf, waveSites } from "./wave-sites.ts";
  * One event in the room of a lab can look certain, and waiting protects the other sites as well.
  */
 const MIN_PATIENCE_MS = 8 * 3_600_000;
+const NEVER = Number.MAX_SAFE_INTEGER;
 
 export function troubleGate(input: GateInput): ReturnType<Gate> {
   const { run, open, facts } = input;
@@ -26,24 +27,24 @@ export function troubleGate(input: GateInput): ReturnType<Gate> {
   const suspicion = suspects.length + rollingBack.length === 0 ? undefined : suspicionOf(suspects, rollingBack, input);
   if (!equalJson(suspicion, run.suspicion)) return { run: withSuspicion(run, suspicion) };
 
-  const pausesAt = (suspect: Suspect): number =>
-    (ownValue(suspicion?.certain, keyOf(suspect)) ?? Number.POSITIVE_INFINITY) + patienceWith(suspect, run);
+  const pausesAt = (suspect: Suspect): number => {
+    if (!suspect.isCertain) return NEVER;
+    const time = (ownValue(suspicion?.certain, keyOf(suspect)) as number) + patienceWith(suspect, run);
+    // An outage that has ended is certain for another soak, but only trouble that goes on pauses.
+    return 2 * suspect.sites.filter(({ endsAt }) => endsAt >= time).length > suspect.sites.length ? time : NEVER;
+  };
   const [worst] = suspects.toSorted(
-    (a, b) =>
-      Number(b.isCertain) - Number(a.isCertain) ||
-      (a.isCertain ? pausesAt(a) - pausesAt(b) : 0) ||
-      Number(a.isInherited) - Number(b.isInherited) ||
-      a.chance - b.chance,
+    (a, b) => pausesAt(a) - pausesAt(b) || Number(a.isInherited) - Number(b.isInherited) || a.chance - b.chance,
   );
   if (worst === undefined || suspicion === undefined) return rollingBack;
   const [{ of }, trouble] = [worst, troubleOf(worst, run)];
   const wave = run.plan.waves[worst.wave]?.name ?? null;
   const sites = failuresOf(worst.sites).toSorted((a, b) => (a.site < b.site ? -1 : 1));
   const figures = figuresOf(worst, run, facts.now);
-  const checkAt = worst.isCertain ? pausesAt(worst) : undefined;
-  if (checkAt === undefined || facts.now < checkAt) {
+  const checkAt = pausesAt(worst);
+  if (facts.now < checkAt) {
     const wait = { wave, sites: sampleOf(sites), trouble, of, since: suspicion.since, ...figures };
-    const more = { ...(checkAt && { checkAt }), ...(worst.isInherited && { isInherited: true as const }) };
+    const more = { ...(checkAt < NEVER && { checkAt }), ...(worst.isInherited && { isInherited: true as const }) };
     return [{ kind: "suspect", ...wait, ...more }, ...rollingBack];
   }
   const pause = { wave, sites: allOf(sites), counted: of, needed: of - sites.length + 1 };

@@ -38,6 +38,8 @@ export interface Measured extends Pick<TroubledSite, "kind" | "unit"> {
 
 export interface TroubledSite extends MarkedSite, Troubled, Pick<Period, "unit"> {
   kind: TroubleKind;
+  /** Says when the newest trouble ended, or is infinity. */
+  endsAt: number;
   /** Is true if the site usually has at least half of this downtime in the same hours. */
   isMostlyUsual: boolean;
   /** Is true if the unfinished version of another bundle may be the cause. */
@@ -98,6 +100,7 @@ function troublesAt(exposed: Exposed, kind: TroubleKind, updates: readonly Other
   if (counted.length === 0) return [];
 
   const [onset, longestMs] = counted.reduce((longest, span) => (span[1] > longest[1] ? span : longest));
+  const endsAt = Math.max(...counted.map(([since, ms]) => since + ms));
   const hasOtherSuspect = updates.some(({ bundle, at, until }) =>
     bundle === bundleOfKind(kind) ? onset < until : at > (updatedAt ?? exposedAt) && at <= onset,
   );
@@ -106,7 +109,7 @@ function troublesAt(exposed: Exposed, kind: TroubleKind, updates: readonly Other
     const isMostlyUsual = usual >= downtime;
     return downtime < least
       ? []
-      : [{ site, progress, kind, unit, downtime, onset, lasts, isMostlyUsual, hasOtherSuspect }];
+      : [{ site, progress, kind, unit, downtime, onset, endsAt, lasts, isMostlyUsual, hasOtherSuspect }];
   };
   if (kind === "restarts") return atLeast(isNew ? 2 : 1, "breaks", false);
   // A silence is nothing before `offlineAfter`, and neither is shorter trouble that has ended.

@@ -298,6 +298,9 @@
     - rule: Silence does not keep the harm from pausing the run
       when: each of abc sees base unhealthy, each of abc leaves, 5m pass, 8h pass
       expect: { north is: paused }
+    - rule: An outage that has ended by then does not pause it
+      when: each of abc sees base unhealthy, 450m pass, each of abc sees base healthy, 45m pass
+      expect: { north is held by: /^suspect/, north is: rolling }
     - rule: An outage that has ended delays the run by one soak
       when: each of abc sees base unhealthy, 20m pass, each of abc sees base healthy, 59m pass
       expect: { north is held by: /^suspect/ }
@@ -308,7 +311,7 @@
       when: each of abc restarts, 20m pass, each of abc restarts, 61m pass
       expect: { d gets: v2 }
     - rule: Machines that keep restarting pause it
-      when: each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass
+      when: each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts, 55m pass, each of abc restarts
       expect: { north is held by: /^restarted/ }
     - rule: Different kinds of trouble do not add up to eight hours
       when: each of abc sees base unhealthy, 390m pass, each of abc sees base healthy, 30m pass, each of abc restarts, 35m pass, each of abc restarts, 55m pass

@@ -8,7 +8,7 @@ const FLEET = "each of abcdef runs base, each of abcdef sees base healthy, north
 const LAB = `${FLEET}, the hub has history, north names v2 three-soaking, sites follow`;
 const SHORT_SOAK = `${FLEET}, the hub has history, north names v2 lab-of-an-hour, each of abc commits`;
 const HARMED = `${SHORT_SOAK}, each of abc sees base unhealthy, 8h pass`;
-const RESTARTED = `${SHORT_SOAK}${", each of abc restarts, 55m pass".repeat(9)}`;
+const RESTARTED = `${SHORT_SOAK}${", each of abc restarts, 55m pass".repeat(9)}, each of abc restarts`;
 const PASSED = `${FLEET}, the hub has history, north names v2 patient-waves, a commits, b verifies, 20m pass`;
 
 /** Each situation names the reason that holds its run first. */
@@ -69,7 +69,7 @@ describe.each(SITUATIONS)("the advice for `%s` (situation %#)", (reason, events)
 it.each([
   `${HARMED}, each of abc sees base healthy, 1h pass`,
   `${SHORT_SOAK}, each of abc falls ill, 30m pass, each of abc recovers, 1h pass`,
-  `${RESTARTED}, 1h pass`,
+  `${RESTARTED}, 61m pass`,
   `${FLEET}, north names v2 three-soaking, each of bc commits, a verifies, 30m pass, a commits`,
 ])("a pause whose trouble has ended advises only to resume (situation %#)", (events) => {
   const fleet = fleetAfter(events);
