@@ -177,6 +177,7 @@ inspect:
   - site-table.ts
   - upgrade-steps.ts
   - versions.ts
+  - wait-for-main.ts
   - wait-for-records.ts
 
 # Write signed versions and documents to Git or a mirror.
@@ -240,6 +241,7 @@ records:
   - change-records.ts
   - label-effects.ts
   - named-sites.ts
+  - next-run.ts
   - relabel.ts
 
 # Change, build, sign, commit and push in one command. Its folders choose the version, collect

@@ -107,6 +107,7 @@ rollout:
   - status/phase.ts
   - status/reason-row.ts
   - status/reasons.ts
+  - status/revert-facts.ts
   - status/run-status.ts
   - status/sentences.ts
   - status/site-texts.ts

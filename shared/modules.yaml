@@ -326,6 +326,7 @@ texts:
   - lost-history-text.ts
   - network-text.ts
   - past-text.ts
+  - revert-advice.ts
   - revert-text.ts
   - run-headline.ts
   - site-health.ts

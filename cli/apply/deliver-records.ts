@@ -17,6 +17,7 @@ import { changesByCommit, commitsOf, type DocumentChange, writtenContents } from
 import { HubClient } from "../hub-client.ts";
 import { querySites } from "../inspect/site-query.ts";
 import { waitForRecords } from "../inspect/wait-for-records.ts";
+import { deliveryByRun, isUnderWay } from "../records/next-run.ts";
 import { rendersDifferently } from "../records/relabel.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { attempt, type Comparison, someOf } from "./comparison.ts";
@@ -122,13 +123,16 @@ function carriedBy({ phase, waves, startedAt }: RunView): (record: SiteRecord) =
   return ({ id, createdAt }) => phase === "completed" && late.has(id) && Date.parse(createdAt) <= Date.parse(startedAt);
 }
 
+function pathsOf(sites: readonly string[]): string[] {
+  return sites.flatMap((id) => [`sites/${id}.yaml`, `sites/${id}.json`]);
+}
+
 function wait({ notice }: Comparison, rollout: string, sites: readonly string[], why: string): void {
   if (sites.length === 0) return;
-  const paths = sites.flatMap((id) => [`sites/${id}.yaml`, `sites/${id}.json`]);
   const command = `skerry rollout start ${rollout} --records-only --reason TEXT`;
   notice(
     "waiting",
-    paths,
+    pathsOf(sites),
     `the new values for ${rollout} wait at ${someOf(sites)}, because ${why}. The next release brings them, or \`${command}\``,
   );
 }
@@ -142,15 +146,9 @@ async function deliver(
 ): Promise<void> {
   const { context, checkout } = comparison.signing;
   const { id, rollout, phase } = run;
-  if (phase !== "completed") {
-    const concerned = new Set(sites);
-    const wave =
-      run.wave === null
-        ? undefined
-        : run.waves.find((each) => each.state === "passed" && each.sites.some(({ site }) => concerned.has(site)));
-    if (wave) comparison.notice("warning", ["sites"], `new values send the run ${id} back to its wave ${wave.name}`);
-    return wait(comparison, rollout, sites, `the run ${id} is ${phase}`);
-  }
+  if (isUnderWay(run))
+    return comparison.notice("waiting", pathsOf(sites), `${rollout} has new values. ${deliveryByRun(run, sites)}`);
+  if (phase !== "completed") return wait(comparison, rollout, sites, `the run ${id} is ${phase}`);
   if (rollouts.some(({ name, isStopped }) => name === rollout && isStopped))
     return wait(comparison, rollout, sites, "its version is stopped");
   if (others.length > 0)

@@ -132,7 +132,7 @@ async function listStaleDrafts({ signing, step, notice }: Comparison, edited: re
     notice(
       "waiting",
       stale,
-      `these drafts are not signed, because they differed from their records before \`skerry apply\` first ran: ${someOf(stale)}. Correct each draft, or delete its line in ${STALE_DRAFTS_FILE} to have it signed`,
+      `\`skerry apply\` does not sign ${someOf(stale)}. Somebody changed these files before you began to use \`skerry apply\`, and nobody signed the change, so it may be unwanted. If a file is right, delete its line in ${STALE_DRAFTS_FILE}. If not, undo the change in the file`,
     );
   const take = async (): Promise<void> => {
     await writeJournaled(file, formatStaleDrafts(stale), context.journal);

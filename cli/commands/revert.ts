@@ -13,6 +13,7 @@ import {
 } from "../../shared/texts/revert-text.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
+import { waitForMain } from "../inspect/wait-for-main.ts";
 import { confirm } from "../output/confirm.ts";
 import { type VerbOptions, withVerbOptions } from "./options.ts";
 
@@ -31,6 +32,7 @@ export function revertCommand(context: CliContext): Command {
 async function revert(context: CliContext, bundle: string, options: RevertOptions): Promise<void> {
   const { reason, who, output } = options;
   const client = new HubClient(context, options);
+  if (options.to === undefined) await waitForMain(context, client);
   const path = `/api/v1/bundles/${encodeURIComponent(bundle)}/revert`;
   const preview = await client.get(bundleRevertView, path, { to: options.to }).catch(explainOldHub);
   if (preview.choices !== undefined) {
@@ -50,7 +52,7 @@ async function revert(context: CliContext, bundle: string, options: RevertOption
 }
 
 function previewLines(view: BundleRevertView): string[] {
-  const sites = [...view.groups.map((group) => groupText(group)), ...leftTexts(view)];
+  const sites = [...view.groups.map(groupText), ...leftTexts(view)];
   return [revertHeadline(view), ...sites.map((line) => `  ${line}`)];
 }
 

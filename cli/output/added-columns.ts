@@ -8,6 +8,8 @@ const COMMANDS_WITH_A_RUN = ["status", "watch", ...Object.keys(VERBS)];
  */
 export const ADDED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   "rollout ls": ["bundle", "after"],
-  ...Object.fromEntries(COMMANDS_WITH_A_RUN.map((name) => [`rollout ${name}`, ["keepsPause", "heldBy"]])),
+  ...Object.fromEntries(
+    COMMANDS_WITH_A_RUN.map((name) => [`rollout ${name}`, ["keepsPause", "heldBy", "keepsContent", "revertsTo"]]),
+  ),
   "site show": ["completeSince"],
 };

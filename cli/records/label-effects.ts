@@ -111,6 +111,6 @@ function leftBehind({ name, manifest: { name: bundle, version } }: Deployed): Ef
 
 /** A site keeps the objects that it rendered with its old record until it is assigned again. */
 function outdated({ name, manifest: { name: bundle, version } }: Deployed): Effect {
-  const advice = `\`skerry rollout start ${name} --records-only --reason relabelled\` renews it in waves`;
+  const advice = `\`skerry rollout start ${name} --records-only --reason relabelled\` renews it in waves, once no run is under way`;
   return (sites) => `${bundle} ${version} is then out of date at ${sites}; ${advice}`;
 }

@@ -29,6 +29,7 @@ import { type RootChain, readRootChain } from "../sign/root-chain.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
 import { writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
 import { causesOf } from "./cause-commits.ts";
+import { pauseWarnings } from "./checks/pause-warnings.ts";
 import { stopSentence } from "./describe-version.ts";
 import type { FleetOfNewRollout } from "./first-files.ts";
 import { type CompareValues, confirmMoves } from "./moves/review-moves.ts";
@@ -74,6 +75,7 @@ export async function release(
   }
   const review = await reviewRelease(signing, plan, toSign, mirror, compareValues);
   await printRelease(signing, roots, plan, review);
+  if (signing.publishes !== "nothing") context.printNotes("warning", await pauseWarnings(context, plan));
   if (signing.dryRun) return plan;
   await confirmMoves(signing, plan, review);
   const order = { command: commandOf(request), verb: request.remove ? "Remove" : "Release", mirror } as const;

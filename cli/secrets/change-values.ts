@@ -5,12 +5,14 @@ import { canonicalJson } from "../../shared/documents/canonical-json.ts";
 import { matchesLabels } from "../../shared/documents/label-selector.ts";
 import { AppError } from "../../shared/errors.ts";
 import type { SignedDocument } from "../../shared/ports.ts";
+import { askHub } from "../agents/ask-hub.ts";
 import { missingSigners, waitsForSigner } from "../checkout/own-keys.ts";
 import { rolloutsOf, withoutPartialRemovals } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { withoutUnreadable } from "../error-details.ts";
 import { documentAt } from "../git/document-history.ts";
 import { nameSites, publishRecords, type RecordChange, requireNoDraftEdits } from "../records/change-records.ts";
+import { deliveryByRun, isUnderWay } from "../records/next-run.ts";
 import type { RootChain } from "../sign/root-chain.ts";
 import { writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { SIGN_COMMAND, siteRule } from "./read-values-file.ts";
@@ -62,7 +64,10 @@ export async function publishValues(
   const { context, checkout, keys } = signing;
   if (changes.length > 0) context.print(`sign ${nameSites(changes)}`);
   await requireNoDraftEdits(signing, changes);
-  if (signing.dryRun) return context.print("dry run: nothing was changed");
+  if (signing.dryRun) {
+    if (needsRun) await printNextRuns(signing, changes);
+    return context.print("dry run: nothing was changed");
+  }
   await keys.require(siteRule(roots.newest.document), VALUES_PATH);
   const waits = await commitValues(signing, roots, document, subject);
   const sites = changes.length === 1 ? nameSites(changes) : `${changes.length} sites`;
@@ -72,20 +77,27 @@ export async function publishValues(
   if (needsRun) await printNextRuns(signing, changes);
 }
 
-/** A site keeps the values of its old record until it is assigned again. */
+/** A site keeps the values of its old record until a run assigns it again. */
 export async function printNextRuns(
   { context, checkout }: SigningContext,
   changes: readonly RecordChange[],
 ): Promise<void> {
+  const runs = changes.length > 0 && (await askHub(context, async (hub) => (await hub.rollouts({ last: 1 })).runs));
   for (const [bundle, changed] of changesByBundle(changes)) {
     const rollouts = await withoutUnreadable(context, bundle, () => rolloutsOf(checkout, bundle));
     for (const { name, deployed, sites } of await withoutPartialRemovals(checkout, rollouts)) {
       const selected = changed.filter((change) => matchesLabels(sites, change.next.labels));
       if (deployed === null || selected.length === 0) continue;
+      const run = runs === false ? undefined : runs.find(({ rollout }) => rollout === name);
+      const news = `${bundle} gets other secret values at ${nameSites(selected)}`;
+      if (run !== undefined && isUnderWay(run)) {
+        const ids = selected.map((change) => change.next.id);
+        context.print(`${news}. ${deliveryByRun(run, ids)}`);
+        continue;
+      }
       const next = `\`skerry rollout start ${name} --records-only --reason "new secret values"\``;
-      context.print(
-        `${bundle} gets other secret values at ${nameSites(selected)} with its next release, or with ${next}`,
-      );
+      const unless = runs === false ? ". If a run is under way, it delivers them by itself, beginning now" : "";
+      context.print(`${news} with its next release, or with ${next}${unless}`);
     }
   }
 }

@@ -1,5 +1,5 @@
 import { AppError } from "../../shared/errors.ts";
-import { isVerbAllowed, type RunVerb, VERBS } from "../../shared/run-verbs.ts";
+import { isVerbAllowed, type RunVerb } from "../../shared/run-verbs.ts";
 import { acceptEntry, entriesToAccept } from "../crashes/accept-crashes.ts";
 import type { BundleCrashes } from "../crashes/crash-entry.ts";
 import { isSameVersion } from "../fleet/commits.ts";
@@ -182,8 +182,8 @@ function planStart(run: Run, command: RunCommand, state: EngineState, now: numbe
     throw new AppError("usage", `rollout ${rollout} has a newer run: ${last.id}`, { where: run.id });
   }
   if (!mayStart) {
-    const phases = VERBS.start.filter((phase) => phase !== "paused").join(" or ");
-    throw new AppError("usage", `start is for runs that are ${phases}`, { where: last.id });
+    const records = command.recordsOnly ? ". It delivers the newest site records itself, wave by wave" : "";
+    throw new AppError("usage", `no new run can start, because ${last.id} has not ended${records}`, { where: last.id });
   }
   const start = command.recordsOnly
     ? runOfRecords(last, command, facts, state)

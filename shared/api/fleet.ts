@@ -356,6 +356,13 @@ export const runView = z.object({
    * then the stable version, which may differ from the version in the rollout file.
    */
   recordsOnly: z.exactOptional(z.literal(true)),
+  /** Is set if the run changes only values or site records. Hubs before 0.12.0 leave it out. */
+  keepsContent: z.exactOptional(z.literal(true)),
+  /**
+   * If the bundle has several rollouts, this is the version for `skerry revert --to` that undoes
+   * the run. Hubs before 0.12.0 leave it out.
+   */
+  revertsTo: z.exactOptional(version),
   /** Is set if `version` is the removal of the bundle. Hubs before 0.8.0 leave it out. */
   removes: z.exactOptional(z.literal(true)),
   startedAt: timestamp,
@@ -481,9 +488,12 @@ export const revertView = z.object({
   mayFail: z.optional(count),
   /**
    * If no site would move, this lists the versions that the run's sites keep, each with the earlier
-   * run that brought it. Hubs before 0.9.0 leave it out.
+   * run that brought it, and the version `to` that had completed before. Hubs before 0.9.0 leave it
+   * out, and hubs before 0.12.0 send no `to`.
    */
-  kept: z.optional(z.array(z.object({ version: z.string(), sites: count, run: z.optional(z.string()) }))),
+  kept: z.optional(
+    z.array(z.object({ version: z.string(), sites: count, run: z.optional(z.string()), to: z.optional(version) })),
+  ),
   /**
    * Lists the objects, such as `deployment/spooler`, that have moved here from another bundle and
    * that sites would delete. It is left out if there are none, and by hubs before 0.8.0.

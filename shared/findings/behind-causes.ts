@@ -47,17 +47,19 @@ function textOf({ facts: { reason, removes } }: Found<Lag>): (typeof BEHIND_TEXT
   return BEHIND_TEXT[reason] ?? { cause: () => `of the reason "${reason}"` };
 }
 
-function factsOf({ site = "", rollout = "", facts }: Found<Lag>, now: ReaderNow) {
-  return { ...facts, site, rollout, opensAt: facts.opensAt && atTime(facts.opensAt, now) };
+function factsOf({ site = "", rollout = "", bundle = "", facts }: Found<Lag>, now: ReaderNow) {
+  return { ...facts, site, rollout, bundle, opensAt: facts.opensAt && atTime(facts.opensAt, now) };
 }
 
 function rowOf(reason: Reason): SiteRow<Lag> {
   return {
     severity: BEHIND_TEXT[reason].next === undefined ? "notice" : "warning",
-    label: "behind",
+    label: reason === "ahead" ? "newer than its rollout" : "behind",
     what: lagText,
     title: ({ sites, either, first }: SiteGroup<Lag>) =>
-      `${sites} ${either("is", "are")} behind in rollout ${first.rollout}`,
+      reason === "ahead"
+        ? `${sites} ${either("runs", "run")} a newer version than rollout ${first.rollout}`
+        : `${sites} ${either("is", "are")} behind in rollout ${first.rollout}`,
     differsBySite: true,
     next: ({ findings }) => adviceForLags(findings),
   };

@@ -4,9 +4,9 @@ import type { RunView } from "../api/fleet.ts";
 import type { RolloutWarningCode } from "../api/standing.ts";
 import { listFirst } from "../list-first.ts";
 import type { Verb } from "../run-verbs.ts";
-import { command } from "../texts/behind-reasons.ts";
 import { crashDetails } from "../texts/crash-text.ts";
 import { FAILED_OUTCOMES } from "../texts/labels.ts";
+import { revertCommand } from "../texts/revert-advice.ts";
 import { sitesOf } from "../texts/site-health.ts";
 import { blockersOf } from "../texts/verdict.ts";
 import { type FleetRow, type FleetText, fleetRow, type Overview, type Step } from "./cause.ts";
@@ -64,7 +64,7 @@ function failureText(run: RunView): Partial<FleetText> {
   // The hub advises no revert if the version forbids it.
   const mayRevert = run.verbs.includes("revert") && run.next?.includes("allows no rollback") !== true;
   const isVersionBad = mayRevert && failed.every(({ code }) => code === "unhealthy");
-  const next = isVersionBad ? `Release a fix, or run ${command(`rollout revert ${run.rollout}`)}.` : run.next;
+  const next = isVersionBad ? `Release a fix, or run ${revertCommand(run)}.` : run.next;
   return {
     because: `because it failed at ${sitesOf(failed.length, of)} in wave ${why.wave}`,
     lines,
@@ -84,7 +84,7 @@ function keepingText(run: RunView): Partial<FleetText> {
   return {
     title: `${subjectOf(run)} was reverted, but still runs at ${names}`,
     lines: [],
-    next: steps.length === 0 ? undefined : `To revert it there too, run ${command(`rollout revert ${run.rollout}`)}.`,
+    next: steps.length === 0 ? undefined : `To revert it there too, run ${revertCommand(run)}.`,
     steps,
   };
 }
@@ -118,12 +118,12 @@ function crashRow(row: Omit<FleetRow<unknown>, "text">): FleetRow<{ version: str
       const ofVersion = view.rollouts
         .map((name) => lastRun(runs, name))
         .filter((run) => run?.digest.startsWith(view.digest));
-      const verbs: Verb[] = view.revertsTo === null ? ["resume"] : ["revert", "resume"];
+      const stepsOfAll = (verb: Verb) => ofVersion.flatMap((run) => stepsOf(run, verb));
       return {
         title: view.title,
         lines: (risen.includes(view) ? risen : [view]).map(crashDetails),
         next: view.next,
-        steps: verbs.flatMap((verb) => ofVersion.flatMap((run) => stepsOf(run, verb))),
+        steps: [...(view.revertsTo === null ? [] : stepsOfAll("revert").slice(0, 1)), ...stepsOfAll("resume")],
       };
     },
   };

@@ -1,5 +1,8 @@
 export interface BehindFacts {
   site: string;
+  bundle: string;
+  /** This is the version that the site should run, if the hub knows one. */
+  wanted: string | null;
   rollout: string;
   /** This is null if the candidate is a removal. */
   candidate: string | null;
@@ -28,6 +31,8 @@ export function removalAdvice(bundle: string): string {
 const awaited = ({ candidate }: BehindFacts): string =>
   `it waits for the ${candidate === null ? "removal" : `candidate ${candidate}`}`;
 const resume = ({ rollout }: BehindFacts): string => `To continue, run ${command(`rollout resume ${rollout}`)}.`;
+const revertToWanted = ({ bundle, wanted }: BehindFacts): string =>
+  command(`revert ${bundle}${wanted === null ? "" : ` --to ${wanted}`}`);
 const newRun = ({ rollout }: BehindFacts): string =>
   `The next run includes the site. Release a version, or run ${command(`rollout start ${rollout}`)}.`;
 
@@ -88,8 +93,10 @@ const TEXTS = {
   skipped: { cause: () => "a person has skipped it", next: () => "The site gets the next version that you release." },
   late: { cause: () => "it joined late, and the rollout file has `late: ignore`", next: newRun },
   ahead: {
-    cause: () => "it keeps a later version, and a site never goes down to catch up",
-    next: ({ rollout }) => `Release a higher version in rollout ${rollout}.`,
+    cause: () => "the hub does not downgrade a site unless a person reverts its version",
+    // Without a candidate, the version came from another rollout or from a USB drive.
+    next: (facts) =>
+      `Release a higher version in rollout ${facts.rollout}${facts.candidate ? `, or run ${revertToWanted(facts)}` : ""}.`,
   },
   ineligible: {
     cause: () => "it cannot run that version",

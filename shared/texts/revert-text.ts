@@ -25,10 +25,10 @@ export function revertHeadline({ bundle, to, versions, runs }: BundleRevertView)
 }
 
 /** For example: `2 sites (s-1, s-2) will roll back from 1.0.1 to 1.0.0.` */
-export function groupText(group: Group, nameOf: (site: string) => string = String): string {
+export function groupText(group: Group): string {
   const { sites, from, to, later, waitsFor, olderValues, refusal, limit } = group;
   const move = from === to ? `stay on ${to}` : `roll back from ${from} to ${to}`;
-  const [who, wait] = [sitesText(sites, nameOf), waitsFor === undefined ? "" : ` ${WAITS[waitsFor]}`];
+  const [who, wait] = [sitesText(sites), waitsFor === undefined ? "" : ` ${WAITS[waitsFor]}`];
   const why = refusal === undefined ? `the newer ones came with ${from}` : `${to} refuses the newer ones: ${refusal}`;
   return [
     `${who} will ${move}${wait}${later === undefined ? "" : `, and later update to ${later}`}.`,
@@ -37,18 +37,18 @@ export function groupText(group: Group, nameOf: (site: string) => string = Strin
   ].join(" ");
 }
 
-export function leftTexts({ left }: BundleRevertView, nameOf: (site: string) => string = String): string[] {
+export function leftTexts({ left }: BundleRevertView): string[] {
   return Array.from(
     Map.groupBy(left, ({ why }) => why),
     ([why, same]) => {
       const sites = same.map(({ site }) => site);
-      return `${sitesText(sites, nameOf)} cannot roll back, ${sites.length > 1 ? "each " : ""}because ${why}.`;
+      return `${sitesText(sites)} cannot roll back, ${sites.length > 1 ? "each " : ""}because ${why}.`;
     },
   );
 }
 
-function sitesText(sites: readonly string[], nameOf: (site: string) => string): string {
-  return `${formatCount(sites.length, "site")} (${listFirst(sites.slice(0, NAMED).map(nameOf), NAMED, sites.length)})`;
+function sitesText(sites: readonly string[]): string {
+  return `${formatCount(sites.length, "site")} (${listFirst(sites, NAMED)})`;
 }
 
 /** Names what the revert does not undo, and the effects that people may not expect. */

@@ -89,10 +89,9 @@ export function describePin(version: string, { id }: SiteView): string {
   return `was reverted from ${version} by a person, and is pinned; \`skerry site retry ${id} --reason TEXT\` gives it that version again`;
 }
 
-/** `rollout` is given if a revert of that rollout would take the version back at this site. */
-export function staysOnReverted(version: string, run: string, rollout: string | undefined): string {
-  const fix =
-    rollout === undefined ? "release a fix" : `\`skerry rollout revert ${rollout} --reason TEXT\` reverts it here`;
+/** `revert` is the command that would revert the version at this site, if there is one. */
+export function staysOnReverted(version: string, run: string, revert: string | undefined): string {
+  const fix = revert === undefined ? "release a fix" : `${revert} reverts it here`;
   return `stays on ${version}, which was reverted in run ${run}; ${fix}`;
 }
 

@@ -61,14 +61,19 @@ export function recreateWarning(sites: string): string {
   return `If a \`recreate\` rule has replaced an object, the rollback fails at ${sites}. Agents before 0.9.0 cannot undo that, and no agent deletes the claims of a StatefulSet for it. Release the old content with the same rule instead`;
 }
 
-/** Names the effects of a revert that people may not expect. */
-export function revertWarnings({
-  migrated,
-  olderValues,
-  deletes = [],
-  needed = [],
-  mayFail,
-}: Pick<RevertView, "mayFail" | "migrated" | "olderValues" | "deletes" | "needed">): string[] {
+/** Names the unexpected effects of a revert. `rollout` is given once a person has asked for it. */
+export function revertWarnings(
+  {
+    migrated,
+    olderValues,
+    deletes = [],
+    needed = [],
+    mayFail,
+  }: Pick<RevertView, "mayFail" | "migrated" | "olderValues" | "deletes" | "needed">,
+  rollout?: string,
+): string[] {
+  const start = command(`rollout start ${rollout} --records-only`);
+  const renewal = rollout === undefined ? "" : `. To bring the new values again afterwards, run ${start}`;
   const missed = needed.map(
     ({ what, neededBy = "another bundle", sites }) =>
       `${what} (needed by ${neededBy} at ${formatCount(sites, "site")})`,
@@ -86,7 +91,7 @@ export function revertWarnings({
     migrated !== undefined &&
       `${formatCount(migrated, "site")} completed a phase with noReturn: after a revert, old programs run on migrated data`,
     olderValues !== undefined &&
-      `A revert also gives ${formatCount(olderValues, "site")} the older values of an earlier site record. If you have rotated a password since, the old password comes back. To bring the new values again, run \`skerry rollout start NAME --records-only\` afterwards`,
+      `A revert also gives ${formatCount(olderValues, "site")} the older values of an earlier site record. If you have rotated a password since, the old password comes back${renewal}`,
   ].filter((warning) => warning !== false);
 }
 
@@ -95,8 +100,9 @@ export function keptVersionWarnings(
   { rollout, bundle }: Pick<RunView, "rollout" | "bundle">,
   { kept = [] }: Pick<RevertView, "kept">,
 ): string[] {
-  return kept.map(({ version, sites, run }) => {
-    const back = run === undefined ? "" : `run ${command(`rollout revert ${rollout} --run ${run}`)}, or `;
+  return kept.map(({ version, sites, run, to }) => {
+    const revert = to === undefined ? `rollout revert ${rollout} --run ${run}` : `revert ${bundle} --to ${to}`;
+    const back = run === undefined ? "" : `run ${command(revert)}, or `;
     return `This revert moves no site, so ${bundle} ${version} stays at ${formatCount(sites, "site")}. To leave that version, ${back}release a fix`;
   });
 }
@@ -150,7 +156,7 @@ export function verbEffect(run: RunView, verb: Verb): string {
     case "retry":
       return `${formatCount(countOf(FAILED_OUTCOMES), "failed site")} will get this version again. Sites that were not ready repeat the dry run.`;
     case "revert":
-      return `The sites of this run roll back to the ${run.recordsOnly ? "site record" : "version"} that they had before.`;
+      return `The sites of this run roll back to the ${run.recordsOnly || run.keepsContent ? "values" : "version"} that they had before.`;
     case "abort":
       if (!isVerbAllowed(verb, run.phase))
         return "The rollout has no file, and ends. Its sites keep what they run, and new sites get nothing from it.";

@@ -51,14 +51,12 @@ export const FAILURE_CHECKS: readonly Check[] = [
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
       const jobs = [{ job: "shop/migrate-4 of 1.2.0: complete", sites: 3 }];
-      stage.hub.rollback = {
-        sites: 4,
-        to: [{ version: "1.1.0", sites: 4 }],
-        migrated: 3,
-        olderValues: 2,
-        left: [],
-        jobs,
-      };
+      const move = { from: "1.2.0", to: "1.1.0" };
+      const groups = [
+        { ...move, sites: ["s-0001", "s-0002"] },
+        { ...move, sites: ["s-0003", "s-0004"], olderValues: true as const },
+      ];
+      stage.hub.bundleRevert = { groups, migrated: 3, jobs };
       const page = await stage.open({ viewport: DESKTOP });
       await page.route("**/runs/*/changes", (route) => route.fulfill({ json: CHANGES }));
       await page.getByRole("link", { name: "pos 1.2.0", exact: true }).click();
@@ -82,9 +80,12 @@ export const FAILURE_CHECKS: readonly Check[] = [
       await page.getByText("Release a fix, or run").waitFor();
       await lookAt(stage, page, "failed-rollout");
       await page.getByRole("button", { name: "Revert" }).click();
-      await page.getByRole("dialog").getByText("4 sites would roll back to 1.1.0.").waitFor();
+      await page
+        .getByRole("dialog")
+        .getByText("2 sites (s-0001, s-0002) will roll back from 1.2.0 to 1.1.0.")
+        .waitFor();
       await page.getByRole("dialog").getByText("old programs run on migrated data").waitFor();
-      await page.getByRole("dialog").getByText("the old password comes back").waitFor();
+      await page.getByRole("dialog").getByText("Older values and passwords will come back").waitFor();
       await lookAt(stage, page, "failed-revert");
     },
   },

@@ -97,10 +97,10 @@ test("a failed merge is red, its version has one card, and Revert covers all its
   await dialog.getByLabel("Reason").fill("wrong VAT");
   await dialog.getByLabel("Token", { exact: true }).fill(TOKEN);
   await dialog.getByLabel("Your name").fill("ada");
-  await dialog.getByLabel("Also revert pos-staging").waitFor();
+  await dialog.getByText(/This reverts pos 1.1.0 to 1.0.0 in .*pos-staging/).waitFor();
   await check(page, "revert");
   await dialog.getByRole("button", { name: "Revert" }).click();
-  await dialog.waitFor({ state: "hidden" });
+  await dialog.getByText("The revert has begun").waitFor();
   await lab.pass(15);
   expect(new Set(Array.from(lab.sites.values(), (site) => site.version("pos")))).toEqual(new Set(["1.0.0"]));
 });

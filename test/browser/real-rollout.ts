@@ -60,7 +60,7 @@ export async function rollOutByClicking(browser: Browser, complaints: string[]):
     await everySiteRuns(fleet, "1.1.0", fleet.sites);
 
     await signIn(page, tokens.ada);
-    await act(page, "Revert", "the receipts are wrong", "3 sites would roll back to 1.0.0");
+    await act(page, "Revert", "the receipts are wrong", "will roll back from 1.1.0 to 1.0.0");
     await everySiteRuns(fleet, "1.0.0", fleet.sites);
     await page.getByText(/^Reverted by /).waitFor(STEP);
     // The chart keeps the version that was reverted, and no site is on it any more.
@@ -135,5 +135,6 @@ async function act(page: Page, verb: string, reason: string, effect = ""): Promi
   await dialog.getByText(effect).first().waitFor(STEP);
   await dialog.getByLabel("Reason").fill(reason);
   await dialog.getByRole("button", { name: verb, exact: true }).click();
+  if (verb === "Revert") await dialog.getByRole("button", { name: "Close" }).click(STEP);
   await dialog.waitFor({ state: "hidden", ...STEP });
 }

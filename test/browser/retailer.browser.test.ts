@@ -274,26 +274,20 @@ test("trouble that is marked as known leaves the headline, until the mark is rem
   await news.waitFor();
 });
 
-test("a revert can include other rollouts, and one card offers the rest", async () => {
+test("a revert covers all rollouts of the application", async () => {
   const token = createToken(fleet.hub, "ada", "operator");
   const page = await open("/rollouts/point-of-sale-north");
   const dialog = page.getByRole("dialog");
-  const confirm = async (): Promise<void> => {
-    await dialog.getByLabel("Reason").fill("wrong VAT");
-    await dialog.getByLabel("Token", { exact: true }).fill(token);
-    await dialog.getByRole("button", { name: "Revert" }).click();
-    await dialog.waitFor({ state: "hidden" });
-  };
   const keeping = (): string[] =>
     fleet.sites.filter((site) => site.version("point-of-sale") === "1.20.0").map(({ id }) => id);
   await page.getByRole("button", { name: "Revert" }).click();
-  await dialog.getByLabel("Also revert point-of-sale-south").check();
+  await dialog.getByText("This reverts point-of-sale 1.20.0").waitFor();
   await expectToFit(page, "revert");
-  await confirm();
-  await page.goto(fleet.hub.url);
-  const card = page.locator(".card", { hasText: "point-of-sale 1.20.0 was reverted, but still runs at 2 sites" });
-  await card.getByRole("button").first().click();
-  await confirm();
+  await dialog.getByLabel("Reason").fill("wrong VAT");
+  await dialog.getByLabel("Token", { exact: true }).fill(token);
+  await dialog.getByRole("button", { name: "Revert" }).click();
+  await dialog.getByText("git restore").waitFor();
+  await expectToFit(page, "reverted");
   // This store has been offline for two days.
   await waitFor(() => expect(keeping()).toEqual(["de-kiel-supermarket-0017"]));
 });

@@ -77,9 +77,9 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     what: "each verb says what will happen to how many sites; a refusal is shown in the dialog",
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
-      stage.hub.rollback = {
-        sites: 41,
-        left: [{ site: "s-0007", code: "floor", why: "a phase without return is through there" }],
+      stage.hub.bundleRevert = {
+        groups: [{ sites: ["s-0001", "s-0002"], from: "1.2.0", to: "1.1.0" }],
+        left: [{ site: "s-0007", why: "a phase without return is through there" }],
         jobs: [{ job: "shop/migrate-4 of 1.2.0: complete", sites: 40 }],
       };
       const page = await stage.open({}, RUN);
@@ -95,7 +95,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
         ["Promote", "Wave rest with 18 sites opens now"],
         ["Retry failed", "2 failed sites will get this version again"],
         ["Abort", "19 sites will not get this version"],
-        ["Revert", "41 sites would roll back"],
+        ["Revert", "will roll back from 1.2.0 to 1.1.0"],
       ] as const) {
         await page.getByRole("button", { name: verb }).press("Enter");
         await dialog.getByText(effect).waitFor();
@@ -104,8 +104,8 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
         await counts(page.locator("dialog[open]"), 0);
       }
       const words = await dialog.innerText();
-      assert.match(words, /not undone[\s\S]*shop\/migrate-4 of 1\.2\.0: complete, at 40 sites/);
-      assert.match(words, /1 site cannot roll back[\s\S]*s-0007 a phase without return/);
+      assert.match(words, /not undo Job shop\/migrate-4 of 1\.2\.0: complete, which ran at 40 sites/);
+      assert.match(words, /1 site \(s-0007\) cannot roll back, because a phase without return/);
       await stage.shot(page, "revert-light", false);
       await dialog.getByRole("button", { name: "Cancel" }).click();
       stage.hub.show(rolling(Date.now()));
@@ -240,7 +240,7 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
       const json = { name: "tom", roles: ["viewer"], grants: [{ roles: ["viewer"] }], session: null };
       await page.route("**/api/v1/me", (route) => route.fulfill({ json }));
       await page.reload();
-      await page.getByText("skerry rollout revert pos").waitFor();
+      await page.getByText("skerry revert pos").waitFor();
       await counts(page.locator("main").getByRole("button"), 0);
     },
   },
@@ -286,17 +286,25 @@ export const ROLLOUT_CHECKS: readonly Check[] = [
     },
   },
   {
-    what: "a revert that moves no site says which version stays",
+    what: "a revert cannot be sent until a person has chosen between the versions of the rollouts",
     run: async (stage) => {
       stage.hub.show(paused(Date.now()));
-      const usual = stage.hub.rollback;
-      stage.hub.rollback = { sites: 0, left: [], jobs: [], kept: [{ version: "1.1.0", sites: 12, run: "pos-1" }] };
+      const choices = [
+        { to: "1.1.0", rollouts: ["pos-staging"] },
+        { to: "1.0.0", rollouts: ["pos"] },
+      ];
+      stage.hub.bundleRevert = { to: null, choices, runs: [] };
       const page = await stage.open({}, RUN);
+      const dialog = page.getByRole("dialog");
       await page.getByRole("button", { name: "Revert" }).click();
-      const warning = await page.getByRole("dialog").getByText("pos 1.1.0 stays at 12 sites").innerText();
-      stage.hub.rollback = usual;
-      assert.match(warning, /skerry rollout revert pos --run pos-1/);
-      await stage.shot(page, "revert-moves-nobody-light", false);
+      const choice = dialog.getByLabel("1.1.0 comes before the version of pos-staging");
+      await choice.waitFor();
+      assert.equal(await dialog.getByRole("button", { name: "Revert" }).isDisabled(), true);
+      stage.hub.bundleRevert = {};
+      await choice.check();
+      await dialog.getByText("This reverts pos 1.2.0 to 1.1.0").waitFor();
+      assert.equal(await dialog.getByRole("button", { name: "Revert" }).isDisabled(), false);
+      await stage.shot(page, "revert-choices-light", false);
     },
   },
   {

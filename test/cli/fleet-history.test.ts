@@ -1,5 +1,7 @@
 /** These commands are used on a fleet with stages and with a past. */
 import { expect, onTestFinished, test } from "vitest";
+import { limitedHub } from "../../hub/views/limited/limited-hub.ts";
+import type { RunView } from "../../shared/api/fleet.ts";
 import { formatTimestamp } from "../../shared/documents/schema-types.ts";
 import { statusOf } from "../../shared/findings/status/fleet-status.ts";
 import { DAY_MS } from "../hub/crashes/crash-diary.ts";
@@ -67,7 +69,7 @@ test("a revert names the other rollouts of its version, and one entry then offer
     {
       severity: "warning",
       title: "pos 1.1.0 was reverted, but still runs at 2 sites",
-      steps: [{ verb: "revert" }, { verb: "revert" }, { verb: "start" }],
+      steps: [{ verb: "revert" }, { verb: "start" }],
     },
   ]);
   expect(statusOf({ ...lab.fleet(), joining: null })).toEqual(status);
@@ -137,4 +139,81 @@ test("the history of a rollout says from when it has all runs", async () => {
     expect.stringContaining("runs are complete only since 08:00"),
   ]);
   expect((await skerry("rollout", "history", "pos", "--last", "2")).err).toEqual([]);
+});
+
+const BY_ADA = ["--reason", "wrong VAT", "--who", "ada"];
+
+test("status, pause and resume take the name of an application", async () => {
+  const lab = await stagedLab({ waves: [{ name: "first", take: 1, soak: "2h" }, { name: "rest" }] });
+  const skerry = await commandsOf(lab);
+  const phases = async () => {
+    const { code, out } = await skerry("rollout", "status", "pos", "-o", "json");
+    return [code, ...JSON.parse(out.join("\n")).map(({ id, phase }: RunView) => `${id} ${phase}`)];
+  };
+  expect(await skerry("rollout", "pause", "pos", ...BY_ADA)).toMatchObject({ code: 0, out: [expect.any(String)] });
+  expect(await phases()).toEqual([1, "pos-north-2 paused", "pos-south-2 completed", "pos-staging-2 completed"]);
+  await skerry("rollout", "resume", "pos", ...BY_ADA);
+  expect(await phases()).toEqual([3, "pos-north-2 rolling", "pos-south-2 completed", "pos-staging-2 completed"]);
+  expect((await skerry("rollout", "revert", "pos", ...BY_ADA)).err.join()).toContain(
+    "`skerry revert pos --reason TEXT`",
+  );
+});
+
+test("after the revert of one rollout, the first advice does not spread the version", async () => {
+  const lab = await stagedLab({ waves: [{ name: "first", take: 1, soak: "2h" }, { name: "rest" }] });
+  const skerry = await commandsOf(lab);
+  await skerry("rollout", "revert", "pos-south", ...BY_ADA);
+  const [, advice = ""] = /`skerry (.*?)`/.exec((await skerry("fleet", "status")).out.join("\n")) ?? [];
+  expect(await skerry(...advice.split(" "), "--who", "ada")).toMatchObject({ code: 0 });
+  expect(await versionsOf(lab)).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
+});
+
+test("if the rollouts differ, `skerry revert` lists commands that work, and changes nothing", async () => {
+  const lab = await stagedLab();
+  await lab.push({ "pos-staging": { version: "1.2.0", sites: { ring: "lab" } } });
+  const skerry = await commandsOf(lab);
+  const { code, err } = await skerry("revert", "pos", ...BY_ADA);
+  expect([code, await versionsOf(lab)]).toEqual([2, "1.2.0 1.1.0 1.1.0 1.1.0 1.1.0"]);
+  const results: string[] = [];
+  for (const [, advice = ""] of err.join().matchAll(/`skerry (.*?)`/g)) {
+    await skerry(...advice.split(" "), "--who", "ada");
+    results.push(await versionsOf(lab));
+  }
+  expect(results).toEqual(["1.1.0 1.1.0 1.1.0 1.1.0 1.1.0", "1.0.0 1.0.0 1.0.0 1.0.0 1.0.0"]);
+});
+
+test("a limited role reverts the rollouts that it may change, and learns nothing of hidden ones", async () => {
+  const lab = await stagedLab();
+  const south = { roles: ["operator" as const], sites: { ring: "south" } };
+  const request = { bundle: "pos", who: "eve", reason: "wrong VAT" };
+  expect(limitedHub(lab.hub, [south, { roles: ["viewer"] }]).previewRevert(request).otherRollouts).toHaveLength(2);
+  const answer = await limitedHub(lab.hub, [south]).revert(request);
+  expect(JSON.stringify(answer)).not.toMatch(/north|staging|s-[1-4]/);
+  expect(await versionsOf(lab)).toBe("1.1.0 1.1.0 1.1.0 1.1.0 1.0.0");
+  const oneShop = limitedHub(lab.hub, [{ roles: ["operator"], bundles: ["till"] }, { roles: ["viewer"] }]);
+  await expect(oneShop.revert(request)).rejects.toThrow("revert needs a role");
+});
+
+test("the revert of a run of site records says that the version stays, and its advice works", async () => {
+  const lab = await stagedLab();
+  const skerry = await commandsOf(lab);
+  await skerry("rollout", "start", "pos-north", "--records-only", ...BY_ADA);
+  await lab.pass(10);
+  const { err } = await skerry(...REVERT);
+  const [, advice = ""] = /the version of pos stays.*`skerry (.*?)`/.exec(err.join()) ?? [];
+  await skerry(...advice.split(" "), "--who", "ada");
+  expect(await versionsOf(lab)).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
+});
+
+test("the status shows a revert that came after a run of site records", async () => {
+  const lab = await stagedLab();
+  const skerry = await commandsOf(lab);
+  await skerry("rollout", "start", "pos-north", "--records-only", ...BY_ADA);
+  await lab.pass(10);
+  await skerry("revert", "pos", ...BY_ADA);
+  await lab.pass(10);
+  expect((await skerry("fleet", "status")).out.join("\n")).not.toContain("done");
+  expect((await skerry("rollout", "status", "pos-north")).out.join(" ")).toMatch(
+    /1.1.0 was reverted.* It now runs at 0 of 3 sites/,
+  );
 });

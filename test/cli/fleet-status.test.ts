@@ -64,7 +64,7 @@ test("the sites whose failures have paused a run are listed under it, with the s
       "✗ pos 1.1.0 is paused, because it failed at 1 of 1 sites in wave lab (for 10 s)",
       "    1 site has rolled back from pos 1.1.0 to 1.0.0: s-1",
       "      the objects did not become healthy",
-      expect.stringMatching(/^ {4}Release a fix, or run `skerry rollout revert pos/),
+      expect.stringMatching(/^ {4}Release a fix, or run `skerry revert pos/),
     ],
   ]);
   expect(lab.attention()[0]?.steps[0]).toEqual({ kind: "run", verb: "revert", run: "pos-2" });
@@ -175,7 +175,7 @@ test("a site that has paused the runs of two bundles is listed under each of the
 test.each([60, 80])("the status fits a terminal of %i columns, and breaks no command", async (columns) => {
   const text = textOf((await pausedByFailure()).fleet(), columns);
   expect(text.split("\n").filter((line) => line.length > columns)).toEqual([]);
-  expect(text).toContain("`skerry rollout revert pos --reason TEXT`");
+  expect(text).toContain("`skerry revert pos --reason TEXT`");
 });
 
 test("with a hub that has no findings, the status has the same states and names the same trouble", async () => {
@@ -186,7 +186,7 @@ test("with a hub that has no findings, the status has the same states and names 
   const sites = fleet.sites.map(({ findings: _findings, state: _state, ...released }) => released);
   const text = textOf(fleetWithFindings({ ...fleet, sites }, ""));
   expect(text).toMatch(/^shops: pos 1.1.0 is paused\.\n4 sites: 2 healthy, 1 offline, 1 rolled back\n/);
-  expect(text).toMatch(/failed at 1 of 1 sites.*rollout revert pos.*held from the hub: s-2/s);
+  expect(text).toMatch(/failed at 1 of 1 sites.*skerry revert pos.*held from the hub: s-2/s);
 });
 
 test("a cause and a state of a newer hub are shown, although this program does not know them", async () => {

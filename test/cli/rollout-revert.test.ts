@@ -53,8 +53,8 @@ test("a revert that moves no site says which version stays, and its advice works
   deploy(fleet.lab, "1.2.0", "9a1b2c3");
   await fleet.lab.pass(20);
   const { err } = await fleet.skerry(...REVERT);
-  expect(err.join("\n")).toMatch(/moves no site, so pos 1.1.0 stays at 2 sites. .*rollout revert pos --run pos-2/);
+  expect(err.join("\n")).toMatch(/moves no site, so pos 1.1.0 stays at 2 sites. .*skerry revert pos --to 1.0.0/);
   expect(await versionInLab(fleet)).toBe("1.1.0");
-  await fleet.skerry(...REVERT, "--run", "pos-2");
+  await fleet.skerry(...REVERT.slice(1), "--to", "1.0.0");
   expect(await versionInLab(fleet)).toBe("1.0.0");
 });

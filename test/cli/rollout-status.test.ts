@@ -126,7 +126,7 @@ test("status shows the dry-run results, and the effect of a revert", async () =>
     "    /spec/replicas: 2 -> 3",
     "  unchanged objects: 4",
     "",
-    "if you revert: 3 sites would roll back.",
+    "if you revert this run: 3 sites would roll back.",
     "revert leaves out s-2, because a phase without return is through there",
     "revert leaves out s-5, s-6, s-7 and 1 more, each because it did not run pos before",
     "revert does not undo Job shop/migrate of 1.2.0: complete (sites: 2)",
@@ -173,7 +173,7 @@ test("a failed watch ends with the site's own cause, which arrives after the pau
   hub.show({ members: [{ ...member, site: { ...member.site, refusals } }] });
   const { code, out } = await watching.end;
   expect(code).toBe(1);
-  expect(out.join("\n")).toMatch(/\ns-1: secret "terminal" not found \(code unhealthy\)\n.*skerry rollout/);
+  expect(out.join("\n")).toMatch(/\ns-1: secret "terminal" not found \(code unhealthy\)\n.*skerry revert pos/);
 });
 
 const [OLD, OURS, NEXT] = ["0", "a", "b"].map((digit) => digit.repeat(40)) as [string, string, string];
@@ -298,7 +298,7 @@ test("a verb uses the name of the token, and prints the changed run", async () =
     { run: "pos-2", verb: "pause", who: "ann (by the hub's token)", reason: "stock-taking", wave: "lab" },
   ]);
   const refused = await skerry("retry", "pos", "--reason", "more", "--token-file", "token", "--who", "bob");
-  expect([refused.code, refused.err.join("\n")]).toEqual([1, expect.stringMatching(/^busy: .*phase paused since /)]);
+  expect([refused.code, refused.err.join("\n")]).toEqual([1, expect.stringMatching(/^busy: .*has been paused since /)]);
 });
 
 test("start creates a new run of the same version", async () => {

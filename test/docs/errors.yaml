@@ -73,7 +73,7 @@ codes:
       cure: Wait. The site starts automatically at the time in the message.
   rollback:
     - cause: The version is lower than the one that the site has committed, and the assignment does not allow a rollback.
-      cure: To revert, commit the lower `version` in the rollout file, or run `skerry rollout revert`.
+      cure: To revert, commit the lower `version` in the rollout file, or run `skerry revert`.
     - cause: A `head.json` or an order is older than the last one that was accepted.
       cure: Sign a new one.
     - cause: The history of Git has a newer root or `sealed/values.json` than your checkout.

@@ -251,7 +251,7 @@ test("a merged secret is delivered, and one that was set for later travels with 
   const soak = host.merge(host.open((clone) => clone.edit("rollouts/team-db.yaml", /waves: .*/, waves)));
   await waitFor(async () => expect(await pins()).toEqual(["second", "for later"]), SLOWLY);
   const { text } = await host.check(host.open((clone) => setValue(clone, "s-1", "team-db", "again")));
-  expect(text).toMatch(/is rolling.*back to its wave first/s);
+  expect(text).toMatch(/is under way.*Wave first .* soaks again/s);
   await ship(host.revert(soak));
 });
 
@@ -582,7 +582,7 @@ test.each<[number, string]>([
       expect(text?.split(" ")[0], log.join("; ")).toBe(word);
       if (text !== `${word} ${value} none`)
         expect((await main.skerry("plan")).text, log.join("; ")).toMatch(
-          new RegExp(`values for ${name} wait at [^.]*${site}`),
+          new RegExp(`(values for ${name} wait at [^.]*|${name} has new values.*)${site}`),
         );
     }
   }, SLOWLY);

@@ -40,7 +40,7 @@ sed -i 's/replicaCount: 1/replicaCount: 2/' bundles/web/values.yaml
 sed -i 's/holdFor: 30s/holdFor: 1s/' bundles/web/bundle.yaml
 ${block("skerry bundle render")}
 ready 2
-${block("skerry rollout revert")}
+${block("skerry revert")}
 eventually ready 1
 eventually sh -c 'skerry bundle ls | grep "^web@0.1.1 .*reverted in web"'
 head -qn 1 sites/laptop.yaml bundles/web/bundle.yaml

@@ -112,7 +112,7 @@ async function approve(): Promise<void> {
 async function expectStoppedAndRevert(version: string): Promise<void> {
   const crashes = new RegExp(`app-pos ${version} has crashed 2 times at .*OOMKilled in shop/pos`);
   await untilHubSays("rollout status app-pos", `Paused because app-pos ${version} crashes too often`, crashes);
-  await untilHubSays("fleet status", crashes, "skerry rollout revert app-pos");
+  await untilHubSays("fleet status", crashes, "skerry revert app-pos");
   // Without the pause, this approval would open the last wave.
   await approve();
   await untilHubSays(

@@ -444,7 +444,7 @@ export const REGION_CASES: readonly Case[] = [
     sequence:
       "regions, pause: north releases a hotfix, wait, south names the highest, wait, south reverts, n3 moves, wait",
     ends: { n1: "v1.1.1", n2: "v1.1.1", n3: "v1.1.1", others: "v1.1.1 > v1.1.0" },
-    shows: /! pos v1\.1\.1 was reverted, but still runs at 3 sites\n.* n1, n2, n3\.\n.*skerry rollout revert north/,
+    shows: /! pos v1\.1\.1 was reverted, but still runs at 3 sites\n.* n1, n2, n3\.\n.*skerry revert pos --to v1\.1\.0/,
   },
   {
     name: "a shop that returns during a soak climbs through the version that it has missed",

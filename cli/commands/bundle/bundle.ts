@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { Command } from "commander";
+import type { SiteRow } from "../../../shared/api/site.ts";
 import { BUNDLE_NAMESPACE } from "../../../shared/documents/bundle-manifest.ts";
 import { delegationFor } from "../../../shared/documents/root.ts";
 import { dnsLabel } from "../../../shared/documents/schema-types.ts";
@@ -146,6 +147,16 @@ function bundleWhereCommand(context: CliContext): Command {
     const [bundle, version] = parseVersion(reference);
     const sites = await querySites(new HubClient(context, options), { bundle, version });
     if (sites.length === 0 && !wantsData(options.output)) return context.print(`no site runs ${reference}`);
-    printSites(context, sites, options.output);
+    printSites(
+      context,
+      options.output === undefined ? sites.map((site) => withOnly(bundle, site)) : sites,
+      options.output,
+    );
   });
+}
+
+/** The table leaves out what concerns the site's other bundles. */
+function withOnly(name: string, site: SiteRow): SiteRow {
+  const findings = site.findings?.filter(({ bundle = name }) => bundle === name);
+  return { ...site, bundles: site.bundles.filter(({ bundle }) => bundle === name), ...(findings && { findings }) };
 }

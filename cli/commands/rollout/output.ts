@@ -7,6 +7,7 @@ import { crashDetails } from "../../../shared/texts/crash-text.ts";
 import { forecastClause, forecastSentence } from "../../../shared/texts/forecast-text.ts";
 import { waveState } from "../../../shared/texts/gate-text.ts";
 import { formatCount, runVersion, standingText } from "../../../shared/texts/labels.ts";
+import { bringsVersion, revertCommand } from "../../../shared/texts/revert-advice.ts";
 import { otherTrouble, runHeadline } from "../../../shared/texts/run-headline.ts";
 import { atTime, formatTime, withLocalTimes } from "../../../shared/texts/time-text.ts";
 import { revertEffect, revertWarnings } from "../../../shared/texts/verb-effect.ts";
@@ -40,7 +41,9 @@ function titleOf({ id, bundle, version, removes }: RunView): string {
 }
 
 function whatHappened(run: RunView): string {
-  const { phase, words } = run;
+  const { words } = run;
+  // It matters more that a run was reverted than that a newer run has followed it.
+  const phase = run.phase === "superseded" && words.startsWith("Reverted") ? "reverted" : run.phase;
   const beginsWithPhase = words.toLowerCase().startsWith(phase);
   return `${titleOf(run)} ${beginsWithPhase ? phase + words.slice(phase.length) : `${phase}: ${words}`}`;
 }
@@ -101,7 +104,7 @@ export function runDetails(
     ...(run.suspended ?? []).map(({ site, ...each }) => `${site}: ${withLocalTimes(describeSuspension(each), now)}`),
     ...left.map(({ site, why }) => `left out ${site}: ${why}`),
     ...(dryRun.length === 0 ? [] : ["", ...dryRun]),
-    ...(revert === null ? [] : ["", ...revertLines(revert)]),
+    ...(revert === null ? [] : ["", ...revertLines(run, revert)]),
     "",
     `allowed verbs: ${verbs.join(", ") || "none"}`,
   ];
@@ -124,11 +127,14 @@ function reasonLines({ reasons = [] }: Partial<Pick<RunView, "reasons">>): strin
   });
 }
 
-function revertLines(revert: RevertView): string[] {
+function revertLines(run: RunView, revert: RevertView): string[] {
   const { left, jobs } = revert;
   return [
-    `if you revert: ${revertEffect(revert)}`,
+    `if you revert this run: ${revertEffect(revert)}`,
     ...revertWarnings(revert).map((warning) => `warning: ${warning}`),
+    ...(revert.olderValues !== undefined && bringsVersion(run)
+      ? [`with ${revertCommand(run)}, sites keep the values that have changed since the release`]
+      : []),
     ...leftOutLines(left),
     ...jobs.map(({ job, sites }) => `revert does not undo Job ${job} (sites: ${sites})`),
   ];

@@ -6,6 +6,7 @@ import { messageOf } from "../../../shared/errors.ts";
 import { wantsData } from "../../../shared/output/option.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { releaseName } from "../../../shared/texts/labels.ts";
+import { bringsVersion, revertCommand } from "../../../shared/texts/revert-advice.ts";
 import { keptVersionWarnings, otherRolloutsText, revertWarnings } from "../../../shared/texts/verb-effect.ts";
 import type { CliContext } from "../../context.ts";
 import type { HubClient } from "../../hub-client.ts";
@@ -32,16 +33,27 @@ export async function planRevert(
   if (includesOthers && others.length === 0) await client.get(statusView, "/api/v1/status");
   const included = includesOthers ? others : [];
   const previews = [own, ...(await Promise.all(included.map((other) => client.revertPreview(other))))];
-  context.printNotes("warning", [...previews.flatMap(revertWarnings), ...keptVersionWarnings(run, own)]);
+  context.printNotes("warning", [
+    ...versionStays(run),
+    ...previews.flatMap((preview, index) => revertWarnings(preview, (included[index - 1] ?? run).rollout)),
+    ...keptVersionWarnings(run, own),
+  ]);
   if (own.sites === 0) context.printNotes("warning", leftOutLines(own.left));
   if (others.length > included.length) {
     context.printNotes("warning", [
-      `other rollouts keep ${releaseName(run)}: ${otherRolloutsText(others)}. To revert them too, run ${command(`rollout revert ${run.rollout} --run ${run.id} --all-rollouts`)}`,
+      `other rollouts keep ${releaseName(run)}: ${otherRolloutsText(others)}. To revert them too, run ${bringsVersion(run) ? revertCommand(run) : command(`rollout revert ${run.rollout} --run ${run.id} --all-rollouts`)}`,
     ]);
   }
   if (previews.every(({ deletes, needed }) => (deletes ?? needed) === undefined) || context.isInteractive !== true)
     return included;
   return (await confirm(context, "Revert, and delete these objects?")) ? included : null;
+}
+
+function versionStays({ id, bundle, recordsOnly, keepsContent }: RunView): string[] {
+  if (!recordsOnly && !keepsContent) return [];
+  return [
+    `${id} only brought new values, so this command reverts only those, and the version of ${bundle} stays. To revert the version, run ${command(`revert ${bundle}`)}`,
+  ];
 }
 
 /** A rollout that the hub refuses to revert does not keep the others on the bad version. */

@@ -6,6 +6,7 @@ import { AppError } from "../../../shared/errors.ts";
 import { lacksReason, REASON_WAIT_MS } from "../../../shared/findings/late-reason.ts";
 import { type OutputOption, wantsData } from "../../../shared/output/option.ts";
 import type { RunPhase } from "../../../shared/run-verbs.ts";
+import { command as advice } from "../../../shared/texts/behind-reasons.ts";
 import { failedFirst, runVersion } from "../../../shared/texts/labels.ts";
 import { withLocalTimes } from "../../../shared/texts/time-text.ts";
 import { verdictOf } from "../../../shared/texts/verdict.ts";
@@ -14,6 +15,7 @@ import { HubClient, type HubOptions } from "../../hub-client.ts";
 import { dryRunResults } from "../../inspect/dry-run-results.ts";
 import { withHubOptions } from "../options.ts";
 import { printCommits } from "./commits.ts";
+import { rolloutsNamed } from "./names.ts";
 import { causeLines, runDetails, runLine, STANDING_TITLES, standingCells } from "./output.ts";
 import {
   findRunOfCommit,
@@ -86,19 +88,47 @@ export function rolloutStatusCommand(context: CliContext): Command {
   const command = statusCommand("status", "show a run; exit code 0: completed, 1: stopped, 3: in progress");
   return command.action(async (name: string, options: StatusOptions) => {
     const client = new HubClient(context, options);
-    const run = await runReader(client, name, options)();
-    if (typeof run === "string") {
-      printStatus(context, run, options);
-      return context.setExitCode(IN_PROGRESS);
-    }
-    const revert = run.verbs.includes("revert") ? await client.revertPreview(run) : null;
-    const { rollouts } = await client.rollouts({ rollout: name, last: 1 });
-    const rollout = rollouts.find((each) => each.name === name);
-    const { stable, candidate, behind, warnings } = rollout ?? {};
-    if (wantsData(options.output)) context.printData({ ...run, return: revert, stable, candidate, behind, warnings });
-    else context.print(runDetails(run, revert, context.now, await dryRunResults(client, run), rollout));
-    context.setExitCode(exitCodeOf(run));
+    const names = await rolloutsNamed(client, name);
+    const all: RolloutStatus[] = [];
+    for (const each of options.run === undefined ? names : [ownerOf(options.run, names)])
+      all.push(await statusOf(context, client, each, options));
+    const [only] = all as [RolloutStatus];
+    if (!wantsData(options.output))
+      context.print(all.flatMap(({ lines }, index) => (index === 0 ? lines : ["", ...lines])));
+    else if (all.length > 1) context.printData(all.map(({ data }) => data));
+    else if ("id" in only.data) context.printData(only.data);
+    else context.printRecord(only.data);
+    const codes = all.map(({ code }) => code);
+    context.setExitCode(codes.includes(1) ? 1 : Math.max(...codes));
   });
+}
+
+function ownerOf(run: string, rollouts: readonly string[]): string {
+  return rollouts.find((name) => run.replace(/-\d+$/, "") === name) ?? (rollouts[0] as string);
+}
+
+interface RolloutStatus {
+  data: object;
+  lines: string[];
+  code: number;
+}
+
+async function statusOf(
+  context: CliContext,
+  client: HubClient,
+  name: string,
+  options: StatusOptions,
+): Promise<RolloutStatus> {
+  const run = await runReader(client, name, options)();
+  if (typeof run === "string") return { data: { words: run }, lines: [run], code: IN_PROGRESS };
+  const revert = run.verbs.includes("revert") ? await client.revertPreview(run) : null;
+  const { rollouts } = await client.rollouts({ rollout: name, last: 1 });
+  const rollout = rollouts.find((each) => each.name === name);
+  const { stable, candidate, behind, warnings } = rollout ?? {};
+  const lines = wantsData(options.output)
+    ? []
+    : runDetails(run, revert, context.now, await dryRunResults(client, run), rollout);
+  return { data: { ...run, return: revert, stable, candidate, behind, warnings }, lines, code: exitCodeOf(run) };
 }
 
 export function rolloutWatchCommand(context: CliContext): Command {
@@ -146,7 +176,7 @@ export async function watchRollout(
 function statusCommand(name: string, description: string): Command {
   const command = new Command(name)
     .description(description)
-    .argument("<name>", "name of the rollout")
+    .argument("<name>", name === "status" ? "name of the rollout, or of its application" : "name of the rollout")
     .addOption(new Option("--run <id>", "run to show (default: the latest)").conflicts(["version", "commit"]));
   return withHubOptions(withPushedOptions(command));
 }
@@ -217,6 +247,12 @@ function runIn({ rollouts, runs }: RolloutList, rollout: string, id?: string): R
   const refused = rollouts.find(({ name }) => name === rollout)?.refused;
   if (refused != null) throw new AppError("not-found", `${rollout} has no run: ${refused}`);
   const message = id === undefined ? `the hub has no rollout ${rollout}` : `${rollout} has no run ${id}`;
+  const ofBundle = rollouts.filter(({ bundle, removed }) => bundle === rollout && removed !== true);
+  if (ofBundle.length > 0 && ofBundle.every(({ name }) => name !== rollout)) {
+    throw new AppError("not-found", `${rollout} is an application, and this command needs one of its rollouts`, {
+      fix: `name one of ${ofBundle.map(({ name }) => name).join(", ")}. To revert the application, run ${advice(`revert ${rollout}`)}`,
+    });
+  }
   const names = rollouts.map(({ name }) => name).join(", ");
   throw new AppError("not-found", message, {
     fix: `rollouts of this hub: ${names || "none"}; a new one appears after the next poll of the hub`,

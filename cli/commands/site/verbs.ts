@@ -19,6 +19,8 @@ export function siteVerbCommands(context: CliContext): Command {
   const act = async (site: string, verb: SiteVerb | "revert", options: VerbOptions, more: object = {}) => {
     const { reason, who, output } = options;
     const hub = new HubClient(context, options);
+    // The other verbs need neither Git nor site records, and start sooner without that code.
+    if (verb === "redeploy") await (await import("../../inspect/wait-for-records.ts")).waitForRecords(context, hub);
     const answer = await hub.runSiteVerb(await siteIdAtHub(hub, site), verb, {
       reason,
       ...(who && { who }),

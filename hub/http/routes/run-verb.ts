@@ -57,7 +57,7 @@ async function viewOf(hub: HubPort, rollout: string, id: string): Promise<RunVie
 }
 
 function conflict(refusal: string, run: RunView): Response {
-  const detail = `${refusal}; phase ${run.phase} since ${run.since}: ${run.words.replace(/\.$/, "")}`;
+  const detail = `${refusal}. The run has been ${run.phase} since ${run.since}. ${run.words.replace(/\.$/, "")}`;
   const fix = run.verbs.length === 0 ? "this run has ended" : `now possible: ${run.verbs.join(", ")}`;
   return problemResponse("conflict", detail, { fix, run });
 }

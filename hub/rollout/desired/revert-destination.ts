@@ -2,6 +2,7 @@ import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { removalAdvice } from "../../../shared/texts/behind-reasons.ts";
+import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import { compareVersions } from "../../../shared/version-order.ts";
 import { ineligibleReason, isAllowedByRecord } from "../../../shared/waves/eligibility.ts";
 import type { ExcludedSite, Target } from "../../../shared/waves/plan.ts";
@@ -23,6 +24,7 @@ import { confirmedTerm, isRollbackRun, keepsVersions, repeatsFor } from "../mode
 import { isAutomatic, isWhollyReverted, type Run } from "../model/run.ts";
 import { rolloutOf, runNumber } from "../model/run-id.ts";
 import type { Wait } from "../model/wait.ts";
+import { revertFactsOf } from "../status/revert-facts.ts";
 import { recordAfterRevert } from "./kept-values.ts";
 import { isOriginOf, isPastRemoval, selects } from "./membership.ts";
 import { unmetRequirementAt } from "./requirements.ts";
@@ -61,9 +63,8 @@ export function rollbackPlan(site: SiteState, facts: BundleFacts): RollbackPlan 
   // A site that has not started the version needs no rollback.
   if (found === null || (run !== undefined && reverted === undefined && found.kind === "stays")) return null;
   if (found.kind === "stays") return found;
-  const { rollout, revert } = found.run;
-  if (revert?.isAborted === true || isHaltedByRollbackRun(found.run, facts)) {
-    const why = `the rollback was aborted; to go on with it, run \`skerry rollout revert ${rollout} --reason TEXT\``;
+  if (found.run.revert?.isAborted === true || isHaltedByRollbackRun(found.run, facts)) {
+    const why = `the rollback was aborted; to go on with it, run ${revertCommand(revertFactsOf(found.run))}`;
     return reverted === undefined ? null : { run: found.run, kind: "stays", code: "record", why };
   }
   if (waitsAfterUpgrade(site, found.run.id, found.target)) return { ...found, waits: { reason: "upgrade" } };

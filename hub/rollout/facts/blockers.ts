@@ -207,8 +207,7 @@ function stoppedVersion(run: Run, { history }: BlockerFacts): Blocker[] {
   const [stop] = hasSafeguard(run, "stops") ? stopsOf(history, versionKey(run.target), run.rollout, ...preceding) : [];
   const stopped = isStopped(run) ? run : stop && { ...stop.run, target: stop.target };
   if (stopped === undefined) return [];
-  const message = `${describeStop(stopped)}; to give this version to further sites, run \`skerry rollout start ${run.rollout} --reason TEXT\``;
-  return [{ kind: "stopped", id: `stopped ${stopped.id}`, rollout: stopped.rollout, message }];
+  return [{ kind: "stopped", id: `stopped ${stopped.id}`, rollout: stopped.rollout, message: describeStop(stopped) }];
 }
 
 function unavailableVersion(run: Run, { unavailable }: BlockerFacts): Blocker[] {

@@ -50,6 +50,13 @@ export interface Run extends Order, Interventions {
   suspicion?: { since: number; certain?: Readonly<Record<string, number>>; isInherited?: true };
   /** Is set if the version takes all Pods away, until a person has accepted that. */
   stopsPods?: true | undefined;
+  /** Is set if the rollout had completed with the run's content, so that only values change. */
+  keepsContent?: true;
+  /**
+   * Names the version that the rollout had completed before. It is set only if the bundle has
+   * several rollouts, for which `skerry revert` may need `--to`.
+   */
+  revertsTo?: string;
   /** Has the losses that were accepted before the run started, as keys or by `keyAtSite`. */
   knownLosses?: readonly string[];
 

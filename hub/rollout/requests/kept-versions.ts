@@ -6,6 +6,7 @@ import { siteState } from "../facts/evidence.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isAboutRecords, isRollbackRun } from "../model/purpose.ts";
 import type { Run } from "../model/run.ts";
+import { completedBefore } from "./revert-target.ts";
 
 /**
  * Says what the sites of a run have now. A run that has moved no site may be a repair that still
@@ -21,16 +22,15 @@ export function keptVersions(
     const { item, sent } = siteState(member, facts.bundle);
     return (own.has(member.id) && item && targetOf(item, sent, facts)) || [];
   });
-  const runs = facts.history.rollouts.get(run.rollout)?.versions;
+  const rollout = facts.history.rollouts.get(run.rollout);
   return Array.from(
     Map.groupBy(targets, ({ version }) => version),
     ([version, same]) => {
-      const earlier = same[0] && runs?.get(versionKey(same[0]));
-      return {
-        version,
-        sites: same.length,
-        ...(earlier && earlier.id !== run.id && canRevertVersion(earlier) && { run: earlier.id }),
-      };
+      const earlier = same[0] && rollout?.versions.get(versionKey(same[0]));
+      if (!rollout || !earlier || earlier.id === run.id || !canRevertVersion(earlier))
+        return { version, sites: same.length };
+      const to = completedBefore(earlier, [rollout])?.version;
+      return { version, sites: same.length, run: earlier.id, ...(to !== undefined && { to }) };
     },
   );
 }

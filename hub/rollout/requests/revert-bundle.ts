@@ -1,6 +1,6 @@
 /**
- * `skerry revert` takes a bundle back to one version in several rollouts. This file finds that
- * version, and adds an ordinary revert to the last run of each rollout file.
+ * `skerry revert` takes a bundle back to one version in several rollouts. This file adds an
+ * ordinary revert to the last run of each rollout file.
  */
 
 import { AppError } from "../../../shared/errors.ts";
@@ -12,6 +12,7 @@ import { isAutomatic, isUnrevertedRollbackRun, type Revert, type Run } from "../
 import { applyVerb } from "./apply-verb.ts";
 import { passedVersions, withPassed } from "./file-change.ts";
 import { withRevert } from "./record-revert.ts";
+import { defaultTargets, namedTarget } from "./revert-target.ts";
 import { whyNotNow } from "./verb-rules.ts";
 
 export interface BundleRevertRequest {
@@ -61,44 +62,6 @@ export function noRollout(bundle: string): AppError {
   return new AppError("not-found", `the hub has no rollout of ${bundle}`, {
     fix: "name an application that `skerry fleet status` lists",
   });
-}
-
-interface Choice {
-  target: Target;
-  rollouts: string[];
-}
-
-function namedTarget(version: string, rollouts: readonly RolloutRecord[], { bundle, hub }: BundleFacts): Choice {
-  const ofRuns = rollouts.flatMap(({ versions }) => [...versions.values()].map(({ target }) => target));
-  const known = [...ofRuns, ...hub.published.values()];
-  const target = known.find((each) => each.bundle === bundle && each.version === version);
-  if (target !== undefined) return { target, rollouts: [] };
-  throw new AppError("not-found", `${bundle} has no version ${version}`, {
-    fix: `run \`skerry bundle ls ${bundle}\` to see its versions`,
-  });
-}
-
-/** Groups the rollouts by the version to which each would go back, with the highest one first. */
-function defaultTargets(rollouts: readonly RolloutRecord[], facts: BundleFacts): Choice[] {
-  const choices = new Map<string, Choice>();
-  for (const rollout of rollouts) {
-    const present = newestOfFile(rollout, facts);
-    // After a revert in Git, the file already names the version before the bad one.
-    const target = isUnrevertedRollbackRun(present)
-      ? present.target
-      : (completedBefore(present, [rollout]) ?? completedBefore(present, rollouts));
-    if (target === undefined) continue;
-    choices.set(target.digest, { target, rollouts: [...(choices.get(target.digest)?.rollouts ?? []), rollout.name] });
-  }
-  return [...choices.values()].toSorted((a, b) => compareVersions(b.target, a.target));
-}
-
-function completedBefore(present: Run, rollouts: readonly RolloutRecord[]): Target | undefined {
-  return rollouts
-    .flatMap(({ proven }) => proven.map(({ target }) => target))
-    .filter((target) => compareVersions(target, present.target) < 0 && !target.removes)
-    .toSorted(compareVersions)
-    .at(-1);
 }
 
 /** Without a target, only the present version is reverted. Returns null if nothing changes. */

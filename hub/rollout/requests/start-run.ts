@@ -26,6 +26,7 @@ import { withBrokenSitesKept } from "./keep-broken-sites.ts";
 import { withDoubts } from "./kept-doubts.ts";
 import { withKnownLosses } from "./known-losses.ts";
 import { planOwnSites } from "./planned-sites.ts";
+import { revertHints } from "./revert-target.ts";
 import { keptPauses, successionOf, withKeptSkips, withSuccession } from "./succession.ts";
 
 export interface RunOrder extends Order {
@@ -84,6 +85,7 @@ export function startRun(
     ...order,
     ...UNTOUCHED,
     purpose: withRepeats(purpose, repeats),
+    ...revertHints(past, repeats, facts),
     lifts,
     pauses,
     // A new run inherits the queue position of the unfinished run that it supersedes.

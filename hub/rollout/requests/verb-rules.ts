@@ -132,7 +132,7 @@ export function whyNotNow(verb: Verb, run: Run, blockers: readonly Blocker[]): s
   switch (verb) {
     case "start":
       return phase.kind === "paused" && stopped === null
-        ? "start is for a paused run only if its version was stopped"
+        ? "no new run can start while this one is paused; resume, revert or abort it first"
         : null;
     case "resume":
       return blockers.some(isResumable) ? null : blocked;

@@ -1,6 +1,8 @@
 /** This part of the table of reasons has those that come from people, files and other rollouts. */
 import { formatProgress } from "../../../shared/texts/time-text.ts";
+import { isRollbackRun } from "../model/purpose.ts";
 import type { Reason, ReasonKind } from "../model/reason.ts";
+import type { Run } from "../model/run.ts";
 import { command, type OwnView, type Rows } from "./reason-row.ts";
 import { firstOf } from "./site-texts.ts";
 
@@ -33,7 +35,7 @@ export const BLOCKER_REASONS = {
     cause: ({ message }) => `because ${message}`,
     remedy: (_, run) => `To accept the crashes so far and continue, run ${command("resume", run)}`,
   },
-  // The messages of a restore and of a stop already end with the command that lifts them.
+  // The message of a restore already ends with the command that lifts it.
   restore: { ...OPEN, meaning: "The hub was restored, or has lost its database", cause: byHub },
   fleet: {
     ...BY_PERSON,
@@ -60,7 +62,13 @@ export const BLOCKER_REASONS = {
     remedy: (_, run) => `To continue, run ${command("resume", run)}`,
     limited: limitStop,
   },
-  stopped: { ...FAILING, meaning: "The version was reverted or aborted", cause: byRollout, limited: limitStop },
+  stopped: {
+    ...FAILING,
+    meaning: "The version was reverted or aborted",
+    cause: byRollout,
+    remedy: afterStop,
+    limited: limitStop,
+  },
   mirror: {
     effect: "suspends",
     meaning: "The hub's mirror lacks the version",
@@ -97,6 +105,12 @@ export const BLOCKER_REASONS = {
     },
   },
 } satisfies Partial<Rows<ReasonKind>>;
+
+/** The version is probably bad, so the command that spreads it comes last. */
+function afterStop(_: Reason, run: Run): string {
+  const revert = isRollbackRun(run) ? "Release a fix" : `To revert it here too, run ${command("revert", run)}`;
+  return `${revert}. To give this version to further sites anyway, run ${command("start", run)}`;
+}
 
 function byHub({ message }: { message: string }): string {
   return `by hub: ${message}`;

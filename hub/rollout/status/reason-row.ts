@@ -2,9 +2,11 @@
 import type { NotCounted, SiteSample } from "../../../shared/api/run-status.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
 import type { RunCause } from "../../../shared/findings/fleet-findings.ts";
+import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import type { Figures, Reason, ReasonKind } from "../model/reason.ts";
 import type { Run } from "../model/run.ts";
 import type { SiteProgress } from "../model/site-progress.ts";
+import { revertFactsOf } from "./revert-facts.ts";
 import type { Sentence } from "./sentences.ts";
 
 export type Rows<Kinds extends ReasonKind> = { [Kind in Kinds]: Row<Kind> };
@@ -109,7 +111,8 @@ export function leastNeeded({ needed, of }: { needed: number; of: number }, visi
   return Math.max(0, needed - Math.max(0, of - visible));
 }
 
-/** Returns a command for a run's rollout, between backticks. */
-export function command(verb: string, { rollout }: Pick<Run, "rollout">, wave: string | null = null): string {
-  return `\`skerry rollout ${verb} ${rollout}${wave === null ? "" : ` --wave ${wave}`} --reason TEXT\``;
+/** Returns the command that applies a verb to the run, between backticks. */
+export function command(verb: string, run: Run, wave: string | null = null): string {
+  if (verb === "revert") return revertCommand(revertFactsOf(run));
+  return `\`skerry rollout ${verb} ${run.rollout}${wave === null ? "" : ` --wave ${wave}`} --reason TEXT\``;
 }

@@ -5,7 +5,6 @@ import type { Severity } from "../../../shared/findings/cause.ts";
 import { needsPerson } from "../../../shared/findings/cause.ts";
 import { detailOf } from "../../../shared/findings/causes.ts";
 import { shownSeverity } from "../../../shared/findings/site-state.ts";
-import { PAUSE_CAUSES } from "../../../shared/findings/status/entries.ts";
 import { ageText } from "../../../shared/findings/status/entry.ts";
 import { entryHref, listHref } from "../../../shared/findings/status/links.ts";
 import type { SiteVerb, Verb } from "../../../shared/run-verbs.ts";
@@ -200,10 +199,7 @@ function Details({ card, explains = [] }: { card: Statement; explains?: readonly
 }
 
 /** Returns null if the hub would refuse this step to the person who is signed in. */
-function buttonOf(
-  step: StatusEntry["steps"][number],
-  { steps, cause }: StatusEntry,
-): { text: string; open(): void } | null {
+function buttonOf(step: StatusEntry["steps"][number], { steps }: StatusEntry): { text: string; open(): void } | null {
   const { run, site, notBy } = step;
   if (site !== undefined) {
     const verb = step.verb as SiteVerb;
@@ -214,10 +210,9 @@ function buttonOf(
   if (run === undefined) return mayResumeFleet() ? { text: RESUME_ALL, open: () => openFleetVerb("resume") } : null;
   const verb = step.verb as Verb;
   if (!mayUse(verb) || (notBy !== undefined && notBy === me.value?.name)) return null;
-  const isOfVersion = verb === "revert" && PAUSE_CAUSES.has(cause);
-  const hasOtherRuns = !isOfVersion && steps.some((other) => other.run !== undefined && other.run.id !== run.id);
+  const hasOtherRuns = verb !== "revert" && steps.some((other) => other.run !== undefined && other.run.id !== run.id);
   return {
     text: hasOtherRuns ? `${VERB[verb]} ${run.rollout}` : VERB[verb],
-    open: () => void openStep(run, verb, isOfVersion),
+    open: () => void openStep(run, verb),
   };
 }

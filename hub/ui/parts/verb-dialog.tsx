@@ -6,6 +6,7 @@ import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import type { FleetVerb, SiteVerb, Verb } from "../../../shared/run-verbs.ts";
 import { freezesEndedByResume, freezeText, unfinishedTexts } from "../../../shared/texts/freeze-text.ts";
 import { formatCount, runVersion, SITE_VERB, VERB } from "../../../shared/texts/labels.ts";
+import { bringsVersion } from "../../../shared/texts/revert-advice.ts";
 import {
   fleetVerbEffect,
   keptVersionWarnings,
@@ -24,7 +25,7 @@ import { BehindList } from "./behind.tsx";
 import { hubNow } from "./clock.tsx";
 import type { Trouble } from "./known-form.tsx";
 import { KnownForm } from "./known-form.tsx";
-import { OtherRollouts } from "./other-rollouts.tsx";
+import { RevertForm, type RevertRequest } from "./revert-form.tsx";
 import { SiteLink } from "./site-link.tsx";
 import { Prose } from "./summary.tsx";
 import { clearResult, Result, VerbForm } from "./verb-form.tsx";
@@ -34,7 +35,8 @@ type RepairRequest =
   | { site: string; repair: "suspend" | "resume"; bundle: string };
 
 type VerbRequest =
-  | (RunPage & { verb: Verb; isOfVersion: boolean })
+  | (RunPage & { verb: Verb })
+  | RevertRequest
   | { trouble: Trouble }
   | { refusal: Refusal }
   | { recordsOf: RunView }
@@ -49,21 +51,23 @@ const openedVerb = signal<VerbRequest | null>(null);
 /** This is null while the preview is loading. */
 const revertPreview = signal<Answer<RevertView> | null>(null);
 
-/** With `isOfVersion`, a revert includes all rollouts of the version that the person may change. */
-export function openRunVerb(page: RunPage, verb: Verb, isOfVersion = false): void {
-  open({ ...page, verb, isOfVersion });
+export function openRevert({ bundle, revertsTo }: RunView): void {
+  open({ revertOf: bundle, to: revertsTo });
+}
+
+/** The revert of a rollout's present version is about the application. Others undo one run. */
+export function openRunVerb(page: RunPage, verb: Verb): void {
+  const { run, file, isNewest } = page;
+  if (verb === "revert" && bringsVersion(run) && (isNewest || file?.version === run.version)) return openRevert(run);
+  open({ ...page, verb });
   revertPreview.value = null;
   if (verb === "revert") void loadRevertPreview(page.run);
 }
 
 /** A card only names its run, so the run is loaded first. */
-export async function openStep(
-  { rollout, id }: Pick<RunView, "rollout" | "id">,
-  verb: Verb,
-  isOfVersion: boolean,
-): Promise<void> {
+export async function openStep({ rollout, id }: Pick<RunView, "rollout" | "id">, verb: Verb): Promise<void> {
   const { data, refusal } = await askHub<RunPage>(`/api/ui/rollouts/${rollout}/runs/${id}`);
-  if (data !== null) openRunVerb(data, verb, isOfVersion);
+  if (data !== null) openRunVerb(data, verb);
   else if (refusal !== null) open({ refusal });
 }
 
@@ -117,11 +121,11 @@ async function loadRevertPreview({ rollout, id }: RunView): Promise<void> {
   if (current !== null && "run" in current && current.run.id === id) revertPreview.value = preview;
 }
 
-function RevertPreview({ run, isOfVersion }: { run: RunView; isOfVersion: boolean }) {
+function RevertPreview({ run }: { run: RunView }) {
   const preview = revertPreview.value;
   if (preview === null) return <p class="quiet">Counting the sites…</p>;
   if (preview.data === null) return <p class="problem">The hub cannot show the effect: {preview.refusal?.detail}</p>;
-  const { left, jobs, others } = preview.data;
+  const { left, jobs } = preview.data;
   return (
     <>
       <div class="effects">
@@ -153,12 +157,11 @@ function RevertPreview({ run, isOfVersion }: { run: RunView; isOfVersion: boolea
           </>
         )}
       </div>
-      {[...revertWarnings(preview.data), ...keptVersionWarnings(run, preview.data)].map((warning) => (
+      {[...revertWarnings(preview.data, run.rollout), ...keptVersionWarnings(run, preview.data)].map((warning) => (
         <p key={warning} class="problem">
           <Prose text={`${warning}.`} />
         </p>
       ))}
-      {others !== undefined && <OtherRollouts others={others} areIncluded={isOfVersion} />}
     </>
   );
 }
@@ -186,6 +189,7 @@ function Form({ request }: { request: VerbRequest }) {
     return <Result title="Nothing was changed" {...{ text, close }} />;
   }
   if ("run" in request) return <RunForm {...request} />;
+  if ("revertOf" in request) return <RevertForm {...request} close={close} />;
   if ("trouble" in request) return <KnownForm {...request} close={close} />;
   if ("recordsOf" in request) return <RecordsForm {...request} />;
   if ("repair" in request) return <RepairForm {...request} />;
@@ -196,7 +200,7 @@ function Form({ request }: { request: VerbRequest }) {
   return "sites" in request ? <SiteForm {...request} /> : <FleetForm {...request} />;
 }
 
-function RunForm({ run, verb, isOfVersion, resumed, file: rollout }: Extract<VerbRequest, { verb: Verb }>) {
+function RunForm({ run, verb, resumed, file: rollout }: Extract<VerbRequest, { verb: Verb }>) {
   const title = VERB[verb];
   const file = verb === "start" ? rollout : undefined;
   const version = file?.version ?? runVersion(run);
@@ -205,9 +209,6 @@ function RunForm({ run, verb, isOfVersion, resumed, file: rollout }: Extract<Ver
     path: `/api/v1/rollouts/${run.rollout}/runs/${run.id}/${verb}`,
     // The hub refuses the verb if another wave has opened in the meantime.
     body: { ...(wave !== null && { wave }), ...(verb === "skip" && { site: field("site") }) },
-    also: (revertPreview.value?.data?.others ?? [])
-      .filter(({ id }) => field(`also ${id}`) !== "")
-      .map(({ rollout, id }) => `/api/v1/rollouts/${rollout}/runs/${id}/revert`),
   });
   return (
     <VerbForm
@@ -219,13 +220,7 @@ function RunForm({ run, verb, isOfVersion, resumed, file: rollout }: Extract<Ver
       <p>
         <Prose text={verbEffect(run, verb)} />
       </p>
-      {verb === "revert" && <RevertPreview {...{ run, isOfVersion }} />}
-      {verb === "revert" && !run.back && run.recordsOnly !== true && (
-        <p class="quiet effects">
-          You need not change the rollout file. The hub does not roll this version out again by itself, and your next
-          release starts a new run.
-        </p>
-      )}
+      {verb === "revert" && <RevertPreview run={run} />}
       {verb === "resume" && <WaitingSites {...resumed} />}
       {file?.isStopped === true && (
         <>
@@ -282,7 +277,7 @@ function WaitingSites({ groups, count }: SitesBehind) {
 function SiteForm({ sites, siteVerb }: Extract<VerbRequest, { siteVerb: SiteVerb }>) {
   const [{ title, effect }, isOneOfMany] = [SITE_VERB[siteVerb], sites.length > 1];
   const [first = "", ...also] = sites.map((site) => `/api/v1/sites/${site}/${siteVerb}`);
-  const request = () => ({ path: first, body: {}, also, isOneOfMany });
+  const request = () => ({ path: first, body: {}, also });
   const names = sites.map(siteName).join(", ");
   return (
     <VerbForm

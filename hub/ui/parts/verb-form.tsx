@@ -48,15 +48,9 @@ interface FormProps {
   onSent?: ((response: unknown) => void) | undefined;
   /**
    * Returns the path of the request, and the fields of its body other than `who` and `reason`. The
-   * paths in `also` get the same reason once the hub has accepted the request. With `isOneOfMany`,
-   * they also get it if the state of the first one does not allow the request.
+   * paths in `also` get the same reason, even if the state of the first one does not allow it.
    */
-  request(field: (name: string) => string): {
-    path: string;
-    body: object;
-    also?: readonly string[];
-    isOneOfMany?: boolean;
-  };
+  request(field: (name: string) => string): { path: string; body: object; also?: readonly string[] };
 }
 
 export function VerbForm({
@@ -155,10 +149,10 @@ async function submit(
   person.value = { who, token };
   clearResult();
   sending.value = true;
-  const { path, body, also = [], isOneOfMany } = request(field);
+  const { path, body, also = [] } = request(field);
   try {
     const response = await fetch(path, postAsPerson({ reason: field("reason"), ...body }));
-    const refusals = isOneOfMany && response.status === 409 ? [(await refusalOf(response)).detail] : [];
+    const refusals = also.length > 0 && response.status === 409 ? [(await refusalOf(response)).detail] : [];
     for (const other of response.ok || refusals.length > 0 ? also : []) {
       const { refusal } = await askHub(other, postAsPerson({ reason: field("reason") }));
       if (refusal !== null) refusals.push(refusal.detail);

@@ -5,7 +5,7 @@ import { hasFailed, VERB } from "../../../shared/texts/labels.ts";
 import { resumesLateSites, verbEffect } from "../../../shared/texts/verb-effect.ts";
 import { verdictOf } from "../../../shared/texts/verdict.ts";
 import { Fold } from "../parts/fold.tsx";
-import { openRecordsOnly, openRunVerb, RECORDS_ONLY } from "../parts/verb-dialog.tsx";
+import { openRecordsOnly, openRevert, openRunVerb, RECORDS_ONLY } from "../parts/verb-dialog.tsx";
 import { cards } from "../state/cards.ts";
 import { mayUse, mayUseOnRun } from "../state/person.ts";
 
@@ -29,6 +29,11 @@ export function RunButtons({ page }: { page: RunPage }) {
     <>
       <div class="verbs">
         {usual.map((verb) => button(verb, verb === usual[0] && hasFailed(run) ? "verb-sure" : `verb-${verb}`))}
+        {page.isNewest && run.keepsContent && mayUse("revert") && (
+          <button type="button" class="verb verb-revert" onClick={() => openRevert(run)}>
+            {VERB.revert}
+          </button>
+        )}
         {offersRecords({ run, file }) && mayUse("start") && (
           <button type="button" class="verb" onClick={() => openRecordsOnly(run)}>
             {RECORDS_ONLY}
@@ -73,6 +78,7 @@ function offersRecords({ run, file }: Props): boolean {
   return mayStart && run.olderValues !== undefined;
 }
 
-function buttonText({ phase }: RunView, verb: Verb): string {
+function buttonText({ phase, keepsContent }: RunView, verb: Verb): string {
+  if (verb === "revert" && keepsContent) return "Undo these values";
   return verb === "pause" && phase === "paused" ? "Keep paused" : VERB[verb];
 }

@@ -2,11 +2,13 @@ import type { CrashesView } from "../../../shared/api/crashes.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { crashSentences, crashTitle } from "../../../shared/texts/crash-text.ts";
+import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import { crashCounts, sitesOfEntry } from "../../crashes/crash-counts.ts";
 import { type CrashEntry, isListed, type RollbackTarget, verdictOf } from "../../crashes/crash-entry.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import { isRollbackRun } from "../../rollout/model/purpose.ts";
 import { hasPause, isFinal, type Run } from "../../rollout/model/run.ts";
+import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { joinSentences } from "../../rollout/status/sentences.ts";
 import { forbidsLogs } from "../bundles/version-traits.ts";
 import type { Snapshot } from "../snapshot.ts";
@@ -96,11 +98,8 @@ function adviceForVersion({ rollouts, passedFrom }: CrashEntry, target: Rollback
   if (passedFrom?.versions.includes(target.version) === true)
     return `Release another fix. A revert would lead to ${target.name}, which crashed too`;
   const toRevert = runs.filter((run) => run.revert?.covers !== "rollout" && !isRollbackRun(run));
-  if (toRevert.length > 0)
-    return `To revert to ${target.name}, run ${commands(
-      "revert",
-      toRevert.map(({ rollout }) => rollout),
-    )}`;
+  const reverts = new Set(toRevert.map((run) => revertCommand(revertFactsOf(run))));
+  if (reverts.size > 0) return `To revert to ${target.name}, run ${[...reverts].join(" and ")}`;
   if (runs.some(({ revert }) => revert !== undefined))
     return `The version is reverted, and its sites roll back to ${target.name} as soon as they can`;
   const files = rollouts.map((rollout) => `rollouts/${rollout}.yaml`).join(" and ") || "a rollout file";

@@ -5,7 +5,7 @@ import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { healthOfState } from "../../../shared/findings/site-state.ts";
 import { hasNotStarted } from "../../../shared/texts/code-text.ts";
 import { targetName } from "../../../shared/texts/labels.ts";
-import { countHealth, type Health, isBroken } from "../../../shared/texts/site-health.ts";
+import { countHealth, type Health, isBroken, sitesOf } from "../../../shared/texts/site-health.ts";
 import { commitsOf, versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import { displacedBy, isUnhealthy } from "../../fleet/unhealthy-since.ts";
@@ -18,7 +18,7 @@ import { FAILURES, isFailure } from "../../rollout/model/site-progress.ts";
 import { unapprovedSites } from "../../rollout/requests/takeover.ts";
 import type { Details } from "../../rollout/status/reason-row.ts";
 import { blamesVersion, describePause, judgeRun, rowOf } from "../../rollout/status/reasons.ts";
-import { describeRevert, describeSuccessor, statusSentences } from "../../rollout/status/run-status.ts";
+import { describeRevert, describeStop, describeSuccessor, statusSentences } from "../../rollout/status/run-status.ts";
 import {
   aboutSites,
   finishSentences,
@@ -105,6 +105,7 @@ export function runSummary(seen: RunSnapshot, fleet: FleetFacts, olderValues: re
     ...excusedSentences(status, run, fleet.versions),
     aboutSites(unapproved, (names) => `The takeover may change values or restart Pods at ${names}`),
     describeRevertInGit(run, fleet),
+    describeLaterRevert(run, fleet),
     describeDowngrades(run, fleet),
     keepsVersions(run) && "This run only brings new site records, and each site keeps its version",
     lacksValues && aboutSites(olderValues, (names) => `The newest values are not at ${names}`),
@@ -146,6 +147,25 @@ function describeRevertInGit(run: Run, { runs }: FleetFacts): Sentence {
   const versions = new Set(rolledBack.map(([, { rollbackTo }]) => rollbackTo?.version));
   const result = `rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.words}`;
   return aboutSites(sites, (names) => `${names} ${sites.length === 1 ? "has" : "have"} ${result}`);
+}
+
+/** A run of site records stays the last one, even if the version is reverted afterwards. */
+function describeLaterRevert(run: Run, { runs, members }: FleetFacts): Sentence {
+  if (!keepsVersions(run) || isFinal(run)) return null;
+  const ofFile = runs.findLast((seen) => seen.run.rollout === run.rollout && !keepsVersions(seen.run))?.run;
+  if (ofFile?.revert === undefined || ofFile.revert.at < run.startedAt) return null;
+  const { bundle, digest } = ofFile.target;
+  const keeping = [...run.sites].filter(([id]) => {
+    const member = members.get(id);
+    return member !== undefined && itemOf(member.site, bundle)?.digest === shortenDigest(digest);
+  });
+  return `Since this run began, ${describeStop(ofFile)}. It now runs at ${sitesOf(keeping.length, run.sites.size)}`;
+}
+
+function rollbackProgress({ sites }: Run): Sentence {
+  const covered = [...sites].flatMap(([, progress]) => (progress.rollbackTo === undefined ? [] : progress));
+  const back = covered.filter(({ outcome }) => outcome === "reverted").length;
+  return covered.length > 0 && `${sitesOf(back, covered.length)} ${back === 1 ? "has" : "have"} rolled back`;
 }
 
 function detailsOf({ target, purpose, revert, sites }: Run, health: HealthCounts, fleet: FleetFacts): Details {
@@ -220,12 +240,19 @@ export function runHealth({ sites }: Run, fleet: FleetFacts): HealthCounts {
 }
 
 /** Every old run is superseded in the end, so the text first says how the run had ended. */
-export function describeSuperseded({ revert, milestones, pauses, superseded }: AnyRun): string {
+export function describeSuperseded(run: AnyRun): string {
+  const { revert, milestones, pauses, superseded } = run;
+  if (revert !== undefined) {
+    return joinSentences([
+      `Reverted ${describeRevert(revert.because, { partial: true })}`,
+      "sites" in run && rollbackProgress(run),
+      superseded?.by ? `The next run of the rollout is ${superseded.by}` : describeSuccessor(),
+    ]);
+  }
   const failure = pauses.find((pause) => pause.kind === "gate")?.verdict;
   return joinSentences([
-    revert && `Reverted ${describeRevert(revert.because, { partial: true })}`,
-    !revert && milestones?.completed !== undefined && "Completed",
-    !revert && failure && `Paused ${describePause(failure, { partial: true })}`,
+    milestones?.completed !== undefined && "Completed",
+    failure && `Paused ${describePause(failure, { partial: true })}`,
     describeSuccessor(superseded?.by),
   ]);
 }

@@ -1,15 +1,16 @@
 import type { PreviewView, RunView, WaveView } from "../../../shared/api/fleet.ts";
 import { formatTimestamp } from "../../../shared/documents/schema-types.ts";
 import { suspensionsOf } from "../../../shared/messages/suspension.ts";
+import type { RevertFacts } from "../../../shared/texts/revert-advice.ts";
 import type { FleetMember } from "../../fleet/site.ts";
 import type { Preview } from "../../preview/preview.ts";
 import { siteState, valuesSince } from "../../rollout/facts/evidence.ts";
 import { type AnyRun, type ArchivedRun, countedWaves } from "../../rollout/model/archived-run.ts";
-import { isRollbackRun, keepsVersions } from "../../rollout/model/purpose.ts";
 import { hasPause, isFinal, type Run } from "../../rollout/model/run.ts";
 import { approvalsFor } from "../../rollout/requests/approvals.ts";
 import { finalStatus, phaseSince } from "../../rollout/status/phase.ts";
 import { judgeRun } from "../../rollout/status/reasons.ts";
+import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { describeStatus } from "../../rollout/status/run-status.ts";
 import { failureReasons } from "../failures/failure-reasons.ts";
 import { failureTraits } from "../failures/failure-traits.ts";
@@ -95,31 +96,13 @@ export function archivedRunView(run: ArchivedRun): RunView {
 
 function headOf(
   run: AnyRun,
-): Pick<
-  RunView,
-  | "id"
-  | "rollout"
-  | "bundle"
-  | "version"
-  | "digest"
-  | "values"
-  | "back"
-  | "recordsOnly"
-  | "removes"
-  | "startedAt"
-  | "phase"
-  | "since"
-> {
+): RevertFacts & Pick<RunView, "id" | "version" | "digest" | "values" | "startedAt" | "phase" | "since"> {
   return {
     id: run.id,
-    rollout: run.rollout,
-    bundle: run.target.bundle,
+    ...revertFactsOf(run),
     version: run.target.version,
     digest: run.target.digest,
     values: run.target.given,
-    back: isRollbackRun(run),
-    ...(keepsVersions(run) && { recordsOnly: true }),
-    ...(run.target.removes && { removes: true }),
     startedAt: formatTimestamp(run.startedAt),
     phase: run.phase.kind,
     since: formatTimestamp(phaseSince(run)),
@@ -139,6 +122,8 @@ function sitesWithOlderValues(run: Run, members: ReadonlyMap<string, FleetMember
   for (const member of run.superseded === undefined ? members.values() : []) {
     if ((member.site.valuesSince ?? member.recordFloors) === undefined || !run.sites.has(member.id)) continue;
     const site = siteState(member, run.target.bundle);
+    // After a revert, the site's version may refuse the newest values, so no run could bring them.
+    if (run.sites.get(member.id)?.outcome === "ineligible" && run.sites.get(member.id)?.code === "variable") continue;
     if (site.item !== undefined && site.item.record < valuesSince(site) && member.retired !== true)
       found.push(member.id);
   }

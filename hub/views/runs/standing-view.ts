@@ -3,11 +3,13 @@ import type { RolloutWarning, RolloutWarningCode, StandingView } from "../../../
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { formatCount, releaseName, targetName } from "../../../shared/texts/labels.ts";
+import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import { keepsVersions } from "../../rollout/model/purpose.ts";
 import { isStopped } from "../../rollout/model/run.ts";
 import { runNumber } from "../../rollout/model/run-id.ts";
+import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { aboutSites, finishSentences, joinSentences, type Sentence } from "../../rollout/status/sentences.ts";
 import type { BehindReason, Standing } from "../../rollout/status/standing.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
@@ -98,9 +100,9 @@ function stoppedStable(standing: Standing, { runs }: Snapshot): Warning {
   if (stable?.isStopped !== true) return null;
   const isReplaced = candidate !== null && !standing.isStopped;
   const lift = candidate === null ? `, or lift the stop with ${command(`rollout start ${rollout}`)}` : "";
-  const isKept = candidate === null && runs.some(({ run, status }) => run.id === stable.run && "keeping" in status);
-  const advice = isKept
-    ? `To revert it here too, run ${command(`rollout revert ${rollout}`)}.`
+  const kept = candidate === null && runs.find(({ run, status }) => run.id === stable.run && "keeping" in status);
+  const advice = kept
+    ? `To revert it here too, run ${revertCommand(revertFactsOf(kept.run))}.`
     : `Release a fix${lift}.`;
   return {
     code: "stable-stopped",
@@ -142,15 +144,15 @@ function stoppedBefore(standing: Standing, { runs, standings = [] }: Snapshot): 
 }
 
 /** The warning names no rollout and no person, because these may be another customer's. */
-function stoppedElsewhere(standing: Standing): Warning {
+function stoppedElsewhere(standing: Standing, { runs }: Snapshot): Warning {
   const { rollout, candidate, stable } = standing;
-  const target = (candidate ?? stable)?.target;
-  if (!standing.isStoppedElsewhere || standing.isStopped || target === undefined) return null;
+  const run = runs.find((seen) => seen.run.id === (candidate ?? stable)?.run)?.run;
+  if (!standing.isStoppedElsewhere || standing.isStopped || run === undefined) return null;
   return {
     code: "stopped-elsewhere",
-    title: `Rollout ${rollout} has ${releaseName(target)}, which another rollout has stopped`,
+    title: `Rollout ${rollout} has ${releaseName(run.target)}, which another rollout has stopped`,
     message: "The person who reverted or aborted it has no role for these sites, so they still get it.",
-    next: `If the version is bad here too, run ${command(`rollout revert ${rollout}`)}.`,
+    next: `If the version is bad here too, run ${revertCommand(revertFactsOf(run))}.`,
   };
 }
 

@@ -5,6 +5,7 @@ import { describeBlocked } from "../../../shared/messages/blocked.ts";
 import { ownValue } from "../../../shared/own-value.ts";
 import { hasNotStarted, resultText } from "../../../shared/texts/code-text.ts";
 import { targetName } from "../../../shared/texts/labels.ts";
+import { revertCommand } from "../../../shared/texts/revert-advice.ts";
 import {
   describePin,
   REASON_IN_RUN,
@@ -22,6 +23,7 @@ import type { Run } from "../../rollout/model/run.ts";
 import { rolloutOf } from "../../rollout/model/run-id.ts";
 import type { SiteProgress } from "../../rollout/model/site-progress.ts";
 import { describePause, isPause } from "../../rollout/status/reasons.ts";
+import { revertFactsOf } from "../../rollout/status/revert-facts.ts";
 import { type RunOutlook, statusSentences } from "../../rollout/status/run-status.ts";
 import { joinSentences } from "../../rollout/status/sentences.ts";
 import { siteExplanation } from "../failures/failure-reasons.ts";
@@ -128,7 +130,7 @@ export function revertedReasons(snapshot: Snapshot): (member: FleetMember, bundl
     const revertible = keeping.findLast(
       ({ target, sites }) => target.bundle === bundle && sites.get(id)?.outcome === "succeeded",
     );
-    return staysOnReverted(stop.target.version, stop.run.id, revertible?.rollout);
+    return staysOnReverted(stop.target.version, stop.run.id, revertible && revertCommand(revertFactsOf(revertible)));
   };
 }
 

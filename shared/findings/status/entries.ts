@@ -3,8 +3,8 @@
 import type { FindingView } from "../../api/finding.ts";
 import type { SiteView } from "../../api/fleet.ts";
 import { listFirst } from "../../list-first.ts";
-import { command } from "../../texts/behind-reasons.ts";
 import { formatCount, releaseName } from "../../texts/labels.ts";
+import { revertCommand } from "../../texts/revert-advice.ts";
 import { isOrAre } from "../../texts/site-health.ts";
 import { type Card, cardOf, cardsOf } from "../cards.ts";
 import type { Step } from "../cause.ts";
@@ -201,7 +201,6 @@ function onePerPausedVersion(cards: readonly Card[], { fleet }: EntryContext): C
       ...first,
       severity: (group[0] as Card).severity,
       explains: [...first.explains, ...others],
-      next: first.next?.replace(/rollout revert \S+(?= --reason)/, "$& --all-rollouts"),
       steps: [...(revert === undefined ? [] : [revert]), ...first.steps.filter((step) => !isRevert(step))],
     };
   });
@@ -244,8 +243,8 @@ function fleetEntries(cards: readonly Card[], all: readonly StatusSite[], contex
         ...(elsewhere === 0 ? [] : [`It also runs at ${formatCount(elsewhere, "site")} of other rollouts.`]),
       ],
       explains: group.flatMap((each) => each.warning.explains),
-      next: `To revert it there too, run ${command(`rollout revert ${run.rollout}${group.length > 1 ? " --all-rollouts" : ""}`)}.`,
-      steps: [...group.flatMap((each) => each.notice.steps), ...warning.steps],
+      next: `To revert it there too, run ${revertCommand(run)}.`,
+      steps: [...notice.steps, ...warning.steps],
     };
     return entryOf(card, context);
   });

@@ -3,6 +3,7 @@ import { transitionOf } from "../../../agent/reconcile/transition.ts";
 import type { BundleState, Revision, VersionMarks } from "../../../agent/store/store.ts";
 import { commit, giveUp, isSameRevision, startUpdate, startVerifying } from "../../../agent/target/bundle-state.ts";
 import { decide } from "../../../agent/target/decide.ts";
+import { checkDowngrade } from "../../../agent/target/refuse-downgrade.ts";
 import { compareVersionOrder, type VersionOrder } from "../../../shared/documents/schema-types.ts";
 import { fc } from "../../support/property.ts";
 import { assignmentOf, attemptOf, SINCE, siteAt, version } from "./sample.ts";
@@ -17,6 +18,32 @@ function summary(state: BundleState): string {
   const name = (revision: Revision | null) => revision?.version ?? "-";
   return `${state.state} ${state.running.version}, committed ${name(state.committed)}, previous ${name(state.previous)}, failed ${failed}`;
 }
+
+describe("a site's way back", () => {
+  const after = (...revisions: Revision[]) =>
+    revisions.reduce<BundleState | null>(
+      (before, state) => commit(startUpdate(before, "pos", { state, run: "r-1", up: true }, SINCE), SINCE),
+      null,
+    ) as BundleState;
+  const refusalOf = (bundleState: BundleState, name: string) =>
+    checkDowngrade(assignmentOf(`${name} back`), { bundleState, versionMarks: bundleState.running })?.reason;
+
+  it("outlasts a skipped version, new values and a failed fix", () => {
+    const state = after(version("v1"), version("v3"), version("v3", 2), version("v3", 3));
+    expect(refusalOf(state, "v1")).toBeUndefined();
+    expect(refusalOf(commit(giveUp(start(state, "v4"), UNHEALTHY, SINCE), SINCE), "v1")).toBeUndefined();
+  });
+
+  it("is not opened by a new value if the version forbids every downgrade", () => {
+    expect(refusalOf(after(version("v1"), version("v3!"), version("v3!", 2)), "v1")).toBe("below-floor");
+  });
+
+  it("includes each version that the floor allows, with its last site record", () => {
+    const lowFloor = (name: string, record: number): Revision => ({ ...version(name, record), floor: [1, 2] });
+    const { past } = after(version("v1"), version("v2"), version("v2", 2), lowFloor("v3", 3), lowFloor("v4", 4));
+    expect(past?.map(({ pair, record }) => `v${pair[1]}#${record}`)).toEqual(["v2#2", "v3#3"]);
+  });
+});
 
 describe("the state of a bundle", () => {
   it("moves from the first to the second version", () => {

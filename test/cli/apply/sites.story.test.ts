@@ -84,7 +84,7 @@ test("a wider delegation keeps a merged edit of the same list in root.yaml", asy
 
 test("the first job signs no stale draft, until a pull request asks for it", async () => {
   const { fleet, ship, regionOf } = await sites({ hasApplied: false });
-  expect((await ship(move("s-1", "east"))).text).toMatch(/are not signed.*sites\/s-1.yaml/);
+  expect((await ship(move("s-1", "east"))).text).toMatch(/does not sign sites\/s-1.yaml/);
   await ship(move("s-2", "west"));
   expect([regionOf("s-1"), regionOf("s-2")]).toEqual(["south", "west"]);
   expect(fleet.pushed("main", "sites/s-1.yaml")).toContain("east");

@@ -26,7 +26,7 @@ test("sites are relabelled by selector and from a list, and those that are out o
   const out = await fleet.ok("site", "label", "-l", "region=south", "region=east", ...ADA);
   expect(out.slice(0, 2)).toEqual([
     "sign s-1, s-2: region: south -> east",
-    "pos 1.4.2 is then out of date at s-1, s-2; `skerry rollout start pos --records-only --reason relabelled` renews it in waves",
+    "pos 1.4.2 is then out of date at s-1, s-2; `skerry rollout start pos --records-only --reason relabelled` renews it in waves, once no run is under way",
   ]);
   expect(recordOf(fleet, "s-2")).toMatchObject({
     number: 2,

@@ -25,7 +25,7 @@ async function pausedForCrashes(): Promise<{ lab: CrashLab; sentence: string }> 
   };
 }
 
-const WAY_BACK = "To revert to 1.0.0, run `skerry rollout revert pos --reason TEXT`.";
+const WAY_BACK = "To revert to 1.0.0, run `skerry revert pos --reason TEXT`.";
 
 test("both statuses and the alert say it once, and name the way back", async () => {
   const { lab, sentence } = await pausedForCrashes();

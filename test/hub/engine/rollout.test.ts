@@ -270,7 +270,7 @@ test("a site that stays on a version that another rollout has reverted is told t
   };
   expect(await reasonsAfterRevert("lab-2")).toEqual([
     null,
-    "stays on 1.1.0, which was reverted in run lab-2; `skerry rollout revert shop --reason TEXT` reverts it here",
+    "stays on 1.1.0, which was reverted in run lab-2; `skerry revert pos --to 1.0.0 --reason TEXT` reverts it here",
   ]);
   expect(await reasonsAfterRevert("shop-2")).toEqual([null, null]);
 });
@@ -294,7 +294,7 @@ test("a person starts the version of the file again after the last run, and site
   lab.deploy(rollout("1.0.0"));
   await lab.pass(6);
   const start = { run: "pos-1", verb: "start", who: "kim", reason: "new records" } as const;
-  await expect(lab.hub.act(start)).rejects.toThrow("start is for runs that are completed or reverted or aborted");
+  await expect(lab.hub.act(start)).rejects.toThrow("has not ended");
   await expect(lab.hub.act({ ...start, run: "kiosk-1" })).rejects.toMatchObject({ code: "not-found" });
   await lab.pass(15);
   lab.addSite("s-2", { ring: "shop" }, [], 2);

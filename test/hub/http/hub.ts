@@ -6,6 +6,7 @@ import type {
   RunCommand,
   SiteCommand,
 } from "../../../hub/people/commands.ts";
+import type { BundleRevertPreview } from "../../../hub/rollout/requests/preview-bundle-revert.ts";
 import type { RollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { refusalReason } from "../../../hub/rollout/requests/verb-rules.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
@@ -116,8 +117,11 @@ export class ScriptedHub implements HubPort {
     return this.#snapshot.runs.some(({ run: { id } }) => id === run) ? this.rollback : null;
   }
 
-  previewRevert({ bundle }: { bundle: string }) {
-    return { bundle, to: null, versions: [], runs: [], groups: [], left: [], jobs: [] };
+  bundleRevert: Partial<BundleRevertPreview> = {};
+
+  previewRevert({ bundle }: { bundle: string }): BundleRevertPreview {
+    const [versions, runs] = [["1.2.0"], [{ id: "pos-2", rollout: "pos" }]];
+    return { bundle, to: "1.1.0", versions, runs, groups: [], left: [], jobs: [], ...this.bundleRevert };
   }
 
   async revert(command: { bundle: string }) {

@@ -243,7 +243,7 @@ it("a refused verb is a conflict with the current state of the run", async () =>
     fix: "now possible: pause, promote, skip, revert, abort",
   });
   expect(body.detail).toMatch(
-    /^pos-2 is rolling.* in these phases: paused; phase rolling since 2026-11-02T07:58:30Z: /,
+    /^pos-2 is rolling.* in these phases: paused. The run has been rolling since 2026-11-02T07:58:30Z. /,
   );
 });
 

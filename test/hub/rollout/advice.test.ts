@@ -41,7 +41,10 @@ function adviceOf(fleet: TableFleet): string {
 }
 
 function commandsIn(advice: string): string[] {
-  return Array.from(advice.matchAll(/`skerry rollout (.+?) --reason TEXT`/g), ([, command = ""]) => command);
+  return Array.from(
+    advice.matchAll(/`skerry (?:rollout (.+?)|revert pos) --reason TEXT`/g),
+    ([, command]) => command ?? "skerry revert",
+  );
 }
 
 /** A run that soaks or updates its sites needs nobody. */
@@ -61,7 +64,7 @@ describe.each(SITUATIONS)("the advice for `%s` (situation %#)", (reason, events)
 
   it.each(commands)("works with `%s` alone", (command) => {
     const fleet = fleetAfter(`${events}, ${command} as bob`);
-    if (command.startsWith("revert")) expect(fleet.hub.run("north").revert).toBeDefined();
+    if (command.includes("revert")) expect(fleet.hub.run("north").revert).toBeDefined();
     else expectToGoOn(fleet);
   });
 });
@@ -85,7 +88,7 @@ describe("the way past a suspect version", () => {
     [
       "`resume` if the open wave is healthy",
       "each of ab sees base unhealthy, 30m pass",
-      /revert north.* go on anyway, run `skerry rollout resume/,
+      /revert pos.* go on anyway, run `skerry rollout resume/,
     ],
     [
       "`promote` if the open wave lacks healthy sites",

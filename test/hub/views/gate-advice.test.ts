@@ -31,7 +31,7 @@ it("a run that waits for a broken wave says why, what comes next, and how to go 
       "does not complete, until that wave has 2 healthy sites again. The run waits for a (unhealthy). " +
       'Also, in wave "rest", 0 of 1 sites are updated and healthy.',
   );
-  expect(next).toMatch(/goes on by itself.*rollout revert pos.*rollout resume pos/);
+  expect(next).toMatch(/goes on by itself.*skerry revert pos.*rollout resume pos/);
   expect(heldBy?.[0]).toMatchObject({ reason: "broken", wave: "lab", figures: { healthy: 1, needed: 2 } });
   expect(alert).toBeUndefined();
 });
@@ -43,7 +43,7 @@ it("the alert after the deadline says that the whole first wave has broken later
   expect(words).toContain(sentence);
   expect(alert).toContain(sentence);
   expect(alert).toMatch(/reports: apps\/v1 Deployment shop\/till is not ready/);
-  expect(alert).toMatch(/rollout revert pos.*rollout resume pos/);
+  expect(alert).toMatch(/skerry revert pos.*rollout resume pos/);
 });
 
 const A_IS_SICK = "rollout v1; step; report a committed v1 sick=till";

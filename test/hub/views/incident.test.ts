@@ -43,7 +43,7 @@ test("a failed rollout says that its sites work, what happened, and what to do",
   expect(run.words).toMatch(/^Paused because 1\.1\.0 failed at 2 of 2 sites in wave "lab"/);
   expect(run.words).toMatch(/ Both have rolled back to 1\.0\.0 and are healthy\.$/);
   expect(run.next).toMatch(
-    /^Release a fix, or run `skerry rollout revert pos --reason TEXT`\. .*`skerry-agent status` at s-[12]\.$/,
+    /^Release a fix, or run `skerry revert pos --reason TEXT`\. .*`skerry-agent status` at s-[12]\.$/,
   );
   expect(phaseLabel(run).tone).toBe("bad");
   expect(fleet().sites.map((site) => STATE_LABELS[shownState(site)].text)).toEqual([
@@ -128,7 +128,7 @@ test("an old run says how it had ended before a newer one superseded it", async 
   await lab.pass(30);
   expect(rolloutList(lab.hub.read()).runs.map(({ words }) => words)).toEqual([
     "Completed. Superseded by pos-2.",
-    "Reverted by ada: wrong prices. Superseded by pos-3.",
+    expect.stringMatching(/^Reverted by ada: wrong prices. .*The next run of the rollout is pos-3.$/),
     "Completed: 4 of 4 sites are updated.",
   ]);
 });

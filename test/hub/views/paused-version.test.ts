@@ -18,7 +18,7 @@ test("a paused version has one entry, whose advice reverts it in all rollouts", 
   const status = await skerry("fleet status");
   expect(status.match(/^[✗!] .*?(?=,| \()/gm)).toEqual(["✗ pos 1.1.0 is paused in rollout pos-south"]);
   expect(status).toContain("\n    pos 1.1.0 is paused in rollout pos-north\n");
-  const [, advice = ""] = /`skerry (rollout revert .*?)`/.exec(status) ?? [];
+  const [, advice = ""] = /`skerry (revert .*?)`/.exec(status) ?? [];
   await skerry(`${advice} --who ada`);
   await lab.pass(15);
   expect(new Set(Array.from(lab.sites.values(), (site) => site.version("pos")))).toEqual(new Set(["1.0.0"]));

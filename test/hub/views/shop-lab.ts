@@ -62,6 +62,11 @@ export class ShopLab extends HubLab {
 
   /** Runs the `skerry rollout` commands that a text recommends, in their order. */
   async follow(advice: string | null | undefined): Promise<void> {
+    const [, bundle, to] = /`skerry revert (\S+)(?: --to (\S+))? --reason TEXT`/.exec(advice ?? "") ?? [];
+    if (bundle !== undefined) {
+      await this.hub.revert({ bundle, to, who: "ada", reason: "advice" });
+      return this.pass(15);
+    }
     for (const [, verb, name] of (advice ?? "").matchAll(/`skerry rollout (\w+) (\S+) --reason TEXT`/g))
       await this.ask(verb as Verb, this.fleet().runs.findLast(({ rollout }) => rollout === name)?.id ?? "");
   }

@@ -89,7 +89,7 @@ test("the status of 400 sites with four kinds of trouble takes at most 180 words
   const fleet = fleetView(snapshot);
   const text = statusLines(statusOf(fleet), [], undefined).join("\n");
   expect(text).toContain("400 sites: 372 healthy, 18 offline, 6 rolled back, 4 unhealthy");
-  for (const fact of [CRASH, "skerry rollout revert pos", "OOMKilled", "3 sites are nearly full", "has no backup"])
+  for (const fact of [CRASH, "skerry revert pos", "OOMKilled", "3 sites are nearly full", "has no backup"])
     expect(text).toContain(fact);
   expect(text).toMatch(/^pos +1\.2\.0 +51 of 400 .*\npos-backup .* 20 of 400.*\npos-cameras .* done$/m);
   expect(text.split(/\s+/).length).toBeLessThanOrEqual(180);

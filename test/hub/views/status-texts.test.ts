@@ -25,7 +25,7 @@ function withFullDisk({ report }: Site): Partial<Site> {
 test("a `git revert` does not call the file unusable", async () => {
   const lab = await ShopLab.running();
   for (const version of ["1.1.0", "1.0.0"]) await lab.release(version);
-  expect(lab.view("pos-2")?.words).toBe("Reverted because the file was reverted to 1.0.0. Superseded by pos-3.");
+  expect(lab.view("pos-2")?.words).toMatch(/^Reverted because the file was reverted to 1.0.0. .* is pos-3.$/);
   expect((await lab.notices()).join()).not.toContain("cannot be used");
   expect(resultOf(lab.run("pos-2").run)).toEqual({ result: "reverted" });
 });
