@@ -17,7 +17,7 @@ test("after a Plan has failed, the advice restarts its controller, and names no 
   lab.deploy(rollout("1.1.0"));
   await lab.pass(30);
   expect(fleetView(lab.hub.read()).runs.at(-1)?.next).toMatch(/^Release a fix, because the bundle allows no rollback/);
-  expect(JSON.stringify(statusAtHub(lab.hub.read()))).not.toContain("rollout revert");
+  expect(JSON.stringify(statusAtHub(lab.hub.read()))).not.toMatch(/(rollout|skerry) revert/);
 
   const site = lab.site("s-1");
   const say = site.say.bind(site);

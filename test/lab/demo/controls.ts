@@ -48,9 +48,9 @@ function guideFor({ hub, sites }: Stage, { cuts, canCrash }: { cuts: string; can
 Try this, and watch the page at ${hub.url}/
 
  1. Release a change, and see it move through the waves. Then revert it.
-      sed -i 's/hello/nice to see you/' bundles/pos/manifests/till.yaml
+      sed -i 's/good morning/nice to see you/' bundles/pos/manifests/till.yaml
       skerry release pos --watch
-      skerry rollout revert pos --reason "only a test"
+      skerry revert pos --reason "only a test"
 
  2. Cut the network of a site. It goes on without the hub. Then connect it again.
       curl -X POST ${cuts}/cut/${second.id}

@@ -25,8 +25,8 @@ export interface Fleet {
    * commit.
    */
   forge(version: Release & { key: string }): Promise<Record<string, Uint8Array>>;
-  /** Deploys a version: changes `version` in rollouts/pos.yaml. */
-  deploy(version: string): Promise<void>;
+  /** Deploys a version: writes rollouts/pos.yaml, with the version in place of `VERSION`. */
+  deploy(version: string, rollout?: string): Promise<void>;
   git(...args: string[]): Promise<string>;
   /** Writes a file of the checkout. */
   put(path: string, text: string): void;
@@ -69,10 +69,8 @@ export async function makeFleet(options: {
   rollout: string;
   /** Default: only the one for `pos`. */
   delegations?: readonly Delegation[];
-  /** Gets each command of `skerry`, and each deployment. */
-  onCommand?(command: string): void;
 }): Promise<Fleet> {
-  const { dir, bare, url, hubUrl, hubCa = "", skerry, onCommand } = options;
+  const { dir, bare, url, hubUrl, hubCa = "", skerry } = options;
   const keys = join(dir, "..", "keys");
   mkdirSync(keys, { recursive: true });
   for (const key of ["root", "site", "assign", "pos", "stranger"]) {
@@ -80,10 +78,7 @@ export async function makeFleet(options: {
   }
   await execute("git", ["clone", "--quiet", url, dir]);
   const git = async (...args: string[]) => (await execute("git", ["-C", dir, ...args])).stdout.trim();
-  const run = (...args: string[]) => {
-    onCommand?.(["skerry", ...args].join(" ").replaceAll(keys, "../keys"));
-    return execute(process.execPath, [skerry, ...args], { cwd: dir });
-  };
+  const run = (...args: string[]) => execute(process.execPath, [skerry, ...args], { cwd: dir });
   const put = (path: string, text: string) => {
     mkdirSync(join(dir, path, ".."), { recursive: true });
     writeFileSync(join(dir, path), text);
@@ -93,10 +88,9 @@ export async function makeFleet(options: {
     await git("commit", "--quiet", "--allow-empty", "-m", message);
     await git("push", "--quiet", "origin", "HEAD:main");
   };
-  const build = async ({ version, greeting, stuck = false, policy = "" }: Release) => {
-    put("bundles/pos/bundle.yaml", bundleYaml(version, stuck) + policy);
-    put("bundles/pos/manifests/till.yaml", manifests(greeting, stuck));
-    await commit(`pos ${version}`);
+  const build = async (release: Release) => {
+    writeBundle(put, release);
+    await commit(`pos ${release.version}`);
     await run("bundle", "build", "bundles/pos");
   };
   /** Names the signature after the key `pos`, also if another key made it. */
@@ -145,12 +139,16 @@ export async function makeFleet(options: {
       const staged = await signWithStockTools(release.version, key);
       return filesBelow(staged);
     },
-    deploy: async (version) => {
-      put("rollouts/pos.yaml", options.rollout.replace("VERSION", version));
-      onCommand?.(`git commit -m "Deploy pos ${version}" rollouts/pos.yaml && git push`);
+    deploy: async (version, rollout = options.rollout) => {
+      put("rollouts/pos.yaml", rollout.replace("VERSION", version));
       await commit(`Deploy pos ${version}`);
     },
   };
+}
+
+export function writeBundle(put: Fleet["put"], { version, greeting, stuck = false, policy = "" }: Release): void {
+  put("bundles/pos/bundle.yaml", bundleYaml(version, stuck) + policy);
+  put("bundles/pos/manifests/till.yaml", manifests(greeting, stuck));
 }
 
 function rootYaml(hubUrl: string, hubCa: string, folder: string, delegations: readonly Delegation[]): string {

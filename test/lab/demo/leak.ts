@@ -26,8 +26,7 @@ export const leak: Part = {
   play: async (stage, say) => {
     const { fleet, hub, sites } = stage;
     await fleet.release({ version: LEAKING, greeting: "leaking" });
-    fleet.put("rollouts/pos.yaml", ROLLOUT);
-    await fleet.commit(`Deploy pos ${LEAKING}`);
+    await fleet.deploy(LEAKING, ROLLOUT);
     const { waves } = await runIs(stage, LEAKING, "rolling");
     const early = new Set(waves.slice(0, 2).flatMap((wave) => wave.sites.map(({ site }) => site)));
     const updated = sites.filter(({ id }) => early.has(id));

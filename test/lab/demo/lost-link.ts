@@ -10,8 +10,7 @@ export const lostLink: Part = {
     const [lab] = sites as [Site];
     await fleet.release({ version: VERSION, greeting: "good morning" });
     // The soak must outlast the cut on a busy machine too.
-    fleet.put("rollouts/pos.yaml", ROLLOUT.replace("VERSION", VERSION).replace("soak: 2s", "soak: 12s"));
-    await fleet.commit(`Deploy pos ${VERSION}`);
+    await fleet.deploy(VERSION, ROLLOUT.replace("soak: 2s", "soak: 12s"));
     await everySiteRuns(stage, VERSION, [lab]);
     lab.cut();
     const waiting = await until(`the run waits for ${lab.id}`, PATIENCE_MS, async () => {

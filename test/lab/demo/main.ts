@@ -1,11 +1,9 @@
 /**
- * `npm run demo`: a fleet on this machine. Plays three parts of the story, and keeps
+ * `npm run demo`: a fleet on this machine. Plays four parts of the story, and keeps
  * running. With `--exit` it plays all parts, and the exit code is 0 if all succeed. Options:
  * `--sites N` (3 to 12 real agents, or a retailer with 30 to 3,000 simulated sites),
  * `--k8s real`, `--kubernetes oldest|newest`.
  */
-import { cpSync } from "node:fs";
-import { join } from "node:path";
 import { formatError } from "../../../shared/errors.ts";
 import { isolateGit } from "../../support/isolate-git.ts";
 import { parseOptions } from "../../support/parse-options.ts";
@@ -14,6 +12,8 @@ import { labClusters, realClusters } from "./clusters.ts";
 import { startControls } from "./controls.ts";
 import { leak } from "./leak.ts";
 import { lostLink } from "./lost-link.ts";
+import { seatOperator } from "./operator.ts";
+import { revert, withReleases } from "./releases.ts";
 import { closedStores, retailer } from "./retailer.ts";
 import { shopAt } from "./shops.ts";
 import type { SimulatedFleet } from "./simulated-fleet.ts";
@@ -21,7 +21,7 @@ import { setStage, until } from "./stage.ts";
 import { PATIENCE_MS, type Part, ROLLOUT, STORY } from "./story.ts";
 import { badVersion, followGuide, quietDay, TROUBLE_GUIDE } from "./trouble.ts";
 import { Undo } from "./undo.ts";
-import { admitVisitor, backUp, type Visitor } from "./visitor.ts";
+import { admitVisitor, type Visitor } from "./visitor.ts";
 
 const { values } = parseOptions({
   options: {
@@ -62,27 +62,23 @@ async function showRealAgents(): Promise<void> {
   write(
     `Skerry demo: ${siteCount} sites with ${real ? "real" : "simulated"} Kubernetes API servers, all on 127.0.0.1\n\n`,
   );
+  // A visitor needs some time to see each wave.
+  const rollout = values.exit ? ROLLOUT : ROLLOUT.replaceAll(/soak: \d+s/g, "soak: 8s");
   const stage = await setStage({
     clusters: await (real ? realClusters : labClusters)(siteCount, undo),
-    // A visitor needs some time to see each wave.
-    rollout: values.exit ? ROLLOUT : ROLLOUT.replaceAll(/soak: \d+s/g, "soak: 8s"),
+    rollout,
     labelsOf: (index) => shopAt(index).labels,
     say,
-    onCommand: (command) => say(`$ ${command}`),
     undo,
   });
   await until("each site has a place on the map", PATIENCE_MS, async () => {
     const { sites } = await stage.hub.view();
     return sites.filter(({ labels }) => "lat" in labels && "lon" in labels).length === siteCount;
   });
-  cpSync(stage.fleet.keys, join(stage.dir, "config/skerry/fleets/demo/keys"), { recursive: true });
-  backUp(stage.dir, stage.hub);
-  const visitor = invite(stage.dir, stage.hub);
-  await play(
-    values.exit ? [...STORY, ...(real ? [] : [leak]), lostLink] : [...STORY.slice(0, 2), lostLink],
-    stage,
-    visitor,
-  );
+  const visitor = await seatOperator(stage);
+  write(visitor.invitation);
+  const story = values.exit ? [...STORY, ...(real ? [] : [leak])] : STORY.slice(0, 2);
+  await play([...story, lostLink, revert(visitor, values.exit)], withReleases(stage, visitor, rollout, say), visitor);
   const controls = await startControls(stage, { canCrash: !real });
   undo.add(controls.stop);
   handOver(controls.help, `${visitor.shellLine}; cd ${stage.fleet.dir}`);

@@ -72,8 +72,6 @@ export interface StageOptions {
   /** Returns further labels for the record of a site. */
   labelsOf?(index: number): Record<string, string>;
   say(words: string): void;
-  /** Gets each command that the operator types. */
-  onCommand?(command: string): void;
   undo: Undo;
 }
 
@@ -104,7 +102,6 @@ export async function setStage(options: StageOptions): Promise<Stage> {
     skerry: join(programs, "skerry.js"),
     rollout,
     ...(options.delegations && { delegations: options.delegations }),
-    ...(options.onCommand && { onCommand: options.onCommand }),
   });
   say(`fleet repository with a signed root: ${gitUrl}`);
   const hub = makeHub({

@@ -30,7 +30,6 @@ export const join1: Part = {
   title: "the sites join and get 1.0.0",
   play: async (stage, say) => {
     await stage.fleet.release({ version: "1.0.0", greeting: "welcome", signWith: "ssh-keygen" });
-    say("pos 1.0.0 is built with skerry, signed with ssh-keygen -Y sign, and published");
     await stage.fleet.deploy("1.0.0");
     await everySiteRuns(stage, "1.0.0", stage.sites);
     await runIs(stage, "1.0.0", "completed");
@@ -293,7 +292,7 @@ async function healTime(change: () => Promise<void>, isHealed: () => Promise<voi
 }
 
 function changeOneByte(files: Record<string, Uint8Array>): void {
-  const path = Object.keys(files).find((name) => name.includes("configmap"));
+  const path = Object.keys(files).find((name) => name.includes("configmap") && name.includes("till"));
   const bytes = path === undefined ? undefined : files[path];
   if (path === undefined || bytes === undefined) throw new Error("the forged bundle has no ConfigMap");
   const at = Buffer.from(bytes).indexOf("tampered");

@@ -21,7 +21,7 @@ const FAILED_LOG = ["site", "logs", storeAt(3).id, "--failed"];
 export const TROUBLE_GUIDE = `
 Try this, and watch the page:
   skerry rollout status ${BUNDLE}-south
-  skerry rollout revert ${BUNDLE}-south --all-rollouts --reason "the till fails"
+  skerry revert ${BUNDLE} --reason "the till fails"
   skerry site ls --state offline
   skerry site show "Essen 1"
   skerry ${FAILED_LOG.join(" ")}
