@@ -11,6 +11,7 @@ import {
   type LiveView,
   type ObservedPod,
   objectAt,
+  unseenReason,
 } from "../../shared/kubernetes/kube-object.ts";
 import { replicasIn } from "../../shared/kubernetes/replicas.ts";
 import { mountedClaims } from "../../shared/render/losses.ts";
@@ -45,17 +46,26 @@ export function unplacedPods(update: UpdateAtSite): UnplacedPods | null {
     if (cause === null) return [];
     const isReplaced = podsHash(update.running, name) !== podsHash(update.next, name);
     // A revert also deletes the workload whose place a renamed one takes.
-    const replaced = old === undefined ? droppedWorkloads(update) : isReplaced ? [name] : [];
-    const replacesReadyPod = replaced.some((each) => update.live.pods?.get(each)?.some(({ isReady }) => isReady));
+    const replaced = old === undefined ? droppedWorkloads(update) : isReplaced ? [old] : [];
+    const replacesReadyPod = replaced.some((each) => hasReadyPod(each, update.live));
     const { kind, namespace, name: own } = wanted.ref;
     return [{ message: `no new Pod of ${kind} ${namespace}/${own} could start, because ${cause}`, replacesReadyPod }];
   });
   return found.find(({ replacesReadyPod }) => replacesReadyPod) ?? found[0] ?? null;
 }
 
-function droppedWorkloads({ running, next }: UpdateAtSite): string[] {
+function droppedWorkloads({ running, next }: UpdateAtSite): RenderedObject[] {
   const staying = new Set(next.objects.map(({ ref }) => formatRef(ref)));
-  return (running?.objects ?? []).map(({ ref }) => formatRef(ref)).filter((name) => !staying.has(name));
+  return (running?.objects ?? []).filter(({ ref }) => hasPods(ref) && !staying.has(formatRef(ref)));
+}
+
+/** Just after its start, the agent may have seen neither the workload nor its Pods. */
+function hasReadyPod({ ref, object }: RenderedObject, live: LiveView): boolean {
+  if (!hasPods(ref) || isJob(ref) || replicasIn(object) === 0) return false;
+  const pods = live.pods?.get(formatRef(ref));
+  if (pods !== undefined) return pods.some(({ isReady }) => isReady);
+  const workload = live.objects.get(formatRef(ref));
+  return unseenReason(live, ref) !== undefined || (workload?.verdict.health === "healthy" && workload.scaledTo !== 0);
 }
 
 /** k3s installs a HelmChart with a Job. A DaemonSet's Pods tolerate a cordon and pressure. */

@@ -3,7 +3,7 @@ import { clusterNode } from "../../../agent/observe/nodes.ts";
 import { type JsonObject, type KubeObject, objectAt } from "../../../shared/kubernetes/kube-object.ts";
 import { deployment, labSite } from "./lab-site.ts";
 import { map } from "./order.ts";
-import { reach, specOf, statefulSet, volumes, withPod } from "./recovery.ts";
+import { reach, specOf, statefulSet, untilSays, volumes, withPod } from "./recovery.ts";
 import { revert } from "./undo.ts";
 
 type Site = Awaited<ReturnType<typeof labSite>>;
@@ -111,6 +111,9 @@ it("a revert waits while the workload is ready, and an emergency does not", asyn
   await setNodes(site, CORDONED);
   site.assign(1, [till("v1")], {}, { back: true });
   await expectWait(site, /is cordoned/);
+  site.restart();
+  await setNodes(site, CORDONED);
+  await untilSays(site, "is cordoned");
   expect(await specOf(site, till("v2"))).toMatchObject({ template: { spec: { hostname: "v2" } } });
   site.assign(3, [till("v3")], {}, { emergency: true });
   await site.until("committed", () => site.state() === "committed 1.2.0");

@@ -7,7 +7,15 @@ import type { BundleManifest } from "../../../shared/documents/bundle-manifest.t
 import type { RootDocument } from "../../../shared/documents/root.ts";
 import { noJournal, type SignedDocument } from "../../../shared/ports.ts";
 import type { Files } from "../../lab/git/repository.ts";
-import { filesOfBundle, keys, signedBundle, signedFiles, signedRoot, signedSite } from "../../support/fleet.ts";
+import {
+  configMap,
+  filesOfBundle,
+  keys,
+  signedBundle,
+  signedFiles,
+  signedRoot,
+  signedSite,
+} from "../../support/fleet.ts";
 import { type FleetMemory, fleetMemory } from "./memory.ts";
 
 const ROOT = signedRoot();
@@ -167,6 +175,21 @@ test("files are verified only for versions that a rollout names", async () => {
   const versions = (await look()).bundles.get("pos");
   expect(versions?.get("1.0.0")).toMatchObject({ filesChecked: false });
   expect(versions?.get("1.1.0")).toMatchObject({ filesChecked: true });
+});
+
+test("the hub notes what a named version offers to other bundles, and what its Pods need", async () => {
+  const spec = { template: { spec: { containers: [{ envFrom: [{ secretRef: { name: "login" } }] }] } } };
+  const till = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "till", namespace: "shop" }, spec };
+  repository.commit(
+    "bundles/pos",
+    filesOfBundle(signedBundle({ seq: 1 }, [till, configMap("prices", { tax: "7" })])),
+    "1.0.0",
+  );
+  repository.commit("main", rollout("1.0.0"), "deploy");
+  expect((await look()).bundles.get("pos")?.get("1.0.0")).toMatchObject({
+    offers: ["ConfigMap shop/prices", "the key tax of ConfigMap shop/prices"],
+    needs: ["Secret shop/login"],
+  });
 });
 
 test.each([
