@@ -6,7 +6,7 @@ import { FleetMoment } from "../../../hub/views/pages/fleet-moment.ts";
 import { rolloutPage } from "../../../hub/views/pages/run-page.ts";
 import { OnCallLab } from "../views/on-call-lab.ts";
 
-const REVERT = /`skerry (?:rollout )?revert pos --reason TEXT`/;
+const REVERT = /`skerry revert pos --reason TEXT`/;
 const SLOW = { site: { deadline: "30m", offlineAfter: "5s", reportEvery: "3h" } };
 const SCALE = { "pos-scale": { bundle: "pos-scale", version: "1.0.0" } };
 
@@ -118,6 +118,24 @@ test("a usual night sends nothing after a revert, and a shop that stays dark wit
   for (const id of ["s-3", "s-5"]) await Promise.all([lab.mend(id), lab.reconnect(id)]);
   await lab.wait(90, 10);
   expect(opened(lab).map(({ title }) => title)).toContain("Shop 1 went offline with pos 1.1.0, which was reverted");
+});
+
+test("the alert for canaries that lost their links by day does not end with their usual night", async () => {
+  const [lab, north] = [await OnCallLab.withSites(12), ["s-1", "s-3", "s-5", "s-7", "s-9", "s-11"]];
+  await lab.cut(...north);
+  await lab.wait(600, 60);
+  await lab.mend(...north);
+  await lab.wait(480, 60);
+  await release(lab, { waves: [{ name: "canary", sites: { region: "north" }, soak: "1d" }, { name: "rest" }] });
+  await lab.wait(60, 30);
+  await lab.cut(...north);
+  await lab.wait(180, 30);
+  await lab.mend(...north);
+  await lab.wait(120, 30);
+  expect(lab.messages().filter(({ kind }) => kind === "paused")).toMatchObject([{ state: "open" }]);
+  await lab.cut(...north);
+  await lab.wait(180, 60);
+  expect(lab.messages()).toEqual([]);
 });
 
 test("a version that is paused in 31 rollouts names a few of them", async () => {
