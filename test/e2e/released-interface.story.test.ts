@@ -18,10 +18,12 @@ import { releasedPrograms } from "../support/released-programs.ts";
  * Counts have no zeros. No agent runs at that time, and 0.2.0 still counted a site as healthy.
  * 0.3.0 sent a held site two versions back while it verified; now the hub waits for its commit.
  * 0.10.0 counted a site that fell silent during the update of `printer` as a failure with a code.
+ * After a start of the hub, the preview of 0.11.0 refused each version that no rollout file named.
  */
 const CORRECTED = [
   / > \.conditions: healthy:number$|^skerry rollout revert .*counts: held:number$/,
   /\.waves\[]\.counts: timedOut:number$|printer.* > \.waves\[]\.sites\[]: code:string$/,
+  /signage\/preview\S+ > \.: refused:string$/,
 ];
 
 const LONG = { timeout: 900_000 };
