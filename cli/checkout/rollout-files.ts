@@ -6,14 +6,15 @@ import { AppError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
-import { remembered } from "../git/git-session.ts";
+import { readObjects, remembered } from "../git/git-session.ts";
 import { findBlobs } from "../git/repository.ts";
-import { gitText, gitTextOrNull } from "../git/run-git.ts";
+import { gitText } from "../git/run-git.ts";
 import { readText, readTextOrEmpty } from "../sign/signed-files.ts";
 import type { Checkout } from "./checkout.ts";
 
 /** A bundle's branch keeps at most this many versions, so older edits do not matter. */
 const SEARCHED_EDITS = 100;
+const TREE_ENTRY = /(?<=100\d{3} )[a-z0-9-]+\.yaml/g;
 
 export interface RolloutOfBundle {
   name: string;
@@ -160,13 +161,16 @@ async function editsOf(folder: string, file: string, tip: string): Promise<{ com
 
 /** Returns the file for the same bundle and sites that the commit has deleted, if there is one. */
 async function formerName(folder: string, commit: string, text: string): Promise<string | undefined> {
-  const diff = ["diff-tree", "-r", "--name-only", "--diff-filter=D", `${commit}^`, commit, "--", "rollouts"];
-  const deleted = await remembered([folder, ...diff], () => gitTextOrNull(folder, diff));
+  // Reading the two trees needs no further process of Git.
+  const trees = await readObjects(folder, [`${commit}^:rollouts`, `${commit}:rollouts`]);
+  const [before = [], after = []] = trees.map(
+    (tree): string[] => tree?.bytes.toString("latin1").match(TREE_ENTRY) ?? [],
+  );
   const taskOf = (yaml: unknown): unknown[] => {
     const { bundle = null, sites = null } = parseDocument(String(yaml), { schema: "failsafe" }).toJSON() ?? {};
     return [bundle, sites];
   };
-  for (const file of deleted ? deleted.split("\n") : []) {
+  for (const file of before.flatMap((name) => (after.includes(name) ? [] : `rollouts/${name}`))) {
     const [old] = await findBlobs(folder, [`${commit}^:${file}`]);
     if (equalJson(taskOf(old), taskOf(text))) return file;
   }
