@@ -254,6 +254,7 @@ render:
   - sample-values.ts
   - secret-variables.ts
   - strategic-merge.ts
+  - substitute.ts
   - selector-overlap.ts
   - values-hash.ts
   - variable-values.ts

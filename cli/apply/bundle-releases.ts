@@ -15,11 +15,11 @@ import { imagesInFiles } from "../build/images/lock-file.ts";
 import type { Draft } from "../checkout/draft.ts";
 import { rolloutRule } from "../checkout/half-signed.ts";
 import { refuseNewSecrets } from "../checkout/print-commit.ts";
-import { rolloutsOf } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { type PublishedVersion, readHistory, readSignedManifest } from "../git/bundle-history.ts";
 import { readCommittedText, requireClean } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
+import type { ChangeLine } from "../inspect/field-changes.ts";
 import type { VersionContent } from "../inspect/versions.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { causesOf } from "../release/cause-commits.ts";
@@ -37,14 +37,26 @@ import { signRelease } from "../release/run-release.ts";
 import { hasSameContent } from "../release/versions/choose-version.ts";
 import { differentValueWarnings } from "../secrets/different-values.ts";
 import { chooseVersions, publishedVersion, type VersionMove } from "./choose-versions.ts";
-import { attempt, type Comparison, keysOfRule, type Step, someOf, touches, withOneSigner } from "./comparison.ts";
-import { describeMove, moveTitle, rolloutAtBase } from "./describe-move.ts";
-import type { SourceFolder } from "./fleet-files.ts";
+import {
+  attempt,
+  type Comparison,
+  keysOfRule,
+  type SourceFolder,
+  type Step,
+  someOf,
+  touches,
+  withOneSigner,
+} from "./comparison.ts";
+import { describeMove, moveTitle } from "./describe-move.ts";
+import { diffAtSites } from "./describe-sites.ts";
+import { rolloutAtBase } from "./fleet-files.ts";
 import { collecting, remindersAmong } from "./reminders.ts";
 import { noteBuildSettings } from "./review-notes.ts";
 import { noRollbackText, rollbackRemarks, type TrackedRollout, trackRollouts } from "./rollbacks.ts";
 import { RunPreview } from "./run-preview.ts";
+import type { SiteMove } from "./site-objects.ts";
 import { noteOwnBranch, noteUnlocked, rangesOf } from "./unlocked-sources.ts";
+import { noteOverridden, otherRollouts } from "./unreached-sites.ts";
 
 export async function compareBundle(fleet: Comparison, folder: SourceFolder, runs: RunPreview): Promise<void> {
   const { path, source, rollouts } = folder;
@@ -88,6 +100,7 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
     const moves = await chooseVersions(comparison, release, tracked, runs);
     if (moves.length === 0 && touches(changed, [path]))
       notice("warning", own, `the change of ${path} makes no new version`);
+    await noteOverridden(comparison, folder, release, runs);
     if (moves.length > 0 && signing.dryRun) await noteUnlocked(comparison, release, digests, own);
     const forward = moves.flatMap((move) => (move.isRollback ? [] : move.rollouts));
     const lacking = forward.flatMap((rollout) => runs.sitesLackingValues(rollout, release.built.manifest));
@@ -275,8 +288,9 @@ async function releaseStep(
   };
   const target = publishedVersion(release, version) ?? { manifest: next, digest: built.digest };
   const paths = [...draft.paths, ...rollouts.map(({ file }) => file)];
-  const shown = { since: before?.manifest.version, after: plannedContent(plan), target, history: plan.history, paths };
-  const [changes, effects] = [describeRelease(plan, review), new Set<string>()];
+  const shown = { before, after: plannedContent(plan), target, history: plan.history, paths };
+  const [preface, changes]: [ChangeLine[], ChangeLine[]] = [[], []];
+  const [sites, effects] = [new Map<string, SiteMove>(), new Set<string>()];
   let stops: string | undefined;
   let rollsBack: Step["rollsBack"];
   for (const rollout of rollouts) {
@@ -286,19 +300,24 @@ async function releaseStep(
     const { schedule, ...moved } = await describeMove(comparison, rollout, { ...shown, by }, runs);
     const remarks = isRollback ? await rollbackRemarks(comparison, rollout, version, runs) : [];
     for (const line of [schedule, ...remarks]) effects.add(line);
+    preface.push(...moved.preface);
     for (const line of moved.changes) changes.push(line);
+    for (const site of moved.sites) sites.set(site.id, site);
     if (rollsBack !== "partly") rollsBack = moved.rollsBack;
     const obstacle = move.obstacles?.get(rollout);
     if (obstacle !== undefined)
       comparison.notice("no rollback", draft.paths, noRollbackText(rollout, obstacle, schedule));
   }
-  await noteOtherFiles(comparison, release, move);
+  noteReplacedVersions(comparison, release, move);
+  const isRevert = rollouts.some(({ change }) => change === "reverted");
+  const moved = release.rollouts.map((each) => each.name);
+  const others = await otherRollouts(comparison, { ...shown, moved, isRevert, paths: draft.paths }, runs);
   const ofMoves = rolloutRule(root);
   const step: Step = {
     title: moveTitle(name, before?.manifest.version, version, rollsBack),
     bundle: name,
-    changes,
-    effects: [...effects],
+    changes: [...preface, ...describeRelease(plan, review, diffAtSites([...sites.values()])), ...changes],
+    effects: [...effects, ...others],
     rollsBack,
     stops,
     paths,
@@ -345,27 +364,18 @@ async function versionBefore(
     : await findVersion(comparison.signing.checkout.repository, release.name, found.version);
 }
 
-/** Names versions that people have written, and that the release replaces or leaves behind. */
-async function noteOtherFiles(
-  { signing, changed, notice }: Comparison,
+/** Names versions that people have written, and that the release replaces. */
+function noteReplacedVersions(
+  { changed, notice }: Comparison,
   release: BuiltRelease,
   { version, rollouts }: VersionMove,
-): Promise<void> {
+): void {
   for (const { file, present } of rollouts) {
     if (present.version === version || release.taken.includes(present.version)) continue;
     notice(
       changed.has(file) ? "error" : "warning",
       [file],
       `${file} names ${present.version}, which does not exist, so ${version} replaces it. To choose a number, write it into bundle.yaml`,
-    );
-  }
-  const reverted = rollouts.flatMap(({ change, present }) => (change === "reverted" ? present.version : []));
-  for (const { file, written = "" } of reverted.length === 0 ? [] : await rolloutsOf(signing.checkout, release.name)) {
-    if (!reverted.includes(written) || release.rollouts.some((each) => each.file === file)) continue;
-    notice(
-      "waiting",
-      release.draft.paths,
-      `the sites of ${file} keep ${written}, which has the reverted change. To move them too, write \`version: ${version}\` into that file after this merge`,
     );
   }
 }

@@ -32,21 +32,21 @@ export async function compareFleet(
   const client = new HubClient(signing.context, {});
   try {
     const hub = await readHub(client, receiver, signing.dryRun);
-    const comparison = { ...receiver, ...change, signing, roots, policyPaths, hub };
+    const rollouts = await readRolloutFiles({ ...receiver, signing });
+    const folders = await readFolders({ ...receiver, signing }, rollouts);
+    const comparison = { ...receiver, ...change, signing, roots, policyPaths, hub, rollouts, folders };
     noteChangedChecks(comparison);
-    const rollouts = await readRolloutFiles(comparison);
-    const folders = await readFolders(comparison, rollouts);
     await attempt(receiver, ["root", "head.json"], () => compareRoots(comparison));
     const records = await compareRecords(comparison);
     await attempt(receiver, ["sealed", "sites"], () => compareDrafts(comparison, records));
     const runs = new RunPreview(comparison, records);
-    await noteDroppedBundles(comparison, rollouts, runs);
+    await noteDroppedBundles(comparison, runs);
     for (const each of folders) await compareBundle(comparison, each, runs);
-    await compareRollouts(comparison, rollouts, folders, runs);
-    await attempt(receiver, ["rollouts"], () => noteUnselectedSites(comparison, rollouts, runs));
-    await noteDeletions(comparison, folders, runs);
-    await attempt(receiver, [], () => deliverRecords(comparison, records, rollouts, runs));
-    if (change.catchesUp) await attempt(receiver, [], () => compareSites(comparison, rollouts, runs));
+    await compareRollouts(comparison, runs);
+    await attempt(receiver, ["rollouts"], () => noteUnselectedSites(comparison, runs));
+    await noteDeletions(comparison, runs);
+    await attempt(receiver, [], () => deliverRecords(comparison, records, runs));
+    if (change.catchesUp) await attempt(receiver, [], () => compareSites(comparison, runs));
   } finally {
     await client.close();
   }

@@ -5,7 +5,6 @@ import { readHistory } from "../git/bundle-history.ts";
 import { lastChange } from "../git/repository.ts";
 import { querySites } from "../inspect/site-query.ts";
 import type { Comparison } from "./comparison.ts";
-import type { OpenRollout } from "./fleet-files.ts";
 import { refusalOf } from "./rollout-edits.ts";
 import type { RunPreview } from "./run-preview.ts";
 import { siteDifferences, type Wanted } from "./site-differences.ts";
@@ -13,11 +12,7 @@ import { siteDifferences, type Wanted } from "./site-differences.ts";
 /** The hub polls the repository, so it may take this long to read a change. */
 const UNREAD_MS = 3_600_000;
 
-export async function compareSites(
-  { hub, signing, notice }: Comparison,
-  rollouts: readonly OpenRollout[],
-  preview: RunPreview,
-): Promise<void> {
+export async function compareSites({ hub, signing, notice, rollouts }: Comparison, preview: RunPreview): Promise<void> {
   if (hub === null) return;
   const { repository } = signing.checkout;
   const isRecent = (time: number): boolean => signing.context.now - time < UNREAD_MS;

@@ -3,8 +3,11 @@
 import type { RolloutList } from "../../shared/api/fleet.ts";
 import { BUNDLE_NAMESPACE } from "../../shared/documents/bundle-manifest.ts";
 import { listFirst } from "../../shared/list-first.ts";
+import type { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
+import type { BundleSource } from "../build/bundle-source.ts";
 import { ErrorList } from "../build/error-list.ts";
 import type { SigningRule } from "../checkout/own-keys.ts";
+import type { RolloutOfBundle } from "../checkout/rollout-files.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { explainError } from "../error-details.ts";
 import { HubClient } from "../hub-client.ts";
@@ -58,6 +61,17 @@ export interface Receiver {
   notice(kind: Notice["kind"], paths: readonly string[], text: string): void;
 }
 
+export interface OpenRollout extends RolloutOfBundle, ReturnType<typeof openRolloutFile> {
+  text: string;
+}
+
+export interface SourceFolder {
+  path: string;
+  source: BundleSource;
+  /** These files get the folder's versions. It is null if that is not clear, which is an error. */
+  rollouts: OpenRollout[] | null;
+}
+
 export interface Comparison extends Receiver {
   signing: SigningContext;
   roots: RootChain;
@@ -67,6 +81,9 @@ export interface Comparison extends Receiver {
   changed: ReadonlySet<string>;
   /** These are the file with the settings of the policies, and their folder. */
   policyPaths: readonly string[];
+  /** These are the valid rollout files and the bundles' folders of the work tree. */
+  rollouts: readonly OpenRollout[];
+  folders: readonly SourceFolder[];
   /** Is true for `skerry apply --catch-up`. */
   catchesUp?: boolean;
   /** This is null if the hub cannot be asked. */

@@ -6,9 +6,6 @@
 import type { RunView } from "../../shared/api/fleet.ts";
 import type { BundleManifest } from "../../shared/documents/bundle-manifest.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
-import { matchesLabels } from "../../shared/documents/label-selector.ts";
-import type { Rollout } from "../../shared/documents/rollout.ts";
-import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import type { SiteRecord } from "../../shared/documents/site-record.ts";
 import { AppError } from "../../shared/errors.ts";
 import { formatCount } from "../../shared/texts/labels.ts";
@@ -21,10 +18,10 @@ import { deliveryByRun, isUnderWay } from "../records/next-run.ts";
 import { rendersDifferently } from "../records/relabel.ts";
 import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { attempt, type Comparison, someOf } from "./comparison.ts";
-import type { OpenRollout } from "./fleet-files.ts";
 import { parseRecord, valuesAt } from "./folder-history.ts";
 import { RunPreview } from "./run-preview.ts";
 import type { RecordState } from "./signed-documents.ts";
+import { isSelected } from "./site-moves.ts";
 
 /** A record gets its time from the signer's clock, and reaches the hub somewhat later. */
 const CLOCK_SLACK_MS = 300_000;
@@ -32,10 +29,9 @@ const CLOCK_SLACK_MS = 300_000;
 export async function deliverRecords(
   comparison: Comparison,
   states: ReadonlyMap<string, RecordState>,
-  rollouts: readonly OpenRollout[],
   runs: RunPreview,
 ): Promise<void> {
-  const { signing, hub, changed, catchesUp } = comparison;
+  const { signing, hub, changed, catchesUp, rollouts } = comparison;
   const { repository } = signing.checkout;
   const isEdited = ({ before, record }: RecordState): boolean => before !== null && before !== record;
   // A pull request that changes no site needs none of this, which is slow in a large fleet.
@@ -46,7 +42,7 @@ export async function deliverRecords(
     const history = await attempt(comparison, [file], () => readHistory(repository, spec.bundle));
     const manifest = history?.versions.find((each) => each.manifest.version === spec.version)?.manifest;
     if (manifest === undefined) continue;
-    const served = [...states.values()].filter(({ record }) => isServed(record, spec));
+    const served = [...states.values()].filter(({ record }) => isSelected(spec, record));
     const merged = served.filter((state) => isEdited(state) && differs(manifest, state.before, state));
     const run = lastRuns?.findLast((each) => each.rollout === name);
     if (hub === null || run === undefined) {
@@ -95,10 +91,6 @@ export async function deliverRecords(
     else if (isNew) await deliver(comparison, hub, run, sites, []);
     else wait(comparison, name, sites, `the run ${run.id} has not brought them`);
   }
-}
-
-function isServed({ retired, labels, bundles }: SiteRecord, { bundle, sites }: Rollout): boolean {
-  return retired !== true && matchesLabels(sites, labels) && matchesAnyPattern(bundles, bundle);
 }
 
 function idsOf(states: readonly RecordState[]): string[] {

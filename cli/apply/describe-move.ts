@@ -6,23 +6,19 @@ import type { RunView } from "../../shared/api/fleet.ts";
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import type { Rollout } from "../../shared/documents/rollout.ts";
 import { durationMs } from "../../shared/documents/schema-types.ts";
-import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { formatCount, formatDuration } from "../../shared/texts/labels.ts";
-import { ErrorList } from "../build/error-list.ts";
 import type { BundleHistory } from "../git/bundle-history.ts";
-import { findBlobs } from "../git/repository.ts";
 import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { type ChangeLine, fieldChanges, formatChange, weighted, yamlLines } from "../inspect/field-changes.ts";
-import { findVersion } from "../inspect/versions.ts";
-import { describeVersion } from "../release/describe-version.ts";
-import type { Comparison, Step } from "./comparison.ts";
+import type { Comparison, OpenRollout, Step } from "./comparison.ts";
 import { describeLateSites, isDetour, lateGroups, previewRollback } from "./describe-rollback.ts";
-import type { OpenRollout } from "./fleet-files.ts";
+import { rolloutAtBase } from "./fleet-files.ts";
 import type { PreviewedVersion, RunPreview } from "./run-preview.ts";
+import { type SitesOfRun, sitesOfRun } from "./site-moves.ts";
 
 export interface Move {
-  /** The step shows the changes since this version. */
-  since: string | undefined;
+  /** The title of the step names this version. */
+  before: BundleVersion | null;
   after: BundleVersion;
   /** The hub plans the run for this. */
   target: PreviewedVersion;
@@ -38,73 +34,40 @@ export function moveTitle(name: string, from: string | undefined, to: string, ro
   return from === to ? `${name} ${to}, with a changed rollout file` : `${name} ${from ?? "(new)"} -> ${to}`;
 }
 
-/** Returns null if the file is new, or was not valid. */
-export async function rolloutAtBase({ signing, base }: Comparison, file: string): Promise<Rollout | null> {
-  const [bytes] = await findBlobs(signing.checkout.repository.folder, [`${base}:${file}`]);
-  return bytes ? await new ErrorList().attempt<Rollout | null>(() => openRolloutFile(bytes, file).spec, null) : null;
+interface DescribedMove extends SitesOfRun {
+  /** Says when the sites get the version. */
+  schedule: string;
+  /** These lines follow the changes of the objects. */
+  changes: ChangeLine[];
+  rollsBack: Step["rollsBack"];
 }
 
-/** Says when the sites get the version, and what they get beyond the changes of the step. */
 export async function describeMove(
   comparison: Comparison,
   rollout: OpenRollout,
   move: Move,
   runs: RunPreview,
-): Promise<{ schedule: string; changes: ChangeLine[]; rollsBack: Step["rollsBack"] }> {
-  const { target, paths } = move;
-  const changes = await furtherChanges(comparison, rollout, move, runs);
-  if (move.by !== "rollback")
-    return { schedule: await runs.describe(rollout, target, paths), changes, rollsBack: undefined };
-  const { version } = target.manifest;
-  const preview = await previewRollback(comparison, rollout, version, paths);
-  return {
-    schedule: await runs.describe(rollout, target, paths, preview),
-    changes: [...changes, ...(preview === null ? [] : await describeLateSites(comparison, preview, move))],
-    rollsBack: preview !== null && lateGroups(preview, version).some(isDetour) ? "partly" : "wholly",
-  };
-}
-
-/** Returns the edits of the file, and the changes at sites that run another version than it. */
-async function furtherChanges(
-  comparison: Comparison,
-  rollout: OpenRollout,
-  move: Move,
-  runs: RunPreview,
-): Promise<ChangeLine[]> {
+): Promise<DescribedMove> {
   const { name, file, spec } = rollout;
-  const { since, after, history } = move;
+  const { target, paths } = move;
+  const { version } = target.manifest;
   const atBase = await rolloutAtBase(comparison, file);
-  const edits = settingChanges(rollout, atBase);
   const former = atBase ?? (await renamedRollout(comparison, spec));
   for (const text of former === undefined ? [] : lostCaution(former, spec))
     comparison.notice("warning", [file], `${file} ${text}`);
-  if (atBase?.version === after.manifest.version) return edits;
   const { hub } = comparison;
-  const known = hub?.rollouts.some((each) => each.name === name) ? await hub.readRuns(name) : [];
-  const run = known.findLast((each) => each.rollout === name);
+  const isKnown = atBase?.version !== version && hub?.rollouts.some((each) => each.name === name);
+  const run = isKnown ? (await hub?.readRuns(name))?.findLast((each) => each.rollout === name) : undefined;
   if (run !== undefined) notePause(comparison, rollout, run, move);
-  const running = [...(await runs.runningDigests(rollout))];
-  const total = running.reduce((sum, [, count]) => sum + count, 0);
-  const others = history.versions.filter(
-    ({ manifest }) => manifest.version !== since && manifest.version !== after.manifest.version,
-  );
-  const sitesOf = (digest: string): number => running.find(([short]) => digest.startsWith(short))?.[1] ?? 0;
-  const mostRun = others.find(({ digest }) => total > 0 && 2 * sitesOf(digest) >= total);
-  const version = (mostRun ?? others.find(({ manifest }) => manifest.version === atBase?.version))?.manifest.version;
-  if (version === undefined) return edits;
-  const fact = mostRun
-    ? `${name} has ${version} at ${sitesOf(mostRun.digest)} of ${formatCount(total, "site")}`
-    : `${file} has ${version}`;
-  const replaces = run === undefined || run.phase === "completed" ? "" : `, and this replaces the run ${run.id}`;
-  const before = await findVersion(comparison.signing.checkout.repository, spec.bundle, version);
-  return [
-    ...edits,
-    ...weighted("vital", [`${fact}${replaces}. These sites get all changes since ${version}:`]),
-    ...weighted(
-      "log",
-      describeVersion(before, after, history).map(({ text }) => `    ${text}`),
-    ),
-  ];
+  const preview = move.by === "rollback" ? await previewRollback(comparison, rollout, version, paths) : undefined;
+  const schedule = await runs.describe(rollout, target, paths, preview);
+  const records = (runs.sites.get(name) ?? []).flatMap((id) => runs.records.get(id)?.record ?? []);
+  const digests = await runs.runningDigests(spec.bundle);
+  const { sites, preface } = await sitesOfRun(comparison, rollout, { ...move, run, records, digests });
+  const late = preview ? await describeLateSites(comparison, preview, move, sites) : [];
+  const isPartly = preview && lateGroups(preview, version).some(isDetour);
+  const rollsBack = preview === undefined ? undefined : isPartly ? "partly" : "wholly";
+  return { schedule, sites, preface, changes: [...settingChanges(rollout, atBase), ...late], rollsBack };
 }
 
 /** A new file takes the place of a file for the same bundle and sites that this change deletes. */

@@ -13,8 +13,9 @@ import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { type ChangeLine, weighted } from "../inspect/field-changes.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { describeVersion } from "../release/describe-version.ts";
-import { type Comparison, someOf } from "./comparison.ts";
-import type { OpenRollout } from "./fleet-files.ts";
+import { type Comparison, type OpenRollout, someOf } from "./comparison.ts";
+import { diffAtSites } from "./describe-sites.ts";
+import type { SiteMove } from "./site-objects.ts";
 
 /** A hub that has just started needs some seconds to read the fleet repository. */
 const START_SECONDS = 30;
@@ -68,6 +69,7 @@ export async function describeLateSites(
   comparison: Comparison,
   preview: FilePreview,
   { after, history }: { after: BundleVersion; history: BundleHistory },
+  moved: readonly SiteMove[],
 ): Promise<ChangeLine[]> {
   const { name, version: wanted } = after.manifest;
   const lines: ChangeLine[] = [];
@@ -77,7 +79,16 @@ export async function describeLateSites(
     lines.push(...weighted("vital", [`at ${someOf(sites)}, ${what}. Compared with ${wanted}, that means:`]));
     if (history.versions.every(({ manifest }) => manifest.version !== version)) continue;
     const content = await findVersion(comparison.signing.checkout.repository, name, version);
-    lines.push(...describeVersion(after, content, history).map((line) => ({ ...line, text: `    ${line.text}` })));
+    const ids = new Set(sites);
+    const detour = moved.flatMap(({ id, after: given }) =>
+      ids.has(id) ? { id, before: given, after: { ...given, version: content } } : [],
+    );
+    lines.push(
+      ...describeVersion(after, content, history, diffAtSites(detour)).map((line) => ({
+        ...line,
+        text: `    ${line.text}`,
+      })),
+    );
   }
   return lines;
 }

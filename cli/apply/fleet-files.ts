@@ -2,28 +2,22 @@
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import type { Rollout } from "../../shared/documents/rollout.ts";
 import { dnsLabel } from "../../shared/documents/schema-types.ts";
 import { AppError, formatError } from "../../shared/errors.ts";
 import { listFolder } from "../../shared/files/list-folder.ts";
 import { openRolloutFile } from "../../shared/repository/open-rollout-file.ts";
 import { type BundleSource, readBundleSource } from "../build/bundle-source.ts";
-import { type RolloutOfBundle, rolloutsToRelease } from "../checkout/rollout-files.ts";
+import { ErrorList } from "../build/error-list.ts";
+import { rolloutsToRelease } from "../checkout/rollout-files.ts";
+import { findBlobs } from "../git/repository.ts";
 import { readText } from "../sign/signed-files.ts";
-import { attempt, type Comparison } from "./comparison.ts";
+import { attempt, type Comparison, type OpenRollout, type SourceFolder } from "./comparison.ts";
 
-export interface OpenRollout extends RolloutOfBundle, ReturnType<typeof openRolloutFile> {
-  text: string;
-}
-
-export interface SourceFolder {
-  path: string;
-  source: BundleSource;
-  /** These files get the folder's versions. It is null if that is not clear, which is an error. */
-  rollouts: OpenRollout[] | null;
-}
+type Reader = Pick<Comparison, "signing" | "notice">;
 
 /** A rollout comes after those that it waits for. `deployed` is the version in the work tree. */
-export async function readRolloutFiles(comparison: Pick<Comparison, "signing" | "notice">): Promise<OpenRollout[]> {
+export async function readRolloutFiles(comparison: Reader): Promise<OpenRollout[]> {
   const { folder } = comparison.signing.checkout.repository;
   const unsorted = new Map<string, OpenRollout>();
   for (const entry of (await listFolder(join(folder, "rollouts"))).filter((each) => /\.ya?ml$/.test(each))) {
@@ -49,7 +43,7 @@ function requireName(name: string, where: string, pattern: string): void {
   throw new AppError("schema", "this name is not allowed", { where, fix });
 }
 
-export async function readFolders(comparison: Comparison, files: readonly OpenRollout[]): Promise<SourceFolder[]> {
+export async function readFolders(comparison: Reader, files: readonly OpenRollout[]): Promise<SourceFolder[]> {
   const { checkout } = comparison.signing;
   const folders: SourceFolder[] = [];
   for (const name of await listFolder(join(checkout.repository.folder, "bundles"))) {
@@ -81,7 +75,7 @@ export async function readFolders(comparison: Comparison, files: readonly OpenRo
   return folders;
 }
 
-async function readSource({ signing, notice }: Comparison, name: string): Promise<BundleSource | null> {
+async function readSource({ signing, notice }: Reader, name: string): Promise<BundleSource | null> {
   const path = `bundles/${name}`;
   const folder = join(signing.checkout.repository.folder, path);
   const entries = (await stat(folder)).isDirectory() ? await listFolder(folder) : [];
@@ -91,4 +85,10 @@ async function readSource({ signing, notice }: Comparison, name: string): Promis
   }
   if (entries.length > 0) notice("warning", [path], `${path} has no effect, because it has no bundle.yaml`);
   return null;
+}
+
+/** Returns null if the file is new, or was not valid. */
+export async function rolloutAtBase({ signing, base }: Comparison, file: string): Promise<Rollout | null> {
+  const [bytes] = await findBlobs(signing.checkout.repository.folder, [`${base}:${file}`]);
+  return bytes ? await new ErrorList().attempt<Rollout | null>(() => openRolloutFile(bytes, file).spec, null) : null;
 }

@@ -8,9 +8,8 @@ import { matchesAnyPattern } from "../../shared/documents/schema-types.ts";
 import type { BundleSource } from "../build/bundle-source.ts";
 import { sourceAt } from "../build/content/source-paths.ts";
 import { readHistory } from "../git/bundle-history.ts";
-import { type Comparison, someOf } from "./comparison.ts";
-import { rolloutAtBase } from "./describe-move.ts";
-import type { OpenRollout, SourceFolder } from "./fleet-files.ts";
+import { type Comparison, type SourceFolder, someOf } from "./comparison.ts";
+import { rolloutAtBase } from "./fleet-files.ts";
 import type { RunPreview } from "./run-preview.ts";
 
 const PIPELINE_FILE =
@@ -50,11 +49,7 @@ export async function noteBuildSettings(
 }
 
 /** Without a hub, a site is taken to run the bundles of the rollouts that select it. */
-export async function noteDroppedBundles(
-  { notice }: Comparison,
-  rollouts: readonly OpenRollout[],
-  runs: RunPreview,
-): Promise<void> {
+export async function noteDroppedBundles({ notice, rollouts }: Comparison, runs: RunPreview): Promise<void> {
   const edited = [...runs.records.values()].flatMap(({ before, record }) =>
     before === null || record.retired === true || equalJson(before.bundles, record.bundles) ? [] : { before, record },
   );
@@ -77,11 +72,8 @@ export async function noteDroppedBundles(
 }
 
 /** Names the sites that a narrower selector or a deleted file leaves without any rollout. */
-export async function noteUnselectedSites(
-  comparison: Comparison,
-  rollouts: readonly OpenRollout[],
-  runs: RunPreview,
-): Promise<void> {
+export async function noteUnselectedSites(comparison: Comparison, runs: RunPreview): Promise<void> {
+  const { rollouts } = comparison;
   for (const file of [...comparison.changed].filter((each) => /^rollouts\/[^/]+\.yaml$/.test(each))) {
     const before = await rolloutAtBase(comparison, file);
     const exists = existsSync(join(comparison.signing.checkout.repository.folder, file));

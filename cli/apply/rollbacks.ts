@@ -12,8 +12,7 @@ import type { BundleVersion } from "../inspect/diff-bundles.ts";
 import { findVersion } from "../inspect/versions.ts";
 import { isStillSigned } from "../release/plan-release.ts";
 import { changedFields } from "../release/versions/reverted-content.ts";
-import { type Comparison, someOf } from "./comparison.ts";
-import type { OpenRollout } from "./fleet-files.ts";
+import { type Comparison, type OpenRollout, someOf } from "./comparison.ts";
 import { revertSince, sitesWithOtherValues } from "./folder-history.ts";
 import type { RunPreview } from "./run-preview.ts";
 

@@ -24,23 +24,29 @@ import { bundleRule } from "../release/review-release.ts";
 import { rollbackWarnings } from "../release/versions/rollback-warnings.ts";
 import { readSignedDocument, writeJournaled, writeUnsigned } from "../sign/signed-files.ts";
 import { draftAuthorization, writeRolloutAuthorization } from "../sign/write-rollout-authorization.ts";
-import { attempt, type Comparison, keysOfRule, type Step, someOf, withOneSigner } from "./comparison.ts";
-import { describeMove, moveTitle, rolloutAtBase } from "./describe-move.ts";
-import type { OpenRollout, SourceFolder } from "./fleet-files.ts";
+import {
+  attempt,
+  type Comparison,
+  keysOfRule,
+  type OpenRollout,
+  type Step,
+  someOf,
+  withOneSigner,
+} from "./comparison.ts";
+import { describeMove, moveTitle } from "./describe-move.ts";
+import { diffAtSites } from "./describe-sites.ts";
+import { rolloutAtBase } from "./fleet-files.ts";
 import { obstacleTo, returnableVersions, rollbackAdvice, rollbackRemarks, trackRollouts } from "./rollbacks.ts";
 import { RunPreview } from "./run-preview.ts";
+import { otherRollouts } from "./unreached-sites.ts";
 
-export async function compareRollouts(
-  comparison: Comparison,
-  rollouts: readonly OpenRollout[],
-  folders: readonly SourceFolder[],
-  runs: RunPreview,
-): Promise<void> {
+export async function compareRollouts(comparison: Comparison, runs: RunPreview): Promise<void> {
+  const { rollouts, folders } = comparison;
   const histories = new Map<string, BundleHistory>();
   for (const rollout of rollouts) {
     const { name, file, spec, where } = rollout;
     const { bundle, version } = spec;
-    noteAwaited(comparison, rollout, rollouts, folders);
+    noteAwaited(comparison, rollout);
     if (runs.starting.has(name)) continue;
     await attempt(comparison, [file], async () => {
       const history = histories.get(bundle) ?? (await readHistory(comparison.signing.checkout.repository, bundle));
@@ -165,7 +171,7 @@ async function versionStep(
   runs: RunPreview,
 ): Promise<Step> {
   const { signing } = comparison;
-  const { file, spec } = rollout;
+  const { name, file, spec } = rollout;
   const { versions } = history;
   const atBase = await rolloutAtBase(comparison, file);
   const from = atBase?.version;
@@ -193,20 +199,34 @@ async function versionStep(
   const isPromotion = !isRollback && atBase !== null && from !== spec.version;
   for (const warning of before && isPromotion ? await lossWarnings(signing.checkout.repository, before, after) : [])
     comparison.notice("warning", [file], warning);
-  const move = { since, after, target: after, history, by: isRollback ? "rollback" : "person", paths: [file] } as const;
-  const { schedule, changes, rollsBack } = await describeMove(comparison, rollout, move, runs);
+  const move = {
+    before,
+    after,
+    target: after,
+    history,
+    by: isRollback ? "rollback" : "person",
+    paths: [file],
+  } as const;
+  const { schedule, sites, preface, changes, rollsBack } = await describeMove(comparison, rollout, move, runs);
+  // The sites of a new file may have the bundle from another file.
+  const old =
+    atBase === null && sites.length > 0 ? (sites.find((site) => site.before.version)?.before.version ?? after) : before;
+  const isSame = since === spec.version && sites.length === 0;
+  const lines = isSame ? [] : describeVersion(old, after, history, diffAtSites(sites));
+  const change = { moved: [name], before, after, isRevert: isRollback, paths: [file] };
   return {
     title: moveTitle(spec.bundle, from, spec.version, rollsBack),
     bundle: spec.bundle,
     changes: [
       ...weighted(
         "vital",
-        since === from || since === spec.version ? [] : [`compared with the newest version, ${since}:`],
+        since === from || isSame || sites.length > 0 ? [] : [`compared with the newest version, ${since}:`],
       ),
-      ...(since === spec.version ? [] : describeVersion(before, after, history)),
+      ...preface,
+      ...lines,
       ...changes,
     ],
-    effects: [schedule],
+    effects: [schedule, ...(from === spec.version ? [] : await otherRollouts(comparison, change, runs))],
     rollsBack,
     stops: isRollback || atBase === null ? undefined : stopSentence(before, after, [atBase.values, spec.values]),
     paths: [file],
@@ -264,12 +284,7 @@ export function refusalOf(hub: Pick<RolloutList, "rollouts"> | null, { name, fil
 }
 
 /** The hub would let such a run wait for ever. */
-function noteAwaited(
-  { notice }: Comparison,
-  rollout: OpenRollout,
-  all: readonly OpenRollout[],
-  folders: readonly SourceFolder[],
-): void {
+function noteAwaited({ notice, rollouts: all, folders }: Comparison, rollout: OpenRollout): void {
   const ownerOf = (name: string): string | undefined =>
     folders.find(({ rollouts }) => rollouts?.some((each) => each.name === name))?.path;
   const { file, spec } = rollout;
@@ -297,11 +312,7 @@ function noteAwaited(
 }
 
 /** Deleting files removes nothing from the sites, so that no mistake can empty the fleet. */
-export async function noteDeletions(
-  { signing, notice }: Comparison,
-  folders: readonly SourceFolder[],
-  runs: RunPreview,
-): Promise<void> {
+export async function noteDeletions({ signing, notice, folders }: Comparison, runs: RunPreview): Promise<void> {
   const { repository } = signing.checkout;
   const exists = (path: string): boolean => existsSync(join(repository.folder, path));
   for (const { name, remove, source } of await readNewestManifests(repository)) {

@@ -24,9 +24,8 @@ import { type PublishedVersion, versionOrder } from "../git/bundle-history.ts";
 import { withExclusiveSites } from "../inspect/exclusive-sites.ts";
 import { variableOf } from "../secrets/values-file.ts";
 import { isValid } from "../sign/newer-in-history.ts";
-import { type Comparison, someOf } from "./comparison.ts";
+import { type Comparison, type OpenRollout, someOf } from "./comparison.ts";
 import { lateGroups } from "./describe-rollback.ts";
-import type { OpenRollout } from "./fleet-files.ts";
 import { type EntryIds, entryIdsOf, type RecordState } from "./signed-documents.ts";
 
 /** This is a version that is published, or is about to be. */
@@ -38,6 +37,8 @@ export class RunPreview {
   readonly starting = new Set<string>();
   /** Holds the versions of these runs, each as `BUNDLE@VERSION`. */
   readonly planned = new Set<string>();
+  /** Holds the ids of the sites of these runs, by rollout. */
+  readonly sites = new Map<string, string[]>();
   readonly #comparison: Comparison;
   readonly records: ReadonlyMap<string, RecordState>;
   #known: { bundle: string | undefined; fleet: FleetExport } | undefined;
@@ -126,12 +127,12 @@ export class RunPreview {
     });
   }
 
-  /** Counts the rollout's sites by the short digest of the version that they run. */
-  async runningDigests({ spec }: OpenRollout): Promise<Map<string, number>> {
-    const items = (await this.fleet(spec.bundle)).sites
-      .filter(({ labels }) => matchesLabels(spec.sites, labels))
-      .flatMap(({ runs }) => runs.filter(({ bundle }) => bundle === spec.bundle));
-    return new Map([...Map.groupBy(items, ({ digest }) => digest)].map(([digest, { length }]) => [digest, length]));
+  /** Maps the id of each site that runs the bundle to the short digest of its version. */
+  async runningDigests(bundle: string): Promise<Map<string, string>> {
+    const { sites } = await this.fleet(bundle);
+    return new Map(
+      sites.flatMap(({ id, runs }) => runs.flatMap((each) => (each.bundle === bundle ? [[id, each.digest]] : []))),
+    );
   }
 
   /** Returns true if the floor of a selected site forbids this version. */
@@ -164,7 +165,9 @@ export class RunPreview {
       const kind = this.#comparison.changed.has(file) ? "warning" : "reminder";
       for (const text of rollback === undefined ? warnings : [])
         this.#comparison.notice(kind, [file, ...paths], `${file}: ${text}`);
-      const count = formatCount(plan.waves.flatMap(({ sites }) => sites).length, "site");
+      const ids = plan.waves.flatMap(({ sites }) => sites);
+      this.sites.set(name, ids);
+      const count = formatCount(ids.length, "site");
       const left = [...Map.groupBy(plan.left, ({ why }) => why)].map(
         ([why, same]) => `; leaves out ${someOf(same.map(({ site }) => site))} (${why})`,
       );

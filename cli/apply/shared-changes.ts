@@ -2,31 +2,41 @@
 
 import { type ChangeLine, weighted } from "../inspect/field-changes.ts";
 import type { Step } from "./comparison.ts";
+import { groupsOf } from "./site-objects.ts";
 
-/** Holds the line of an object, and the lines of its fields. */
-interface Block {
+/** Holds one changed field of an object, or all lines of a new object. */
+interface Part {
   step: Step;
   head: ChangeLine;
-  fields: ChangeLine[];
+  lines: ChangeLine[];
 }
 
-/** Takes the changes that several bundles have in common out of their steps. */
+/** Takes the changes that several steps have in common out of these steps. */
 export function splitSharedChanges(steps: readonly Step[]): { shared: Step[]; own: Step[] } {
-  const blocks = steps.flatMap(blocksOf).filter(({ head, fields }) => head.text.startsWith("~") && fields.length > 0);
-  const bundlesOf = (same: readonly Block[]): number => new Set(same.map(({ step }) => step.bundle)).size;
-  const groups = [...Map.groupBy(blocks, ({ fields }) => fields.map(({ text }) => text).join("\n")).values()].filter(
-    (same) => bundlesOf(same) > 1,
+  const parts = steps.flatMap(partsOf);
+  const common = groupsOf(parts, ({ lines }) => lines.map(({ text }) => text)).filter((same) =>
+    same.some(({ step }) => step !== same[0].step),
   );
-  const moved = new Set(groups.flat().flatMap(({ head, fields }) => [head, ...fields]));
-  const shared = groups.map((same) => ({
-    title: `The same change in ${bundlesOf(same)} bundles:`,
-    changes: [
-      ...same.map(({ step, head }) => ({ ...head, text: `${head.text}, in ${step.bundle}` })),
-      ...(same[0]?.fields ?? []),
-    ],
-    effects: [],
-    paths: [],
-  }));
+  const moved = new Set(common.flat().flatMap(({ lines }) => lines));
+  const staying = new Set(parts.flatMap(({ head, lines }) => (lines.some((line) => moved.has(line)) ? [] : head)));
+  for (const { head } of common.flat()) if (!staying.has(head)) moved.add(head);
+  const places = new Map(parts.map(({ head }, index) => [head, index]));
+  const shared = groupsOf(common, (same) => same.map(({ head }) => places.get(head))).map((fields) => {
+    const [same] = fields;
+    const count = new Set(same.map(({ step }) => step)).size;
+    const isByBundle = new Set(same.map(({ step }) => step.bundle)).size === count;
+    const nameOf = ({ bundle, paths }: Step) =>
+      isByBundle ? bundle : paths.filter((each) => each.startsWith("rollouts/")).join(", ");
+    return {
+      title: `The same change in ${count} ${isByBundle ? "bundles" : "rollouts"}:`,
+      changes: [
+        ...same.map(({ step, head }) => ({ ...head, text: `${head.text}, in ${nameOf(step)}` })),
+        ...fields.flatMap(([{ lines }]) => lines),
+      ],
+      effects: [],
+      paths: [],
+    };
+  });
   const own = steps.map(({ changes = [], ...step }) => {
     const kept = changes.filter((line) => !moved.has(line));
     const isSplit = kept.length > 0 && kept.length < changes.length;
@@ -35,11 +45,15 @@ export function splitSharedChanges(steps: readonly Step[]): { shared: Step[]; ow
   return { shared, own };
 }
 
-function blocksOf(step: Step): Block[] {
-  const blocks: Block[] = [];
+function partsOf(step: Step): Part[] {
+  const parts: Part[] = [];
+  let head: ChangeLine | undefined;
   for (const line of step.bundle === undefined ? [] : (step.changes ?? [])) {
-    if (line.text.startsWith(" ")) blocks.at(-1)?.fields.push(line);
-    else blocks.push({ step, head: line, fields: [] });
+    const last = parts.at(-1);
+    if (!line.text.startsWith(" ")) head = /^[~+] /.test(line.text) ? line : undefined;
+    else if (head === undefined) continue;
+    else if (last?.head === head && (head.text.startsWith("+") || /^ {4}[ +-]/.test(line.text))) last.lines.push(line);
+    else parts.push({ step, head, lines: [line] });
   }
-  return blocks;
+  return parts;
 }

@@ -21,6 +21,7 @@ import { RECORD_BRANCHES } from "../sign/lost-documents.ts";
 import { TRUST_BRANCH } from "../sign/newer-in-history.ts";
 import { readSiteRecord } from "../sign/write-site-records.ts";
 import { attempt, type Comparison, NAMED, someOf, touches } from "./comparison.ts";
+import { objectsOfRecords } from "./site-moves.ts";
 
 /** Describes a site that has a signed record in the checkout. */
 export interface RecordState {
@@ -134,7 +135,8 @@ export async function compareRecords(comparison: Comparison): Promise<Map<string
   const paths = ready.map(({ record }) => `sites/${record.id}.json`);
   const take = (): Promise<void> => publishDocuments(comparison, paths);
   const title = `publish the signed records of ${formatCount(ready.length, "site")}`;
-  if (ready.length > 0 && (await comparison.step({ title, effects: [], changes: describeRecords(ready), paths, take })))
+  const changes = [...describeRecords(ready), ...(await objectsOfRecords(comparison, ready))];
+  if (ready.length > 0 && (await comparison.step({ title, effects: [], changes, paths, take })))
     for (const state of ready) states.set(state.record.id, state);
   return states;
 }

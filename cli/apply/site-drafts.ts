@@ -26,6 +26,7 @@ import { formatStaleDrafts, parseStaleDrafts, STALE_DRAFTS_FILE } from "../sign/
 import { differingKeys, type SiteDraft, siteDraft } from "../sign/write-site-records.ts";
 import { attempt, type Comparison, keysOfRule, type NeededKey, someOf } from "./comparison.ts";
 import { describeRecords, type EntryIds, entryIdsOf, publishDocuments, type RecordState } from "./signed-documents.ts";
+import { objectsOfRecords } from "./site-moves.ts";
 
 /** The other keys say who a site is and what it accepts, so only a key holder may change them. */
 const EDITABLE: ReadonlySet<string> = new Set(["labels", "values", "bundles", "displayName", "address"]);
@@ -199,7 +200,7 @@ async function signEdits(
   let published = edits;
   const isTaken = await comparison.step({
     title: `sign the records of ${formatCount(edits.length, "site")}`,
-    changes: describeRecords(edits),
+    changes: [...describeRecords(edits), ...(await objectsOfRecords(comparison, edits))],
     effects: moved.length === 0 ? [] : await labelEffects(signing, moved, { isDelivered: true }),
     paths: ["sites", "sealed", STALE_DRAFTS_FILE],
     keys: [

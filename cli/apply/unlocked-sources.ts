@@ -11,8 +11,7 @@ import { type ImageLock, readLock } from "../build/images/lock-file.ts";
 import { openDraft } from "../checkout/draft.ts";
 import { repositoryName } from "../git/repository.ts";
 import type { BuiltRelease } from "../release/plan-release.ts";
-import { type Comparison, someOf } from "./comparison.ts";
-import type { SourceFolder } from "./fleet-files.ts";
+import { type Comparison, type SourceFolder, someOf } from "./comparison.ts";
 
 /** Names what a release looks up again each time. */
 export function rangesOf(source: BundleSource): string[] {

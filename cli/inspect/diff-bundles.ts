@@ -1,6 +1,6 @@
 import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { agentDeploymentRef, FIRST_DEPLOYMENT } from "../../shared/kubernetes/agent-deployment.ts";
-import { formatRef } from "../../shared/kubernetes/kube-object.ts";
+import { formatRef, type JsonObject } from "../../shared/kubernetes/kube-object.ts";
 import {
   compareVersions,
   type ObjectChange,
@@ -9,7 +9,7 @@ import {
 } from "../../shared/mirror/compare-versions.ts";
 import type { NumberedVersion } from "../../shared/version-order.ts";
 import type { ChangeLine } from "./field-changes.ts";
-import { objectLines } from "./object-lines.ts";
+import { type FieldLines, objectLines } from "./object-lines.ts";
 import { formerNames, restartNotes, restartsItself, withNewNames } from "./object-pairs.ts";
 
 export type BundleVersion = VersionContent;
@@ -37,9 +37,11 @@ export function changesBetween(before: BundleVersion, after: BundleVersion): Obj
   return compareVersions(before, after).changes.filter(({ name }) => !staysInRemoval(name, after));
 }
 
-function staysInRemoval(name: string, { manifest }: BundleVersion): boolean {
+export function staysInRemoval(name: string, { manifest }: BundleVersion): boolean {
   return manifest.remove === true && name.startsWith(AGENT_DEPLOYMENT);
 }
+
+export type Differ = typeof diffBundles;
 
 /**
  * Returns one line for each object, marked `+` if added, `-` if removed and `~` if changed. The
@@ -50,26 +52,50 @@ export function diffBundles(
   after: BundleVersion,
   { notes, published = [] }: { notes?: ReadonlyMap<string, string>; published?: readonly NumberedVersion[] } = {},
 ): ChangeLine[] {
-  const [old, next] = objectsToCompare(before, after, published);
+  return diffObjects(...objectsToCompare(before, after, published))
+    .filter(({ name }) => !staysInRemoval(name, after))
+    .flatMap((diff) => diffLines(diff, notes?.get(diff.name)));
+}
+
+type Objects = ReadonlyMap<string, JsonObject>;
+
+export interface ObjectDiff {
+  name: string;
+  sign: "+" | "-" | "~";
+  restarts: readonly string[];
+  fields: readonly FieldLines[];
+}
+
+/** If `next` has only some of the new objects, `all` has the workloads that may restart. */
+export function diffObjects(old: Objects, next: Objects, all = next): ObjectDiff[] {
   const former = formerNames(old, next);
-  const workloads = [...next.values()].filter(restartsItself);
+  const workloads = [...all.values()].filter(restartsItself);
   const replaced = new Set(former.values());
-  const names = [...new Set([...old.keys(), ...next.keys()])].filter(
-    (name) => !replaced.has(name) && !staysInRemoval(name, after),
-  );
-  return names.toSorted().flatMap((name): ChangeLine[] => {
+  const names = [...new Set([...old.keys(), ...next.keys()])].filter((name) => !replaced.has(name));
+  return names.toSorted().flatMap((name): ObjectDiff[] => {
     const [from, to] = [old.get(former.get(name) ?? name), next.get(name)];
     if (from && to && equalJson(from, to)) return [];
     const fields = to ? objectLines(from && withNewNames(from, former), to) : [];
     const restarts = from && to ? restartNotes(from, to, workloads) : [];
-    const remarks = [notes?.get(name) ?? [], restarts].flat().join(", ");
-    const isVital = !to || restarts.length > 0 || fields.some(({ weight }) => weight === "vital");
-    const text = `${from && to ? "~" : to ? "+" : "-"} ${name}${remarks && ` (${remarks})`}`;
-    return [
-      { text, weight: isVital ? "vital" : "object" },
-      ...fields.map((field) => ({ ...field, text: `    ${field.text}` })),
-    ];
+    return [{ name, sign: from && to ? "~" : to ? "+" : "-", restarts, fields }];
   });
+}
+
+/** `where` follows the name of the object. */
+export function diffLines({ name, sign, restarts, fields }: ObjectDiff, note?: string, where = ""): ChangeLine[] {
+  const lines = fields.flatMap((field) => field.lines);
+  const remarks = [note ?? [], restarts].flat().join(", ");
+  const isVital = sign === "-" || restarts.length > 0 || lines.some(({ weight }) => weight === "vital");
+  return [
+    { text: `${sign} ${name}${where}${remarks && ` (${remarks})`}`, weight: isVital ? "vital" : "object" },
+    ...lines.map((line) => ({ ...line, text: `    ${line.text}` })),
+  ];
+}
+
+/** Returns true if the difference has this field, a part of it, or a field that contains it. */
+export function changesField(diff: ObjectDiff | undefined, pointer: string): boolean {
+  const contains = (outer: string, inner: string): boolean => `${inner}/`.startsWith(`${outer}/`);
+  return diff?.fields.some((each) => contains(each.pointer, pointer) || contains(pointer, each.pointer)) === true;
 }
 
 /**

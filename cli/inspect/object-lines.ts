@@ -10,18 +10,29 @@ const PINNED_IMAGE = /^([\w./:-]+)@(sha256:[0-9a-f]{64})$/;
 /** kubectl copies the whole Secret into this annotation. */
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-export function objectLines(before: JsonObject | undefined, after: JsonObject): ChangeLine[] {
+/** Holds the lines of one changed field. The pointer of a whole new object is empty. */
+export interface FieldLines {
+  pointer: string;
+  lines: ChangeLine[];
+}
+
+export function objectLines(before: JsonObject | undefined, after: JsonObject): FieldLines[] {
   const [old, next] = [withoutSecrets(before ?? {}), withoutSecrets(after)];
   const secrets = [...new Set([...old.secrets.keys(), ...next.secrets.keys()])].flatMap((pointer) => {
     const [from, to] = [old.secrets.get(pointer), next.secrets.get(pointer)];
-    if (from === undefined || to === undefined) return `${pointer} is ${to === undefined ? "removed" : "new"}`;
-    return equalJson(from, to) ? [] : `${pointer} changes`;
+    const what = to === undefined ? "is removed" : from === undefined ? "is new" : "changes";
+    return what === "changes" && equalJson(from, to)
+      ? []
+      : { pointer, lines: weighted("field", [`${pointer} ${what}`]) };
   });
   const open =
     before === undefined
-      ? [...newImages(next.open), ...weighted("field", yamlLines("+", next.open))]
-      : fieldChanges(old.open, next.open).flatMap(changeLines);
-  return [...open, ...weighted("field", secrets)];
+      ? [{ pointer: "", lines: [...newImages(next.open), ...weighted("field", yamlLines("+", next.open))] }]
+      : fieldChanges(old.open, next.open).map((each) => ({
+          pointer: jsonPointer(each.path),
+          lines: changeLines(each),
+        }));
+  return [...open, ...secrets];
 }
 
 function changeLines(change: FieldChange): ChangeLine[] {

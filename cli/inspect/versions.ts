@@ -8,11 +8,13 @@ import type { TrustedRoot } from "../../shared/verify/root.ts";
 import { readStagedBundle } from "../build/staged-bundle.ts";
 import {
   allVersions,
+  type PublishedVersion,
   readHistory,
   readSignedManifest,
   type VersionEntry,
   versionOrder,
 } from "../git/bundle-history.ts";
+import { remembered } from "../git/git-session.ts";
 import { filesAt, type Repository, readFiles } from "../git/repository.ts";
 import { validSigners } from "../sign/signers.ts";
 
@@ -67,7 +69,10 @@ export async function findVersion(repository: Repository, name: string, version:
     const staged = await readStagedBundle(folder, name, version);
     return { state: "built", digest: sha256Hex(staged.document.body), ...staged };
   }
-  const { manifest, digest, commit } = published;
+  return remembered([folder, "content", published.commit], () => readPublished(folder, published));
+}
+
+async function readPublished(folder: string, { manifest, digest, commit }: PublishedVersion): Promise<VersionContent> {
   const committed = await readFiles(folder, await filesAt(folder, commit, "files/"));
   const content = new Map(committed.map(({ path, bytes }) => [path, bytes]));
   const files = manifest.files.map(({ path }) => ({ path, bytes: content.get(`files/${path}`) ?? Buffer.alloc(0) }));

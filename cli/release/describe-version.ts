@@ -4,16 +4,17 @@ import type { Rollout } from "../../shared/documents/rollout.ts";
 import type { KubeObject } from "../../shared/kubernetes/kube-object.ts";
 import { replicasOfWorkloads, runsPods } from "../../shared/kubernetes/runs-pods.ts";
 import { ownValue } from "../../shared/own-value.ts";
+import { SHARED_FILES } from "../build/content/hotfix-files.ts";
 import { commitChanges } from "../build/content/locked-git.ts";
 import { allVersions, type BundleHistory } from "../git/bundle-history.ts";
-import { type BundleVersion, diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
+import { type BundleVersion, type Differ, diffBundles, removalEffect } from "../inspect/diff-bundles.ts";
 import { type ChangeLine, weighted } from "../inspect/field-changes.ts";
 import { diffNotes } from "./moves/diff-notes.ts";
 import type { MoveReview } from "./moves/review-moves.ts";
 import type { ReleasePlan } from "./plan-release.ts";
 
-export function describeRelease(plan: ReleasePlan, { moves }: MoveReview): ChangeLine[] {
-  return describeVersion(plan.before, plannedContent(plan), plan.history, moves);
+export function describeRelease(plan: ReleasePlan, { moves }: MoveReview, diff?: Differ): ChangeLine[] {
+  return describeVersion(plan.before, plannedContent(plan), plan.history, diff, moves);
 }
 
 /** Returns the content with the name and the place in the history that the release gives it. */
@@ -26,11 +27,13 @@ export function describeVersion(
   before: BundleVersion | null,
   after: BundleVersion,
   history: BundleHistory,
+  diff: Differ = diffBundles,
   moves: MoveReview["moves"] = [],
 ): ChangeLine[] {
   const { epoch, source, remove } = after.manifest;
+  const sharedCommit = source.inputs[SHARED_FILES]?.slice(0, 9);
   const oldEpoch = before?.manifest.epoch ?? epoch;
-  const lines = diffBundles(before, after, { notes: diffNotes(before, after, moves), published: allVersions(history) });
+  const lines = diff(before, after, { notes: diffNotes(before, after, moves), published: allVersions(history) });
   const removal = (): string =>
     moves.some(({ stage }) => stage === "handed-over")
       ? "the sites delete only the objects that are not marked to stay"
@@ -39,7 +42,8 @@ export function describeVersion(
     ...weighted("vital", [
       ...(oldEpoch === epoch ? [] : [`epoch of the delegation: ${oldEpoch} -> ${epoch}`]),
       ...commitChanges(before?.manifest.source.inputs ?? {}, source.inputs),
-      ...(lines.length > 0 ? [] : ["the same content"]),
+      ...(sharedCommit ? [`${source.path} reads the shared files as they were in the commit ${sharedCommit}`] : []),
+      ...(lines.length > 0 ? [] : [diff === diffBundles ? "the same content" : "the sites keep the same objects"]),
     ]),
     ...lines,
     ...weighted("vital", remove === true ? [removal()] : []),

@@ -87,7 +87,7 @@ function orderText([epoch, seq]: VersionOrder, published: readonly NumberedVersi
   return named?.version ?? `version number ${seq} of epoch ${epoch}`;
 }
 
-function objectsByName(
+export function objectsByName(
   { manifest, files }: VersionContent,
   published: readonly NumberedVersion[],
 ): Map<string, JsonObject> {

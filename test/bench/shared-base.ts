@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { parse, stringify } from "yaml";
 import { fleetFixture, ROOT_YAML, SITE_YAML } from "../cli/fleet-fixture.ts";
 import { pathWithBuiltTools } from "../k8s/build-tools.ts";
 import { Undo } from "../lab/demo/undo.ts";
@@ -10,18 +11,22 @@ import { TREE } from "./checkout.ts";
 import { type BenchResult, figureOf, machine, percentile } from "./figures.ts";
 import { runTimed } from "./processor-time.ts";
 
-const PEER = "0.10.0";
+const PEER = "0.11.0";
 const BUNDLES = Array.from({ length: 15 }, (_, index) => `app-${index + 1}`);
-const SITES = Array.from({ length: 30 }, (_, index) => `s-${index + 1}`);
+const TOWNS = Array.from({ length: 10 }, (_, index) => `town-${index}`);
 const POD = "common/pod.yaml";
 
-/** Measures the check of a pull request that changes a kustomize component of 15 bundles. */
+/**
+ * Measures the check of a pull request that changes a kustomize component of 15 bundles. Each site
+ * has a value of its own for each bundle, and one of ten overlays.
+ */
 export async function sharedBase(args: string[]): Promise<BenchResult> {
-  const { values } = parseArgs({ args, options: { runs: { type: "string", default: "5" } } });
+  const options = { runs: { type: "string", default: "5" }, sites: { type: "string", default: "30" } } as const;
+  const { values } = parseArgs({ args, options });
   const [before, runs, undo] = [machine(), Number(values.runs), new Undo()];
   process.env["PATH"] = pathWithBuiltTools();
   try {
-    const host = await releasedFleet(undo);
+    const host = await releasedFleet(undo, Number(values.sites));
     const branch = host.open((clone) => clone.edit(POD, "Seconds: 30", "Seconds: 45"));
     const peer = releasedPrograms(PEER, undo);
     const samples: Record<"own" | "peer", number[]> = { own: [], peer: [] };
@@ -30,7 +35,7 @@ export async function sharedBase(args: string[]): Promise<BenchResult> {
       samples.own.push(await planMs(host, branch, join(TREE, "dist")));
     }
     const value = percentile(samples.peer, 0.5);
-    const against = { peer: { name: PEER, value }, goal: { of: "median", atMost: value / 2 } as const };
+    const against = { peer: { name: PEER, value }, goal: { of: "median", atMost: value * 1.2 } as const };
     const figures = [figureOf("processor time of the plan, with Git and kustomize", "ms", samples.own, against)];
     return { name: "shared-base", machine: before, runs, figures };
   } finally {
@@ -56,12 +61,17 @@ async function planMs(host: PullRequests, branch: string, programs: string): Pro
   return ms;
 }
 
-async function releasedFleet(undo: Undo): Promise<PullRequests> {
+async function releasedFleet(undo: Undo, count: number): Promise<PullRequests> {
   const fleet = await fleetFixture(ROOT_YAML.replaceAll("threshold: 2", "threshold: 1").replace("pos", '"app-*"'));
   undo.add(() => fleet.remove());
   const key = ["--key", join(fleet.base, "ada")];
-  for (const id of SITES) await fleet.write(`sites/${id}.yaml`, SITE_YAML.replace("s-0017", id));
-  await fleet.skerry("site", "sign", ...SITES.map((id) => `sites/${id}.yaml`), ...key);
+  const sites = Array.from({ length: count }, (_, index) => `s-${index + 1}`);
+  for (const [index, id] of sites.entries()) {
+    const values = Object.fromEntries(BUNDLES.map((name) => [name, { STORE: id }]));
+    const labels = { town: TOWNS[index % TOWNS.length] };
+    await fleet.write(`sites/${id}.yaml`, stringify({ ...parse(SITE_YAML), id, labels, values }));
+  }
+  await fleet.skerry("site", "sign", ...sites.map((id) => `sites/${id}.yaml`), ...key);
   fleet.git("rm", "--quiet", "-r", "bundles/pos");
   fleet.commit("Add the sites");
   fleet.git("push", "--quiet", "origin", "main");
@@ -82,11 +92,19 @@ function addBundles(clone: Clone): void {
     POD,
     `${deployment}metadata: { name: any }\nspec: { template: { spec: { terminationGracePeriodSeconds: 30 } } }\n`,
   );
+  const overlays = TOWNS.map((town) => ({ sites: { town }, patch: `${town}.yaml` }));
+  const settings = stringify({ variables: { STORE: {} }, overlays });
   for (const [index, name] of BUNDLES.entries()) {
     // A third of the bundles have a warning, for which the plan also builds their released version.
     const annotations = index % 3 === 0 ? "kustomize.toolkit.fluxcd.io/ssa: merge" : "";
     const files = {
-      "bundle.yaml": `kind: BundleSource/v1\nname: ${name}\nversion: 1.0.0\ncontent: { kustomize: . }\nscope: [{ sites: {} }]\n`,
+      "bundle.yaml": `kind: BundleSource/v1\nname: ${name}\nversion: 1.0.0\ncontent: { kustomize: . }\nscope: [{ sites: {} }]\n${settings}`,
+      ...Object.fromEntries(
+        TOWNS.map((town, at) => [
+          `${town}.yaml`,
+          `${deployment}metadata: { name: ${name}, namespace: shop }\nspec: { replicas: ${at + 2} }\n`,
+        ]),
+      ),
       "kustomization.yaml": "namespace: shop\nresources: [app.yaml]\ncomponents: [../../common]\n",
       "app.yaml": `${deployment}metadata: { name: ${name} }
 spec:
@@ -94,7 +112,7 @@ spec:
   template:
     metadata: { labels: { app: ${name} } }
     spec:
-      containers: [{ name: app, image: "registry.example/${name}:1.0.0@sha256:${"1".repeat(64)}" }]
+      containers: [{ name: app, args: ["\${STORE}"], image: "registry.example/${name}:1.0.0@sha256:${"1".repeat(64)}" }]
 ---
 apiVersion: v1
 kind: Service

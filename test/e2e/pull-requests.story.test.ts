@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -7,16 +7,14 @@ import { parseDocument } from "yaml";
 import type { RolloutList } from "../../shared/api/fleet.ts";
 import { asAdvised } from "../cli/apply/team.ts";
 import { ask, type Cluster } from "../lab/demo/cluster.ts";
-import { labClusters } from "../lab/demo/clusters.ts";
-import { DELEGATION } from "../lab/demo/fleet.ts";
-import { startProgram } from "../lab/demo/program.ts";
 import { Undo } from "../lab/demo/undo.ts";
-import { type Clone, PullRequests } from "../lab/git/pull-requests.ts";
-import { type JoinStage, joinStage } from "../lab/join/stage.ts";
+import type { Clone, PullRequests } from "../lab/git/pull-requests.ts";
+import type { JoinStage } from "../lab/join/stage.ts";
 import { seeded } from "../support/clock.ts";
 import { blockOf } from "../support/page-blocks.ts";
 import { releasedPrograms } from "../support/released-programs.ts";
 import { waitFor } from "../support/wait.ts";
+import { shopsByPullRequests } from "./pull-request-shops.ts";
 
 /**
  * A team runs two shops by pull requests, with a protected `main`, a real hub and real agents. Each
@@ -94,42 +92,7 @@ function setValue(clone: Clone, site: string, bundle: string, value: string): vo
 }
 
 beforeAll(async () => {
-  stage = await joinStage(undo, {
-    delegations: ["pos", "team-*"].map((pattern) => ({ ...DELEGATION, pattern, podSecurity: "baseline" })),
-  });
-  clusters = await labClusters(2, undo, { hasWatchList: true });
-  host = new PullRequests(stage.fleet.bare, stage.dir);
-  host.env = { SKERRY_TOKEN_FILE: join(stage.dir, "token") };
-  const laptop = keyHolder();
-  writeFileSync(join(stage.dir, "shops.csv"), "site,bundles,env\ns-1,*,staging\ns-2,*,prod\n");
-  writeFileSync(join(stage.dir, "common.yaml"), "sources: [{ mirror: hub }]\npoll: 5s\n");
-  await succeed(laptop, "join", "create", "shops", "--each", "--from", "../shops.csv", "--agent", "../common.yaml");
-  for (const [index, cluster] of clusters.entries()) {
-    for (const name of ["shop", "bar"])
-      await ask(
-        cluster,
-        "POST",
-        "/api/v1/namespaces",
-        { apiVersion: "v1", kind: "Namespace", metadata: { name } },
-        "application/json",
-      );
-    const id = `s-${index + 1}`;
-    const config = join(stage.dir, `${id}.yaml`);
-    const kube = { server: cluster.server, tokenFile: cluster.agentTokenFile };
-    const settings = { dataDir: id, kube, page: "none", reconnect: { within: "0s", atMost: "1s" } };
-    writeFileSync(config, JSON.stringify({ join: join(laptop.folder, `joins/shops/${id}.yaml`), ...settings }));
-    const agent = startProgram(id, AGENT, ["run", "--config", config], join(stage.dir, `${id}.log`));
-    undo.add(() => agent.stop());
-  }
-  await waitFor(async () => expect(await stage.get("/api/v1/joins")).toMatchObject({ requests: [{}, {}] }), SLOWLY);
-  await succeed(laptop, "site", "accept", "--batch", "shops", "--branch", "shops", "--no-publish", ...keys("site"));
-  expect(host.origin.git("branch", "--list", "sites-*")).toBe("");
-  await ship("shops");
-  const online = { connection: "online" };
-  await waitFor(
-    async () => expect(await stage.get("/api/v1/fleet")).toMatchObject({ sites: [online, online] }),
-    SLOWLY,
-  );
+  ({ stage, host, clusters } = await shopsByPullRequests(undo, ["staging", "prod"]));
 }, LONG.timeout);
 afterAll(() => undo.all(), LONG.timeout);
 
@@ -390,7 +353,9 @@ test("after a reverted promotion, the scheduled job is green while staging keeps
   });
   await ship(setText(name, "bad"));
   const promotion = await ship((clone) => clone.edit(`rollouts/${name}.yaml`, "1.4.2", "1.4.3"));
-  host.merge(host.revert(promotion.commit));
+  const revert = host.revert(promotion.commit);
+  expect((await host.check(revert)).text).toMatch(/-staging.yaml keep 1.4.3, which has the reverted change: s-1\./);
+  host.merge(revert);
   await untilTexts(name, "bad", "good");
   expect(await scheduledJob()).toEqual({ code: 0, text: expect.stringContaining("1.4.3, which is stopped") });
 

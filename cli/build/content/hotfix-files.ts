@@ -16,9 +16,9 @@ import type { ErrorList } from "../error-list.ts";
 import { sourceAt, sourcePaths } from "./source-paths.ts";
 
 /** This entry of a manifest's `source.inputs` names the commit that the shared files are from. */
-const SHARED_FILES = "shared files";
+export const SHARED_FILES = "shared files";
 
-function isHotfix(path: string, { name }: BundleSource): boolean {
+export function isHotfix(path: string, { name }: Pick<BundleSource, "name">): boolean {
   const folder = posix.basename(path);
   return folder !== name && /-hotfix(?:-|$)/.test(folder);
 }

@@ -1,8 +1,11 @@
 import { compareVersionOrder } from "../../../shared/documents/schema-types.ts";
+import type { Difference } from "../../../shared/kubernetes/json-differences.ts";
 import { isHigherVersion } from "../../../shared/semver.ts";
+import { isHotfix, SHARED_FILES } from "../../build/content/hotfix-files.ts";
 import type { Checkout } from "../../checkout/checkout.ts";
 import { type RolloutOfBundle, rolloutsOf, withoutPartialRemovals } from "../../checkout/rollout-files.ts";
 import { readHistory } from "../../git/bundle-history.ts";
+import { changesBetween } from "../../inspect/diff-bundles.ts";
 import { findVersion } from "../../inspect/versions.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { rollbackWarnings } from "../versions/rollback-warnings.ts";
@@ -26,7 +29,7 @@ export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Pro
   );
   for (const from of new Set(back.map(({ deployed }) => deployed ?? "")))
     warnings.push(...rollbackWarnings((await readHistory(repository, name)).versions, from, version));
-  warnings.push(...skippedVersions(plan, rollouts));
+  warnings.push(...skippedVersions(plan, rollouts), ...withoutFix(plan));
   const waiting = new Set(higher.filter((each) => !back.includes(each)).map(({ deployed }) => deployed));
   if (isPublished || waiting.size === 0) return warnings;
   for (const { manifest } of (await readHistory(repository, name)).versions) {
@@ -40,6 +43,19 @@ export async function hotfixWarnings(checkout: Checkout, plan: ReleasePlan): Pro
     }
   }
   return warnings;
+}
+
+/** People make the fix where the manifests are, which may be in the shared files. */
+function withoutFix({ before, built, draft, name, version, isPublished }: ReleasePlan): string[] {
+  if (before === null || isPublished || !isHotfix(draft.path, { name })) return [];
+  const changes = changesBetween(before, built);
+  const isSetting = ({ path }: Difference): boolean => path[0] !== "floor";
+  if (changes.some((each) => each.name !== "bundle.json" || each.fields.some(isSetting))) return [];
+  const where =
+    SHARED_FILES in built.manifest.source.inputs ? ", because a hotfix gets no change of the shared files" : "";
+  return [
+    `the hotfix ${version} changes nothing since ${before.manifest.version}. Make the fix in ${draft.path}${where}`,
+  ];
 }
 
 /** A hotfix that simply gets the next free number is higher than the release in staging. */

@@ -156,6 +156,33 @@ test("a revert says which promoted file keeps the version", async () => {
   );
 });
 
+test("a revert names a file that keeps the change in an earlier version, and none that lacks it", async () => {
+  const { host, ship } = await team();
+  host.merge(host.open((clone) => splitRollout(clone, "staging")));
+  const bad = await ship(replicas(3));
+  await ship(greeting("later"));
+  const revert = host.revert(bad.commit);
+  expect((await host.check(revert)).text).not.toContain("reverted change");
+  host.merge(host.open((clone) => clone.edit("rollouts/pos.yaml", "1.4.2", "1.4.3")));
+  expect((await host.check(revert)).text).toContain("keep 1.4.3, which has the reverted change: s-2, s-3.");
+});
+
+test("one promotion for two rollouts shows its difference once", async () => {
+  const { host, ship } = await team();
+  host.merge(
+    host.open((clone) => {
+      splitRollout(clone, "staging");
+      clone.write("rollouts/second.yaml", rolloutYaml("pos", "env: prod"));
+    }),
+  );
+  await ship(replicas(3));
+  const promotion = host.open((clone) =>
+    ["pos", "second"].map((name) => clone.edit(`rollouts/${name}.yaml`, "1.4.2", "1.4.3")),
+  );
+  const { text } = await host.check(promotion);
+  expect(text.match(/\/spec\/replicas/g), text).toHaveLength(1);
+});
+
 test("content that was taken back stays back, and a version that still has its change warns", async () => {
   const { host, ship, key, versionIn } = await team();
   await ship(greeting("bad"));

@@ -54,7 +54,7 @@ test("a change of shared files is planned, released and rolled back for each bun
   ]);
   const { text } = await host.check(branch);
   expect(text).toMatch(
-    /^Plan: 3 changes.*in pos-a.*in pos-b.*blue.*in pos-a.*in pos-b.*bye.*pos-chart 1.4.2 -> .*bye.*pos-a 1.4.2 -> .*pos-b 1.4.2 -> /s,
+    /^Plan: 3 changes.*in pos-a.*in pos-b.*blue.*in pos-a.*in pos-b.*bye.*pos-chart 1.4.2 -> .*not reach s-2, .* overlay common\/prod.yaml.*pos-a 1.4.2 -> .*pos-b 1.4.2 -> /s,
   );
   const { commit } = await ship(branch);
   expect(NAMES.map((name) => [versionIn(name), fleet.newest(name).source.commit])).toEqual(
@@ -106,9 +106,20 @@ test("a hotfix keeps the shared files of the version that it replaces, and can b
     clone.write("rollouts/pos-a.yaml", rolloutYaml("pos-a", "env: prod"));
     clone.edit("bundles/pos-a/bundle.yaml", /$/, "\nrollouts: [staging]\n");
   });
-  await ship(dish("salad"));
+  const base = host.origin.git("log", "-1", "--format=%H", "main", "--", "common").slice(0, 9);
+  expect((await ship(dish("salad"))).text).toContain("not at s-2, because rollouts/pos-a.yaml keeps 1.4.2 until");
+  const withoutFix = host.open((clone) => {
+    hotfix("1.4.3")(clone);
+    clone.write("bundles/pos-a-hotfix/kustomization.yaml", kustomization("a"));
+    dish("fixed")(clone);
+  });
+  const { text } = await host.check(withoutFix);
+  expect(text).toContain("warning: the hotfix 1.4.3-hotfix.1 changes nothing since 1.4.2");
+  expect(text).toMatch(/warning: the change of common\/deeper\/menu.yaml does not reach s-2, because .*-hotfix/);
+  expect(text).toContain(`pos-a-hotfix reads the shared files as they were in the commit ${base}`);
   const first = await ship(hotfix("1.4.3"));
-  await ship(dish("stew"));
+  expect(first.text).not.toContain("changes nothing");
+  expect((await ship(dish("stew"))).text).toMatch(/not at s-2, because .* from the hotfix bundles\/pos-a-hotfix/);
   expect([versionIn("staging"), versionIn("pos-a")]).toEqual(["1.4.4", "1.4.3-hotfix.1"]);
   const second = await ship((clone) => clone.edit("bundles/pos-a-hotfix/kustomization.yaml", "first", "second"));
   expect(await inProduction()).toMatch(/soup.*second|second.*soup/s);
@@ -120,6 +131,32 @@ test("a hotfix keeps the shared files of the version that it replaces, and can b
   await ship(dish("cake"));
   await ship(hotfix("1.4.5"));
   expect(await inProduction()).toMatch(/stew.*first|first.*stew/s);
+});
+
+test("the plan warns of a change in a base that a bundle's kustomization or values override", async () => {
+  const { host, ship } = await team(SHARING);
+  await ship((clone) => {
+    addBundles(clone);
+    const patch = JSON.stringify(configMap("dish: fish", "menu"));
+    clone.edit("bundles/pos-b/kustomization.yaml", /$/, `patches: [{ patch: ${patch} }]\n`);
+    clone.write("bundles/pos-chart/own.yaml", "text: own\n");
+    clone.write(
+      "bundles/pos-chart/bundle.yaml",
+      bundleYaml("helm: chart, namespace: shop, values: [../../common/prod.yaml, own.yaml]").replace(
+        "pos",
+        "pos-chart",
+      ),
+    );
+  });
+  const warningsOf = async (file: string, from: string | RegExp, to: string) =>
+    (await host.check(host.open((clone) => clone.edit(file, from, to)))).text.match(/^warning: .*/gm);
+  expect(await warningsOf("common/deeper/menu.yaml", "soup", "salad")).toEqual([
+    expect.stringMatching(/\/data\/dish in common\/deeper\/menu.yaml does not reach s-2, .* of bundles\/pos-b /),
+  ]);
+  expect(await warningsOf("common/prod.yaml", "welcome", "bye")).toEqual([
+    expect.stringMatching(/\/text in common\/prod.yaml does not reach s-2, .* of bundles\/pos-chart /),
+  ]);
+  expect(await warningsOf("common/deeper/menu.yaml", /^/, "# A comment changes nothing.\n")).toBeNull();
 });
 
 test("a values file outside the repository is refused", async () => {

@@ -1,0 +1,162 @@
+/** This file finds the version, the values and the record of each site before and after a step. */
+
+import type { RunView } from "../../shared/api/fleet.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
+import { matchesLabels } from "../../shared/documents/label-selector.ts";
+import type { Rollout } from "../../shared/documents/rollout.ts";
+import { matchesAnyPattern, shortenDigest } from "../../shared/documents/schema-types.ts";
+import type { SiteRecord } from "../../shared/documents/site-record.ts";
+import { ownValue } from "../../shared/own-value.ts";
+import { isHigherVersion } from "../../shared/semver.ts";
+import { formatCount } from "../../shared/texts/labels.ts";
+import { isInScope } from "../../shared/verify/bundle.ts";
+import { ErrorList } from "../build/error-list.ts";
+import { readHistory } from "../git/bundle-history.ts";
+import type { Repository } from "../git/repository.ts";
+import type { BundleVersion } from "../inspect/diff-bundles.ts";
+import { type ChangeLine, weighted } from "../inspect/field-changes.ts";
+import { findVersion } from "../inspect/versions.ts";
+import { rendersDifferently } from "../records/relabel.ts";
+import { type Comparison, type OpenRollout, someOf } from "./comparison.ts";
+import { describeSites } from "./describe-sites.ts";
+import { rolloutAtBase } from "./fleet-files.ts";
+import type { SiteMove } from "./site-objects.ts";
+
+interface PlannedRun {
+  before: BundleVersion | null;
+  after: BundleVersion;
+  /** This is the rollout's last run, if the hub has one. */
+  run: RunView | undefined;
+  records: readonly SiteRecord[];
+  /** Maps the ids of sites to the short digests of the versions that they run. */
+  digests: ReadonlyMap<string, string>;
+}
+
+export interface SitesOfRun {
+  sites: SiteMove[];
+  /** Says which of them begin at another version than the title of the step names. */
+  preface: ChangeLine[];
+}
+
+/**
+ * A site is compared with the version of its rollout file, because a large fleet always has some
+ * sites with older versions. What it runs counts if half of the sites run that, or if that is the
+ * new version.
+ */
+export async function sitesOfRun(
+  comparison: Comparison,
+  { name, file, spec }: OpenRollout,
+  { before, after, run, records, digests }: PlannedRun,
+): Promise<SitesOfRun> {
+  const { repository } = comparison.signing.checkout;
+  const [files, history] = [
+    await filesAtBase(comparison, spec.bundle, file),
+    await readHistory(repository, spec.bundle),
+  ];
+  const versions = new Map(history.versions.map(({ digest, manifest }) => [shortenDigest(digest), manifest.version]));
+  const published = new Set(versions.values());
+  const runningAt = ({ id }: SiteRecord): string | undefined => versions.get(digests.get(id) ?? "");
+  const running = Map.groupBy(records.filter(runningAt), runningAt);
+  const total = [...running.values()].flat().length;
+  const counts = (version: string): boolean =>
+    version === after.manifest.version || 2 * (running.get(version)?.length ?? 0) >= total;
+  const contentOf = readerOf(repository, spec.bundle);
+  const sites: SiteMove[] = [];
+  const late: string[] = [];
+  for (const record of records) {
+    const [named, has] = [fileOf(files, record), runningAt(record)];
+    const from = has !== undefined && (named === undefined || counts(has)) ? has : named?.version;
+    if (has !== undefined && has !== from) late.push(record.id);
+    const isPublished = from !== undefined && published.has(from);
+    const version = isPublished ? await contentOf(from) : null;
+    sites.push({
+      id: record.id,
+      before: { version: from === undefined ? null : (version ?? before), record, values: named?.values ?? {} },
+      after: { version: after, record, values: spec.values ?? {} },
+    });
+  }
+  const replaces = run === undefined || run.phase === "completed" ? "" : `, and this replaces the run ${run.id}`;
+  const starts = [...Map.groupBy(sites, (site) => site.before.version?.manifest.version)].flatMap(([version, same]) =>
+    [undefined, before?.manifest.version, after.manifest.version].includes(version)
+      ? []
+      : `${name} has ${version} at ${same.length} of ${formatCount(sites.length, "site")}${replaces}. These sites get all changes since ${version}`,
+  );
+  const behind = late.length === 0 ? [] : [`another version runs at ${someOf(late.toSorted())}, where more may change`];
+  return { sites, preface: weighted("vital", [...starts, ...behind]) };
+}
+
+/** Thousands of sites ask for the same few versions, so Git is asked only once for each. */
+function readerOf(repository: Repository, bundle: string): (version: string) => Promise<BundleVersion> {
+  const known = new Map<string, BundleVersion>();
+  return async (version) => {
+    const content = known.get(version) ?? (await findVersion(repository, bundle, version));
+    known.set(version, content);
+    return content;
+  };
+}
+
+/** Returns the bundle's rollout files before the change. The file `first` wins among equals. */
+async function filesAtBase(comparison: Comparison, bundle: string, first?: string): Promise<Rollout[]> {
+  const { changed, rollouts } = comparison;
+  const files = new Map<string, Rollout | null>(rollouts.map(({ file, spec }) => [file, spec]));
+  for (const file of changed)
+    if (/^rollouts\/[^/]+\.yaml$/.test(file)) files.set(file, await rolloutAtBase(comparison, file));
+  return [files.get(first ?? ""), ...files.values()]
+    .flatMap((spec) => (spec?.bundle === bundle ? spec : []))
+    .toSorted((a, b) => Number(b.exclusive === true) - Number(a.exclusive === true));
+}
+
+function fileOf(files: readonly Rollout[], record: SiteRecord): Rollout | undefined {
+  return files.find((spec) => isSelected(spec, record));
+}
+
+export function isSelected({ bundle, sites }: Rollout, { retired, labels, bundles }: SiteRecord): boolean {
+  return retired !== true && matchesLabels(sites, labels) && matchesAnyPattern(bundles, bundle);
+}
+
+/** Says what new records change in the objects of the versions that the sites have before them. */
+export async function objectsOfRecords(
+  comparison: Comparison,
+  states: readonly { before: SiteRecord | null; record: SiteRecord }[],
+): Promise<ChangeLine[]> {
+  const edits = states.flatMap(({ before, record }) => (before === null ? [] : { before, record }));
+  const bundles = new Set(edits.length === 0 ? [] : comparison.rollouts.map(({ spec }) => spec.bundle));
+  const lines: ChangeLine[][] = [];
+  for (const bundle of bundles) {
+    // A bundle that cannot be read has its own error, and must not hold up the records.
+    const moves = await new ErrorList().attempt(() => movesByRecords(comparison, bundle, edits), []);
+    lines.push(describeSites(moves));
+  }
+  return lines.flat();
+}
+
+async function movesByRecords(
+  comparison: Comparison,
+  bundle: string,
+  edits: readonly Record<"before" | "record", SiteRecord>[],
+): Promise<SiteMove[]> {
+  const { repository } = comparison.signing.checkout;
+  const [files, { versions }] = [await filesAtBase(comparison, bundle), await readHistory(repository, bundle)];
+  const givenTo = (record: SiteRecord) => {
+    const spec = fileOf(files, record);
+    const manifest = versions.find((each) => each.manifest.version === spec?.version)?.manifest;
+    return spec && manifest && isInScope(manifest, record) ? { spec, manifest } : undefined;
+  };
+  const contentOf = readerOf(repository, bundle);
+  const moves: SiteMove[] = [];
+  for (const { before, record } of edits) {
+    const [from, to] = [givenTo(before), givenTo(record)];
+    // A site keeps its objects if it loses its rollout, and it does not downgrade to join another.
+    if (to === undefined || isHigherVersion(from?.spec.version ?? "", to.spec.version)) continue;
+    const hasSameValues = equalJson(ownValue(before.values, bundle) ?? {}, ownValue(record.values, bundle) ?? {});
+    if (from?.spec === to.spec && hasSameValues && !rendersDifferently(to.manifest, before.labels, record.labels))
+      continue;
+    const given = async (own: SiteRecord, spec?: Rollout) => ({
+      version: spec ? await contentOf(spec.version) : null,
+      record: own,
+      values: spec?.values ?? {},
+    });
+    moves.push({ id: record.id, before: await given(before, from?.spec), after: await given(record, to.spec) });
+  }
+  return moves;
+}
