@@ -34,7 +34,7 @@ export function strategicMerge(object: KubeObject, patch: JsonObject, file: stri
   throw new AppError("patch", message, { where: file, fix: "write this overlay as a JSON patch (`type: json`)" });
 }
 
-function mergeRuleOf(type: string, field: string): MergeRule {
+export function mergeRuleOf(type: string, field: string): MergeRule {
   if (field === "metadata") return { strategy: "", key: "", type: "ObjectMeta" };
   const fields = Object.hasOwn(FIELDS, type) ? FIELDS[type] : undefined;
   const rule = fields !== undefined && Object.hasOwn(fields, field) ? fields[field] : undefined;

@@ -9,8 +9,7 @@ import type { RenderedRelease } from "../old/charts.ts";
 import { writtenObjects } from "../old/entry-points.ts";
 import { mergeAll } from "../old/helm-values.ts";
 import { type Conversion, type Converted, convert, type Prepared, prepare } from "./convert.ts";
-import type { Member } from "./forms.ts";
-import { installedBy, nameOf } from "./installed.ts";
+import { installedBy, type Member, nameOf } from "./installed.ts";
 
 /** An application whose charts cannot be rendered has a problem, and is not among the results. */
 export async function convertAll(

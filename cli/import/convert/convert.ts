@@ -2,7 +2,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { AppError } from "../../../shared/errors.ts";
-import type { KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { isSecret, type KubeObject } from "../../../shared/kubernetes/kube-object.ts";
+import { listFirst } from "../../../shared/list-first.ts";
 import { checkMarksOfOtherTools } from "../../build/checks/other-tools.ts";
 import { withDetails } from "../../error-details.ts";
 import { type Application, formatPlace } from "../application.ts";
@@ -15,8 +16,8 @@ import type { OldRepository } from "../old/repository.ts";
 import { checkConditions, checkCopies, checkValues } from "./check-values.ts";
 import { type Comparison, compare } from "./compare.ts";
 import { type Draft, draftOf } from "./draft.ts";
-import { type Member, type Method } from "./forms.ts";
-import { asFile, type Installed, nameOf } from "./installed.ts";
+import type { Method } from "./forms.ts";
+import { asFile, type Installed, type Member, nameOf } from "./installed.ts";
 import { renderBases } from "./kept.ts";
 import { type Owners, takeObject } from "./owners.ts";
 import { misplacedSecrets, movedIntoSecrets } from "./secret-uses.ts";
@@ -162,9 +163,42 @@ export async function convert(conversion: Conversion, all: readonly Prepared[]):
     const why = (obstacles[0] ?? tries[0]?.errors[0])?.message ?? "they give other objects in a bundle";
     const message = `${first.name} has copies of its bases, because ${why}`;
     first.notes.push(finding(first, message, "when you change such a base, change the copies too"));
-  }
+  } else if (!old.fleet.flat.has(first.name)) first.notes.push(...notesOnBases(old, members, bases));
   first.notes.push(...notesOn(first, draft, divided), ...notesOnClusters(members, method, ordered));
   return { applications, draft, rights, comparisons };
+}
+
+/** Says which later changes of the old repository's bases would not reach the bundle's sites. */
+function notesOnBases(old: OldRepository, members: readonly [Prepared, ...Prepared[]], bases?: Bases): AppError[] {
+  const [{ application }] = members;
+  const kept = new Set([...(bases?.inputs ?? []), ...(bases?.values.flat().map(({ file }) => file) ?? [])]);
+  const sources = members.flatMap(({ objects, charts }) => [
+    ...objects.filter(({ chart, object }) => chart === undefined && !isSecret(object)),
+    ...charts.flatMap(({ release }) => release.values.filter(({ values }) => Object.keys(values).length > 0)),
+  ]);
+  const copies = [...new Set(sources.map(({ file }) => old.sources.inCheckout(file)))].filter(
+    (file) => old.included.has(file) && !kept.has(file),
+  );
+  const ofBranch = sources.some(
+    ({ file }) => file !== old.sources.inCheckout(file) && copies.includes(old.sources.inCheckout(file)),
+  );
+  const why = ofBranch ? ", as they are on the branch that its clusters follow" : "";
+  const uneven = bases?.uneven.join(", ") ?? "";
+  const notes = [
+    copies.length > 0 &&
+      finding(
+        application,
+        `${application.name} has copies of ${listFirst(copies, 5)}${why}`,
+        "when you change such a base, change the copies too",
+      ),
+    uneven !== "" &&
+      finding(
+        application,
+        `the clusters of ${application.name} differ in ${uneven}, so the bundle has their effect on today's objects as patches`,
+        "when you add an object to a base or change its image, check these patches",
+      ),
+  ];
+  return notes.filter((note) => note !== false);
 }
 
 /** Each list in `ordered` has the forms of one object. */

@@ -12,13 +12,12 @@ import { formatLock, type LockedChart } from "../../build/images/lock-file.ts";
 import { yamlText } from "../../build/yaml-text.ts";
 import { dnsName, takeName, type Variable } from "../application.ts";
 import type { ByCluster } from "../fleet/site-values.ts";
-import { equalGroups, labelOf, ownValues, selectorOf } from "../fleet/variants.ts";
+import { equalGroups, labelOf, selectorOf } from "../fleet/variants.ts";
 import { mapTexts } from "../json-leaves.ts";
-import { mergeAll } from "../old/helm-values.ts";
-import { listAt } from "../old/kustomize.ts";
+import { pathsIn } from "../old/bases.ts";
 import { clustersOutside, type OldRepository } from "../old/repository.ts";
-import { type Form, formsOf, type Member, type Method, typeOf } from "./forms.ts";
-import { type Installed } from "./installed.ts";
+import { type Form, formsOf, type Method, typeOf } from "./forms.ts";
+import type { Installed, Member } from "./installed.ts";
 import { type Kept, kustomizationFiles, TOP } from "./kept.ts";
 import { manifestsOf, patchOverlays, valuesOverlays, variantsOf } from "./overlays.ts";
 import { clusterScopedKinds } from "./scope.ts";
@@ -73,12 +72,14 @@ export function draftOf(old: OldRepository, { members, phases, isEverywhere, kep
       charts,
     },
   ] = members;
-  const { forms, values } = formsOf(old.variables, members, method);
-  const variants = variantsOf(forms);
+  const { forms, values } = formsOf(old, members, method, kept);
   // The forms have escaped each `${` that is no variable, which a base need not do.
   const plainText = new RegExp(String.raw`(?<!\$)\$\{(?!(?:${[...values.keys(), "(?!)"].join("|")})\})`, "g");
   const escaped = (object: KubeObject) => mapTexts(object, (text) => text.replaceAll(plainText, "$$$&"));
-  const ofBases = new Map([...(kept?.objects ?? [])].map(([name, object]) => [name, escaped(object)]));
+  const allEscaped = (some: Form["marked"]) => new Map([...some].map(([name, object]) => [name, escaped(object)]));
+  const ofBases = allEscaped(kept?.objects ?? new Map());
+  for (const form of forms) form.marked = allEscaped(form.marked);
+  const variants = variantsOf(forms);
   const byName = manifestsOf(variants, ofBases);
   const manifests = [...byName.values()];
   const patched = patchOverlays(bundle, variants, byName, ofBases);
@@ -109,8 +110,7 @@ export function draftOf(old: OldRepository, { members, phases, isEverywhere, kep
       const content = each.pointer === "" ? old.files.bytes(each.file) : yamlTextLike(each.values, old.files, [each]);
       files.set(`${TOP}/${each.path}`, content);
     }
-    const added = ownValues(common, mergeAll(shared.map((each) => each.values)));
-    files.set(file, yamlTextLike(added, old.files, release.values));
+    files.set(file, yamlTextLike(common, old.files, release.values));
     for (const each of overlays) {
       const own = `values/${charts.length === 1 ? "" : `${releaseName}/`}${each.file}`;
       files.set(own, yamlText(each.values));
@@ -184,10 +184,7 @@ export function draftOf(old: OldRepository, { members, phases, isEverywhere, kep
   return {
     name: bundle,
     files,
-    bases: [
-      ...listAt(kept?.kustomization ?? {}, "resources", "components").map(String),
-      ...(kept?.values.flat().map(({ path }) => path) ?? []),
-    ],
+    bases: [...pathsIn(kept?.kustomization ?? {}), ...(kept?.values.flat().map(({ path }) => path) ?? [])],
     settings,
     charts: Object.assign({}, ...charts.map(({ locked }) => locked)),
     rollouts: new Map(

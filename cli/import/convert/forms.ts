@@ -2,18 +2,15 @@
 import type { VariableDeclaration } from "../../../shared/documents/variable.ts";
 import type { Json, JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import type { Value } from "../../../shared/render/variable-values.ts";
-import { type Application, takeName, type Variable } from "../application.ts";
+import { takeName, type Variable } from "../application.ts";
 import { type ByCluster, SiteValues, VALUE_MAX_LENGTH } from "../fleet/site-values.ts";
-import { equalGroups } from "../fleet/variants.ts";
+import { equalGroups, ownValues } from "../fleet/variants.ts";
 import { mapTexts } from "../json-leaves.ts";
 import { mergedValues } from "../old/helm-values.ts";
+import type { OldRepository } from "../old/repository.ts";
 import { typed, type Variables, variableNameOf } from "../old/variables.ts";
-import { type Installation, nameOf } from "./installed.ts";
-
-/** Holds what one cluster has of an application. */
-export interface Member extends Installation {
-  application: Application;
-}
+import { type Member, nameOf } from "./installed.ts";
+import { type Kept, markedBases } from "./kept.ts";
 
 /** Says how a draft expresses the differences between clusters. The rest becomes overlays. */
 export interface Method {
@@ -35,19 +32,28 @@ export interface Form {
   /** The cluster needs the objects in `wanted`, and the charts give those in `built`. */
   wanted: Map<string, KubeObject>;
   built: Map<string, KubeObject>;
-  /** Holds the values of each chart. */
+  /** Holds the objects of the bases, with a mark on each field that this cluster overrides. */
+  marked: Map<string, KubeObject>;
+  /** Holds the values of each chart, without those that it takes from the bases. */
   values: JsonObject[];
 }
 
 export function formsOf(
-  variables: Variables,
+  old: OldRepository,
   members: readonly Member[],
   method: Method,
+  kept: Kept | null,
 ): { forms: Form[]; values: Map<string, ByCluster<Value>> } {
+  const { variables } = old;
   const secrets = new Set(
     members.flatMap((each) => usedBy(variables, each).flatMap(({ name, isSecret }) => (isSecret ? name : []))),
   );
-  const forms = members.map((member) => formOf(variables, member, method, secrets));
+  const forms = members.map((member) => {
+    const form = formOf(variables, member, method, secrets);
+    if (kept === null) return form;
+    const { objects, values } = markedBases(old, kept, member);
+    return { ...form, marked: objects, values: form.values.map((own, chart) => ownValues(own, values[chart] ?? {})) };
+  });
   const names = new Set(forms.flatMap((form) => [...form.variables.keys()]));
   const site = new SiteValues(
     new Map([...names].map((name) => [name, ofOneType(forms.map((form) => form.variables.get(name)?.value))])),
@@ -62,6 +68,7 @@ export function formsOf(
     const results = site.extract(
       forms.map(({ wanted }) => wanted.get(name)),
       [metadata.name],
+      forms.map(({ marked }) => marked.get(name)),
     );
     for (const [index, object] of results.entries()) if (object !== undefined) forms[index]?.wanted.set(name, object);
   }
@@ -111,6 +118,7 @@ function formOf(variables: Variables, member: Member, { keepsVariables }: Method
     member,
     variables: new Map([...names].map(([each, name]) => [name, each])),
     wanted: byName(objects.map(({ object }) => object)),
+    marked: new Map(),
     built: byName(charts.flatMap(({ built }) => built)),
     values: charts.map(({ release }) => {
       // The build keeps a `$${` from a repository's chart, and treats that of a folder as an

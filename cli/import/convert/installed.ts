@@ -35,6 +35,11 @@ export interface Installation {
   charts: BundleChart[];
 }
 
+/** Holds what one cluster has of an application. */
+export interface Member extends Installation {
+  application: Application;
+}
+
 export function nameOf(object: KubeObject): string {
   return formatRef(refOf(object));
 }

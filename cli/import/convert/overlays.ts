@@ -1,11 +1,12 @@
 /** This file divides the forms of an application into what the bundle has for all, and overlays. */
 import type { LabelSelector } from "../../../shared/documents/schema-types.ts";
-import { type JsonObject, type KubeObject, objectsAt } from "../../../shared/kubernetes/kube-object.ts";
+import type { JsonObject, KubeObject } from "../../../shared/kubernetes/kube-object.ts";
 import { takeName } from "../application.ts";
 import { commonValues, equalGroups, ownValues, selectorOf } from "../fleet/variants.ts";
+import { patchesOfBase } from "./base-patches.ts";
 import type { Form } from "./forms.ts";
 import { type Installed, nameOf } from "./installed.ts";
-import { mergePatchFor, patchFor } from "./patches.ts";
+import { patchFor, withoutValueTests } from "./patches.ts";
 
 /** The forms of a variant are equal, so the first stands for all. */
 export interface Variant {
@@ -25,9 +26,11 @@ export function variantsOf(forms: readonly Form[]): Variant[] {
     return environment === undefined || environment.rollout === name ? "enabled" : environment.name;
   });
   return [...byEnvironment].flatMap(([environment, own]) => {
-    const groups = equalGroups(own, ({ wanted, built, values }) => {
+    const groups = equalGroups(own, ({ wanted, built, values, marked }) => {
       const patches = [...built].flatMap(([name, object]) => patchFor(object, wanted.get(name)));
-      return [Object.fromEntries([...wanted].filter(([name]) => !built.has(name))), patches, values];
+      // Equal objects may come from different overlays, which a later change of the base shows.
+      const overridden = [...marked].flatMap(([name, object]) => patchFor(object, wanted.get(name)));
+      return [Object.fromEntries([...wanted].filter(([name]) => !built.has(name))), patches, values, overridden];
     });
     return groups.map((same) => ({
       name: groups.length === 1 ? environment : `like-${same[0].member.application.cluster}`,
@@ -52,20 +55,20 @@ export function manifestsOf(
   return manifests;
 }
 
-/**
- * A site gets at most one patch for each object, so the order of these overlays does not matter.
- */
+/** The patches that a site gets for one object are independent, so their order does not matter. */
 export function patchOverlays(
   bundle: string,
   variants: readonly Variant[],
   manifests: ReadonlyMap<string, Installed>,
   kept: ReadonlyMap<string, KubeObject>,
 ): (Overlay & { patches: KubeObject[] })[] {
-  const all = variants.flatMap(({ name: variant, forms: [{ built, wanted }] }) =>
+  const all = variants.flatMap(({ name: variant, forms: [{ built, wanted, marked }] }) =>
     [
       ...[...built].flatMap(([name, object]) => patchFor(object, wanted.get(name))),
-      ...[...manifests].flatMap(([name, { object }]) => patchFor(object, wanted.get(name)).map(withoutValueTests)),
-      ...[...kept].flatMap(([name, object]) => patchOfBase(object, wanted.get(name))),
+      ...[...manifests].flatMap(([name, { object }]) =>
+        patchFor(object, wanted.get(name)).map((each) => withoutValueTests(each)),
+      ),
+      ...[...kept].flatMap(([name, object]) => patchesOfBase(object, marked.get(name) ?? object, wanted.get(name))),
     ].map((patch) => ({ variant, patch })),
   );
   const patches = equalGroups(all, ({ patch }) => patch).map((same) => ({
@@ -87,27 +90,6 @@ export function patchOverlays(
       patches: same.map(({ patch }) => patch),
     };
   });
-}
-
-/**
- * A patch that rewrites Flux's variables keeps its tests. It then fails after an edit of that text
- * in the base, where it would otherwise hide the edit.
- */
-function patchOfBase(object: KubeObject, wanted: KubeObject | undefined): KubeObject[] {
-  return patchFor(object, wanted).map((patch) => {
-    const tests = objectsAt(patch, "patch").filter(({ op }) => op === "test");
-    if (wanted === undefined || /\$[${]/.test(JSON.stringify(tests))) return patch;
-    return mergePatchFor(object, wanted) ?? withoutValueTests(patch);
-  });
-}
-
-/** People edit manifests, and a variant's own value still holds after such an edit. */
-function withoutValueTests(patch: KubeObject): KubeObject {
-  const operations = objectsAt(patch, "patch");
-  return {
-    ...patch,
-    patch: operations.filter(({ op, path }, index) => op !== "test" || operations[index + 1]?.["path"] !== path),
-  };
 }
 
 /** Returns the values of the chart at this position. */

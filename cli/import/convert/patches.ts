@@ -1,16 +1,15 @@
 import { equalJson, stringifySorted } from "../../../shared/documents/canonical-json.ts";
 import { jsonPointer } from "../../../shared/documents/validate.ts";
-import { AppError } from "../../../shared/errors.ts";
 import {
   isJsonObject,
   type Json,
   type JsonObject,
   type KubeObject,
   objectAt,
+  objectsAt,
   refOf,
 } from "../../../shared/kubernetes/kube-object.ts";
 import { isRestartable } from "../../../shared/render/config-readers.ts";
-import { strategicMerge } from "../../../shared/render/strategic-merge.ts";
 
 /** Returns the overlay that turns an object into `wanted`, or that leaves it out. */
 export function patchFor(built: KubeObject, wanted: KubeObject | undefined): KubeObject[] {
@@ -21,38 +20,15 @@ export function patchFor(built: KubeObject, wanted: KubeObject | undefined): Kub
     : [{ apiVersion, kind, metadata: { name, ...(namespace !== "" && { namespace }) }, patch }];
 }
 
-/**
- * Returns null if no strategic merge patch gives `wanted`. Unlike a JSON patch, such a patch keeps
- * the items that people later add to a base, also in a list or map that the base lacks now.
- */
-export function mergePatchFor(built: KubeObject, wanted: KubeObject): KubeObject | null {
-  const { apiVersion, kind, name, namespace } = refOf(built);
-  const changes = changesOf(built, wanted) as JsonObject;
-  const metadata = { name, ...(namespace !== "" && { namespace }), ...objectAt(changes, "metadata") };
-  const patch = { apiVersion, kind, ...changes, metadata };
-  try {
-    return operations(strategicMerge(built, patch, ""), wanted, "").length === 0 ? patch : null;
-  } catch (error) {
-    if (error instanceof AppError) return null;
-    throw error;
-  }
-}
-
-function changesOf(before: Json | undefined, after: Json): Json {
-  if (isJsonObject(before) && isJsonObject(after)) {
-    const changed = Object.keys({ ...before, ...after }).filter(
-      (key) => !equalJson(before[key] ?? null, after[key] ?? null),
-    );
-    return Object.fromEntries(changed.map((key) => [key, changesOf(before[key], after[key] ?? null)]));
-  }
-  const isNamed = (item: Json): item is JsonObject => isJsonObject(item) && "name" in item;
-  if (!Array.isArray(before) || !Array.isArray(after) || !before.every(isNamed) || !after.every(isNamed)) return after;
-  return after.flatMap((item) => {
-    const earlier = before.find((each) => each["name"] === item["name"]);
-    return equalJson(earlier ?? null, item)
-      ? []
-      : { name: item["name"] ?? null, ...(changesOf(earlier, item) as JsonObject) };
-  });
+/** People edit manifests, and a variant's own value still holds after such an edit. */
+export function withoutValueTests(patch: KubeObject, stays = (_value: string) => false): KubeObject {
+  const all = objectsAt(patch, "patch");
+  const isValueTest = ({ op, path }: JsonObject, index: number): boolean =>
+    op === "test" && all[index + 1]?.["path"] === path;
+  return {
+    ...patch,
+    patch: all.filter((each, index) => !isValueTest(each, index) || stays(JSON.stringify(each["value"]))),
+  };
 }
 
 /** The build adds an annotation to each workload, so a patch must not replace all annotations. */
@@ -66,7 +42,7 @@ export function isUnset(value: Json | undefined, key: unknown): boolean {
   return (value ?? null) === null || ((key === "annotations" || key === "labels") && equalJson(value ?? null, {}));
 }
 
-function operations(before: Json | undefined, after: Json | undefined, path: string): JsonObject[] {
+export function operations(before: Json | undefined, after: Json | undefined, path: string): JsonObject[] {
   if ([before, after].every((value) => isUnset(value, path.split("/").at(-1)))) return [];
   if (after === undefined) return [{ op: "remove", path }];
   if (before === undefined) return [{ op: "add", path, value: after }];

@@ -32,13 +32,29 @@ export class SiteValues {
     this.#byValues = new Map([...known].map(([name, values]) => [JSON.stringify(values), name]));
   }
 
-  /** Returns the documents with `${NAME}` in place of the differences. `path` gives the names. */
-  extract<T extends Json>(documents: ByCluster<T>, path: readonly string[]): ByCluster<T> {
+  /**
+   * Returns the documents with `${NAME}` in place of the differences. `path` gives the names. A
+   * cluster gets no variable where it has the value of its base, so that it goes on following that.
+   */
+  extract<T extends Json>(documents: ByCluster<T>, path: readonly string[], bases: ByCluster<Json> = []): ByCluster<T> {
+    const follows = documents.map((each, cluster) => {
+      const base = bases[cluster];
+      return typeof each === "string"
+        ? each.replaceAll("$${", "${") === base || each === base
+        : each !== undefined && each === base;
+    });
+    if (follows.includes(true)) {
+      const own = this.extract(
+        documents.map((each, cluster) => (follows[cluster] ? undefined : each)),
+        path,
+      );
+      return own.map((each, cluster) => each ?? documents[cluster]);
+    }
     const present = documents.filter((each) => each !== undefined);
     const first = JSON.stringify(present[0]);
     if (present.every((each) => JSON.stringify(each) === first)) return documents;
     if (path.length > 1 && STAYS_IN_BUNDLE.test(path.at(-1) ?? "")) return documents;
-    if (present.every(isJsonObject) || present.every(Array.isArray)) return this.#inParts(documents, path);
+    if (present.every(isJsonObject) || present.every(Array.isArray)) return this.#inParts(documents, path, bases);
     if (present.every((each) => typeof each === "string"))
       return this.#inText(documents as ByCluster<string>, path) as ByCluster<T>;
     if (!present.every((each) => typeof each === "number" && /^-?\d{1,15}$/.test(String(each)))) return documents;
@@ -46,8 +62,9 @@ export class SiteValues {
     return documents.map((each) => (each === undefined ? each : (reference as T)));
   }
 
-  #inParts<T extends Json>(documents: ByCluster<T>, path: readonly string[]): ByCluster<T> {
-    const parts = documents.map(partsOf);
+  #inParts<T extends Json>(documents: ByCluster<T>, path: readonly string[], bases: ByCluster<Json>): ByCluster<T> {
+    const parts = documents.map((each) => partsOf(each));
+    const ofBases = bases.map((each, cluster) => partsOf(each, parts[cluster]?.size));
     const results = new Map<string, ByCluster<Json>>();
     return documents.map((document, cluster) => {
       const entries = [...(parts[cluster]?.keys() ?? [])].map((key) => {
@@ -55,6 +72,7 @@ export class SiteValues {
           this.extract(
             parts.map((each) => each.get(key)),
             [...path, key],
+            ofBases.map((each) => each.get(key)),
           );
         return [key, cached(results, key, extract)[cluster]];
       });
@@ -111,8 +129,9 @@ export class SiteValues {
 
 /**
  * Items of lists correspond by their names, or else by their positions in lists of equal length.
+ * A list of a base has the `length` of the cluster's list, which may have further items.
  */
-function partsOf(document: Json | undefined): Map<string, Json> {
+function partsOf(document: Json | undefined, length?: number): Map<string, Json> {
   if (!Array.isArray(document)) return new Map(Object.entries(document ?? {}));
   const named = new Map(
     document.flatMap((item) =>
@@ -120,5 +139,5 @@ function partsOf(document: Json | undefined): Map<string, Json> {
     ),
   );
   if (named.size === document.length) return named;
-  return new Map(document.map((item, index) => [`${index} of ${document.length}`, item]));
+  return new Map(document.map((item, index) => [`${index} of ${length ?? document.length}`, item]));
 }

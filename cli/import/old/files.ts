@@ -128,6 +128,11 @@ export class OldFiles {
     return splitDocuments(output).flatMap((text) => this.#parse(text, where).flatMap(({ value }) => objectsIn(value)));
   }
 
+  /** Returns the documents of a patch, or none if only kustomize can read it. */
+  values(text: string): unknown[] {
+    return attemptParse(() => this.#parse(text, "a patch")).map(({ value }) => value);
+  }
+
   /** Each cluster has its own copy of large files, such as Flux's CRDs. */
   #parse(text: string, where: string): YamlDocument[] {
     return cached(this.#byContent, sha256Hex(text), () => readYamlAsKubectl(text, where).documents);
@@ -135,12 +140,7 @@ export class OldFiles {
 
   /** A repository also has templates and other files that are not valid YAML. */
   documentsOrNone(file: string): YamlDocument[] {
-    try {
-      return this.documents(file);
-    } catch (error) {
-      if (error instanceof AppError) return [];
-      throw error;
-    }
+    return attemptParse(() => this.documents(file));
   }
 
   objects(file: string, documents = this.documentsOrNone(file)): OldObject[] {
@@ -167,6 +167,15 @@ export class OldFiles {
 
   kustomizationIn(folder: string): string | undefined {
     return KUSTOMIZATION_NAMES.map((name) => posix.join(folder, name)).find((file) => this.has(file));
+  }
+}
+
+function attemptParse(parse: () => YamlDocument[]): YamlDocument[] {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof AppError) return [];
+    throw error;
   }
 }
 

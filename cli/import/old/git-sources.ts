@@ -25,6 +25,8 @@ export class GitSources {
   readonly #checkout: string;
   readonly #folders = new Map<string, Promise<string>>();
   readonly #answers = new Map<string, Promise<string | null>>();
+  /** Holds the top folders of the other branches of the checkout's own repository. */
+  readonly #branches = new Set<string>();
   readonly #names = new Set<string>();
   /** This is the name by which the manifests refer to the checkout's own repository. */
   #own: string | undefined;
@@ -70,7 +72,7 @@ export class GitSources {
       throw withDetails(error, { where: formatPlace(place), fix });
     });
     const fix = "to follow that repository, name it in bundle.yaml, as docs/bundles/repositories.md shows";
-    if (folder !== ".") notes.push(finding(place, `the bundle has a copy of files from ${key}`, fix));
+    if (this.inCheckout(folder) !== ".") notes.push(finding(place, `the bundle has a copy of files from ${key}`, fix));
     return folder;
   }
 
@@ -78,7 +80,23 @@ export class GitSources {
   async otherBranch(revision: string): Promise<string | null> {
     const { branch, commit, isCheckedOut } = await this.#resolve(revision.replace(/^refs\/heads\//, "") || "HEAD");
     if (isCheckedOut || !branch || commit === null) return null;
-    return cached(this.#folders, commit, () => this.#fetch(this.#checkout, commit));
+    return this.#copyOf(revision.replace(/^refs\/heads\//, ""), commit);
+  }
+
+  /** Returns the path that a file of another branch has in the checkout. Other paths stay. */
+  inCheckout(path: string): string {
+    const [first, second, ...rest] = path.split("/");
+    return this.#branches.has(`${first}/${second}`) ? pathOf(...rest) : path;
+  }
+
+  /** The clusters of a tag or a commit do not follow later changes, so they share no base. */
+  #copyOf(revision: string, commit: string): Promise<string> {
+    return cached(this.#folders, `${revision} ${commit}`, async () => {
+      const top = await this.#fetch(this.#checkout, commit);
+      const branches = ["refs/heads", "refs/remotes/origin"].map((folder) => `${folder}/${revision}`);
+      if (await gitTextOrNull(this.#checkout, ["for-each-ref", ...branches])) this.#branches.add(top);
+      return top;
+    });
   }
 
   /** Throws if the checkout is on another branch than the one that the clusters follow. */
@@ -103,7 +121,7 @@ export class GitSources {
 
   async #local(revision: string): Promise<string> {
     const { commit, isCheckedOut } = await this.#resolve(revision);
-    return isCheckedOut ? "." : this.#fetch(this.#checkout, commit ?? revision);
+    return isCheckedOut ? "." : this.#copyOf(revision, commit ?? revision);
   }
 
   async #fetch(url: string, revision: string): Promise<string> {

@@ -48,7 +48,7 @@ export async function kustomize(
   const known = old.built.get(key);
   if (known !== undefined) return known;
   const inputs = boundedInputs(files, folder, top);
-  for (const file of inputs) if (!isWithin(file, folder)) old.included.add(file);
+  for (const file of inputs) if (!isWithin(file, folder)) old.included.add(old.sources.inCheckout(file));
   await mkdir(join(files.top, folder), { recursive: true });
   for (const [each, kustomization] of kustomizationsFrom(files, folder, top)) {
     const file = files.kustomizationIn(each) ?? pathOf(each, "kustomization.yaml");

@@ -19,13 +19,14 @@ const OLD_TOOL = /^apiVersion: *["']?(?:argoproj\.io|\w+\.toolkit\.fluxcd\.io)\/
  * Neither another object of its file nor one with its name in another cluster stands for it.
  */
 export function noteUnreached(
-  { entry, notes, files }: OldRepository,
+  { entry, notes, files, sources }: OldRepository,
   written: readonly OldObject[],
   reached: readonly OldObject[],
 ): void {
   const keysOf = ({ file, line, object: { kind, metadata } }: OldObject): string[] => {
     // A symbolic link gives a file a second path, and kustomize can give an object another name.
-    const source = `${files.has(file) ? files.original(file) : file} ${kind}`;
+    const own = sources.inCheckout(file);
+    const source = `${files.has(own) ? files.original(own) : own} ${kind}`;
     return [`${source} in line ${line}`, `${source} named ${metadata.name}`];
   };
   const known = new Set(reached.flatMap(keysOf));
