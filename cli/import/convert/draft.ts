@@ -180,6 +180,7 @@ export function draftOf(old: OldRepository, { members, phases, isEverywhere, kep
     overlays: [...ofValues, ...patched.map(({ sites, file }) => ({ sites, patch: file }))],
     phases,
     restartOnChange: true,
+    floor: old.fleet.withoutFloor.has(bundle) ? undefined : "30d",
   };
   return {
     name: bundle,
@@ -276,7 +277,6 @@ export function filesOf(draft: Draft, { requires = [], takeover = [], images = {
     name: draft.name,
     version: FIRST_VERSION,
     ...draft.settings,
-    floor: "30d",
     drift: withoutEmpty({ ignore: [...draft.ignored, ...distinct(takeover)] }),
   });
   const text = yamlText(settings, (document) => {
