@@ -47,6 +47,8 @@ export class ModelFleet {
       return { kind: "start", seen, target, order, wentUp: true, where: (pointer) => pointer };
     });
     this.hub.settle({ changes });
+    const refusal = changes.map(({ seen }) => this.hub.files.get(seen.name)?.refused).find(Boolean);
+    if (refusal) throw new Error(refusal);
     return version;
   }
 
