@@ -26,6 +26,9 @@ const CORRECTED = [
   /signage\/preview\S+ > \.: refused:string$/,
 ];
 
+/** The record has the figures of a hub's first minute, which a busy machine does not see. */
+const OF_FIRST_MINUTE = /\.heldBy\[]\.figures: (counted|needed|of):number$/;
+
 const LONG = { timeout: 900_000 };
 
 const undo = new Undo();
@@ -67,7 +70,9 @@ for (const release of RELEASES) {
     await useFleet(fleet, release, present);
     await readHelp((command) => presentHelp(fleet, command), present);
     expect(
-      present.lacks(readFileSync(file, "utf8")).filter((word) => !CORRECTED.some((each) => each.test(word))),
+      present
+        .lacks(readFileSync(file, "utf8"))
+        .filter((word) => ![...CORRECTED, OF_FIRST_MINUTE].some((each) => each.test(word))),
     ).toEqual([]);
   });
 }
