@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { playMonth } from "./month.ts";
+import type { Limits } from "./oracle.ts";
+import { playReleases } from "./release-month.ts";
 import { drawFleet, TROUBLE } from "./shops.ts";
 
 const DEFAULTS = [{ offline: 60, stuck: 120 }];
@@ -18,4 +20,14 @@ test("in a rough month, each message has a fault behind it, and each fault is in
   expect([...(oracle?.violations.values() ?? [])]).toEqual([]);
   expect(oracle?.dueFaults).toBeGreaterThan(1000);
   expect(oracle?.incidentDelays.length).toBeGreaterThan(20);
+});
+
+test.each([
+  [1, ""],
+  [11, " @long"],
+])("with good and bad releases in the drawn world %i, the alerts tell what happens%s", LONG, async (seed) => {
+  const oracle = await playReleases(seed, 40, DEFAULTS[0] as Limits);
+  expect([...oracle.violations.values()], oracle.about).toEqual([]);
+  expect(oracle.dueFaults).toBeGreaterThan(10);
+  expect(oracle.firstAlert, oracle.about).not.toBe("none");
 });

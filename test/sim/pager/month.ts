@@ -3,12 +3,9 @@
  * reports go straight into the hub's snapshot, and no release runs. The hub restarts each week.
  */
 import { setImmediate } from "node:timers/promises";
-import { NO_ALERTS, nextAlerts, subjectsOf, unsentAlerts, withSent } from "../../../hub/alerts/next-alerts.ts";
-import { problemsOf } from "../../../hub/alerts/problems.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import { unhealthySince } from "../../../hub/fleet/unhealthy-since.ts";
 import { TroubleWatch } from "../../../hub/process/trouble-watch.ts";
-import type { AlertState } from "../../../hub/store/alert-state.ts";
 import { sqliteStore } from "../../../hub/store/sqlite.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
@@ -17,6 +14,7 @@ import { siteOf, snapshotOf } from "../../hub/views/sample.ts";
 import { quiet } from "../../support/quiet-log.ts";
 import { writerOf } from "../../support/writer.ts";
 import { type Limits, Oracle } from "./oracle.ts";
+import { Pager } from "./pager.ts";
 import { BUNDLES, DAY, type Fleet, HOUR, isSilence, type Trouble } from "./shops.ts";
 
 const MONDAY = Date.parse("2026-11-02T00:00:00Z");
@@ -34,7 +32,7 @@ export async function playMonth(fleet: Fleet, days: number, settings: readonly L
     ),
     ({ at }) => at,
   );
-  const pagers = settings.map((limits) => ({ limits, oracle: new Oracle(fleet, limits), state: NO_ALERTS }));
+  const pagers = settings.map((limits) => ({ pager: new Pager(limits), oracle: new Oracle(fleet, limits) }));
   const store = sqliteStore({ file: ":memory:", journal: noJournal });
   const writer = await writerOf(store, "hub", 86_400_000);
   let [now, look] = [MONDAY, (): void => {}];
@@ -78,26 +76,14 @@ export async function playMonth(fleet: Fleet, days: number, settings: readonly L
     look();
     await setImmediate();
     if (minute % (7 * DAY) === 2 * DAY + 3 * HOUR) watch = await start();
-    for (const pager of pagers) {
-      const [offline, stuck] = [pager.limits.offline * MINUTE_MS, pager.limits.stuck * MINUTE_MS];
-      const snapshot = { ...read(), trouble: { ...watch.current, offlineMs: offline, stuckMs: stuck } };
-      let state: AlertState = nextAlerts(
-        pager.state,
-        problemsOf(snapshot, new Map(), { offline, stuck, backup: 0 }),
-        now,
-      );
-      for (const alert of unsentAlerts(state, "pager")) {
-        pager.oracle.receive({ ...alert, subjects: subjectsOf(alert) }, minute);
-        state = withSent(state, alert, "pager", ["pager"]);
-      }
-      pager.oracle.check(
-        state.alerts.map((alert) => ({ ...alert, subjects: subjectsOf(alert) })),
-        minute,
-      );
-      pager.state = state;
+    for (const { pager, oracle } of pagers) {
+      const { sent, open } = pager.look(read());
+      for (const alert of sent) oracle.receive(alert, minute);
+      oracle.check(open, minute);
     }
   }
   await store.close();
+  for (const { oracle } of pagers) oracle.checkBounds();
   return pagers.map(({ oracle }) => oracle);
 }
 

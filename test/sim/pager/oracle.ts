@@ -1,5 +1,5 @@
 /** Compares the alerts with what has happened at the shops. It reads no finding of the hub. */
-import { BUNDLES, DAY, type Fleet, HOUR, isSilence, type Span, type Trouble } from "./shops.ts";
+import { DAY, type Fleet, HOUR, isSilence, type Span, type Trouble } from "./shops.ts";
 
 /** These are `alerts.offline` and `alerts.stuck`, in minutes. */
 export interface Limits {
@@ -7,12 +7,13 @@ export interface Limits {
   stuck: number;
 }
 
-interface Told {
+export interface Told {
   id: string;
   kind: string;
   bundle?: string | undefined;
   severity: string;
   title: string;
+  lines: readonly string[];
   subjects: readonly string[];
   endedAt: number | null;
 }
@@ -22,6 +23,10 @@ const GRACE = 15;
 /** The manual promises this much patience with a shop that is late, or whose fault comes back. */
 const LATE = 70;
 const RECOVERY = HOUR;
+/** Of the shops in alerts, so many may be bystanders. */
+const BYSTANDERS = { few: 2, share: 0.01 };
+/** Of the faults that reach their limit, so many may alert late because they look like a habit. */
+const TAKEN_FOR_USUAL = { few: 5, share: 0.02 };
 
 interface ShopState {
   troubles: readonly Trouble[];
@@ -33,15 +38,18 @@ interface ShopState {
 }
 
 export class Oracle {
-  /** `learning` counts the alerts about a closure that the hub has not seen on that weekday yet. */
+  /** `learning` counts the alerts about a closure that the hub has not seen with these hours yet. */
   readonly weeks: { opened: number; ended: number; critical: number; learning: number; holiday: number }[] = [];
   readonly violations = new Map<string, string>();
   /** Has the minutes from each incident of unhealthy shops to its critical alert. */
   readonly incidentDelays: number[] = [];
-  /** Counts the faults that have reached their limit, and the outages that looked like a habit. */
+  /** Counts the faults that have reached their limit. */
   dueFaults = 0;
   /** Counts the shops without such a fault in alerts that other shops deserve. */
   bystanders = 0;
+  /** Counts all shops in the alerts. */
+  named = 0;
+  /** Has the outages that were in no alert after their limit, because they looked like a habit. */
   readonly takenForUsual = new Set<object>();
   readonly #shops: ShopState[];
   readonly #incidents = new Map<Trouble, { since: number; isTold: boolean }>();
@@ -66,7 +74,7 @@ export class Oracle {
       return;
     }
     if (open !== undefined) [open.until, shop.onlineSince] = [now, now];
-    for (const bundle of BUNDLES) {
+    for (const bundle of new Set([...shop.faults.keys(), ...troubles.map(({ what }) => what)])) {
       const [last, isBroken] = [shop.faults.get(bundle), troubles.some(({ what }) => what === bundle)];
       if (last?.until === Infinity && !isBroken) last.until = now;
       if (last?.until === Infinity || !isBroken) continue;
@@ -91,15 +99,16 @@ export class Oracle {
     if (shops.some(({ troubles }) => troubles.some(({ what }) => what === "holiday"))) week.holiday += 1;
     const { closed = [], innocent = [] } = Object.groupBy(
       shops.filter((shop) => !this.#deserves(shop, alert, now)),
-      (shop) => (alert.kind === "offline" && isFirstClosure(shop) ? "closed" : "innocent"),
+      (shop) => (alert.kind === "offline" && (isFirstClosure(shop) || opensLate(shop, now)) ? "closed" : "innocent"),
     );
     if (closed.length === shops.length) week.learning += 1;
+    this.named += shops.length;
     if (innocent.length < shops.length) this.bystanders += innocent.length;
-    else
-      this.violations.set(
-        alert.id,
-        `${timeOf(now)}: "${alert.title}" has no fault behind it: ${alert.subjects.slice(0, 3)}`,
-      );
+    else this.fail(alert, now, `has no fault behind it: ${alert.subjects.slice(0, 3)}`);
+  }
+
+  protected fail({ id, title }: Told, now: number, why: string): void {
+    if (!this.violations.has(id)) this.violations.set(id, `${timeOf(now)}: "${title}" ${why}`);
   }
 
   check(open: readonly Told[], now: number): void {
@@ -112,7 +121,8 @@ export class Oracle {
     for (const [index, shop] of this.#shops.entries()) {
       if (shop.troubles.length === 0) continue;
       const id = `s-${index}`;
-      if (this.#isSilenceDue(shop, now) && !alerted.has(`offline  ${id}`)) miss(`the silence of ${id}`);
+      const isAlerted = alerted.has(`offline  ${id}`);
+      if (this.#isSilenceDue(shop, isAlerted, now) && !isAlerted) miss(`the silence of ${id}`);
       for (const [bundle, fault] of shop.faults) {
         if (fault.until !== Infinity) continue;
         const isSeen = !shop.troubles.some(isSilence) && now - shop.onlineSince >= GRACE;
@@ -126,10 +136,20 @@ export class Oracle {
     }
     for (const alert of open) {
       if (!alert.subjects.some((id) => this.#mayLast(this.#shop(id), alert, now)))
-        this.violations.set(alert.id, `${timeOf(now)}: "${alert.title}" is still open`);
+        this.fail(alert, now, "is still open");
     }
     for (const backend of this.#fleet.backends)
       if (now >= backend.from && now < backend.until) this.#checkIncident(backend, open, now);
+  }
+
+  /** Call this at the end of the month. */
+  checkBounds(): void {
+    const bounds = [
+      ["shops were bystanders in an alert", this.bystanders, this.named, BYSTANDERS],
+      ["faults were taken for usual", this.takenForUsual.size, this.dueFaults, TAKEN_FOR_USUAL],
+    ] as const;
+    for (const [what, count, of, { few, share }] of bounds)
+      if (count > few + share * of) this.violations.set(what, `${count} of ${of} ${what}`);
   }
 
   #shop(id: string): ShopState {
@@ -142,18 +162,34 @@ export class Oracle {
       incidents.some((incident) => from >= incident.from - 10 && from <= incident.until + 10);
     if (kind === "offline")
       return (
-        until === Infinity && (now - faultFrom >= this.#limits.offline || isShared(faultFrom, this.#fleet.carriers))
+        until === Infinity &&
+        (now - faultFrom >= this.#limits.offline || isShared(faultFrom, this.#fleet.carriers) || this.#isInOutage(shop))
       );
     return [...shop.faults].some(
       ([name, { firstFrom, from, until: end }]) =>
         (bundle ?? name) === name &&
         now - end < RECOVERY + GRACE &&
         (now - firstFrom >= this.#limits.stuck ||
-          isShared(
-            from,
-            this.#fleet.backends.filter(({ what }) => what === name),
+          // A fault that returns within the hour still belongs to its incident.
+          [from, firstFrom].some((start) =>
+            isShared(
+              start,
+              this.#fleet.backends.filter(({ what }) => what === name),
+            ),
           )),
     );
+  }
+
+  /** By the manual, it is news at once if half of the shops with one label have an outage. */
+  #isInOutage(shop: ShopState): boolean {
+    const { shops } = this.#fleet;
+    const isOut = (each: ShopState | undefined): boolean =>
+      each?.silences.at(-1)?.until === Infinity &&
+      (each.silences.at(-1)?.faultFrom !== undefined || isFirstClosure(each));
+    return Object.entries(shops[this.#shops.indexOf(shop)]?.labels ?? {}).some(([key, value]) => {
+      const same = this.#shops.filter((_, index) => shops[index]?.labels?.[key] === value);
+      return isOut(shop) && same.filter(isOut).length >= Math.max(3, same.length / 2);
+    });
   }
 
   #mayLast(shop: ShopState, { kind, bundle }: Told, now: number): boolean {
@@ -163,7 +199,7 @@ export class Oracle {
   }
 
   /** A silence is due when a shop that should be open has been away for the limit. */
-  #isSilenceDue({ silences, troubles }: ShopState, now: number): boolean {
+  #isSilenceDue({ silences, troubles }: ShopState, isAlerted: boolean, now: number): boolean {
     const silence = silences.at(-1);
     if (silence?.until !== Infinity || silence.faultFrom === undefined) return false;
     if (this.#dueSilences.has(silence)) return true;
@@ -177,9 +213,13 @@ export class Oracle {
         return then >= from - LATE && then < until && until !== Infinity && now < end + Math.max(LATE, limit) + GRACE;
       }),
     );
-    if (isHabit) this.takenForUsual.add(silence);
-    else this.dueFaults += this.#dueSilences.add(silence) ? 1 : 0;
-    return !isHabit;
+    if (isHabit && !isAlerted) {
+      this.takenForUsual.add(silence);
+      return false;
+    }
+    this.#dueSilences.add(silence);
+    this.dueFaults += 1;
+    return true;
   }
 
   /** An incident begins when a tenth of the shops, and at least three, can report it. */
@@ -213,6 +253,13 @@ function isFirstClosure({ silences }: ShopState): boolean {
   const isEarlier = (other: Span): boolean =>
     other.from < from - DAY && (from - other.from + LATE) % (7 * DAY) < 2 * LATE;
   return until === Infinity && faultFrom !== from && !silences.some(isEarlier);
+}
+
+/** Whether the shop stays closed for longer than the manual excuses, compared with a week ago. */
+function opensLate({ silences, troubles }: ShopState, now: number): boolean {
+  const [from, then] = [(silences.at(-1)?.from ?? 0) - 7 * DAY, now - 7 * DAY];
+  const isShorter = (other: Span): boolean => Math.abs(other.from - from) <= LATE && other.until + LATE <= then;
+  return troubles.some(({ what }) => what === "closed") && silences.some(isShorter);
 }
 
 function timeOf(minute: number): string {

@@ -14,20 +14,26 @@ export const TROUBLE = {
   rough: { link: 0.1, linkFor: DAY, fault: 0.08, faultFor: 12 * HOUR, backend: 1, carrier: 1 / 7 },
 };
 
+/** `closed` is the shop's own schedule, and `link` and `power` are outages. */
+const SILENCES: ReadonlySet<string> = new Set(["closed", "holiday", "link", "power"]);
+
 export interface Span {
   from: number;
   until: number;
 }
 
 export interface Trouble extends Span {
-  /** `closed` is the shop's own schedule, `link` an outage, and any other word a broken bundle. */
+  /** This is one of `SILENCES`, or the name of a broken bundle. */
   what: string;
   /** Is set if the trouble has hit many shops together. */
   isShared?: true;
+  /** Is set if a bad version has caused the trouble. */
+  isOfVersion?: true;
 }
 
 export interface Shop {
   id: string;
+  labels?: Readonly<Record<string, string>>;
   troubles: Trouble[];
 }
 
@@ -82,5 +88,5 @@ export function drawFleet(size: number, days: number, rates: (typeof TROUBLE)["c
 }
 
 export function isSilence({ what }: Trouble): boolean {
-  return !BUNDLES.includes(what);
+  return SILENCES.has(what);
 }
