@@ -44,6 +44,8 @@ export class ConfigMapCluster {
       return { object, created: before === undefined, warnings: [] };
     },
     get: async ({ name }) => this.objects.get(name) ?? null,
+    // Before a version deletes a ConfigMap, the agent looks for the workloads that need it.
+    list: async () => ({ objects: [], resourceVersion: String(this.revision) }),
     remove: async ({ name }) => {
       const object = this.objects.get(name);
       if (object !== undefined) this.onWrite({ verb: "delete", name, bundle: labelOf(object) });
