@@ -111,7 +111,8 @@ class Play {
       await world.pass(STEP_MS);
       const moment = { ...this, now: world.now, failedAt: this.#failedAt, isLabHarmed };
       for (const [index, version = ""] of this.north().entries())
-        if (version !== before[index]) this.breach ??= judgeStart(NORTH[index] as string, version, moment);
+        if (version !== before[index])
+          this.breach ??= judgeStart(NORTH[index] as string, before[index] ?? "", version, moment);
       for (const { version, nature } of world.site(SOUTH).pos.history)
         if (nature === "broken" && !this.#failedAt.has(version)) this.#failedAt.set(version, world.now);
       this.#playEffects();

@@ -30,15 +30,19 @@ export interface Moment {
   isLabHarmed: boolean;
 }
 
-/** Returns the promise that a site of the north breaks by starting this version now. */
-export function judgeStart(site: string, version: string, moment: Moment): string | null {
+/**
+ * Returns the promise that a site of the north breaks by going from `before` to this version now.
+ */
+export function judgeStart(site: string, before: string, version: string, moment: Moment): string | null {
   const { now, pausedAt, labOffSince, failedAt } = moment;
   const wave = WAVES.findIndex((sites: readonly string[]) => sites.includes(site));
   const has = (fault: Fault): boolean => moment.faults.get(version)?.has(fault) === true && !moment.accepted.has(fault);
   const isLabMissed = !moment.isLabOffAccepted && now > (labOffSince ?? now) + DEADLINE_MS + SLACK_MS;
+  // The next version may be the fix, so it goes to each site that has the harm already.
+  const spreadsHarm = has("harms base") && moment.faults.get(before)?.has("harms base") !== true;
   const breaches: [isBroken: boolean, promise: string][] = [
     [now > (pausedAt ?? now), "a pause outlasts a merge"],
-    [wave > 0 && has("harms base") && moment.isLabHarmed, "a wave judges the whole site"],
+    [wave > 0 && spreadsHarm && moment.isLabHarmed, "a wave judges the whole site"],
     [wave > 0 && has("has no Pods"), "a version without Pods proves nothing"],
     [wave > 1 && isLabMissed, "a wave that has passed must stay alive"],
     [has("fails in the south") && now > (failedAt.get(version) ?? now) + SLACK_MS, "the version is the unit"],
