@@ -1,6 +1,8 @@
 /** Compares each kind of trouble in each wave that has opened. */
+import { versionKey } from "../../fleet/commits.ts";
 import { endOfMinute } from "../../fleet/downtime.ts";
 import { bundleOfKind } from "../../fleet/trouble-record.ts";
+import { itemOf } from "../facts/evidence.ts";
 import type { SiteCounts } from "../facts/site-counts.ts";
 import { isWayOut } from "../model/run.ts";
 import { baselineOf } from "./baseline.ts";
@@ -59,22 +61,40 @@ export function suspectsOf(input: GateInput): readonly Suspect[] {
       const suspect = compareKind({ kind, unit, wave, isInherited }, troubled, exposed, input);
       if (suspect === null) usual.set(key, { minute, lasting });
       else usual.delete(key);
-      return suspect ?? [];
+      return suspect === null || (isInherited && mayAffectLaterWaves(suspect, input)) ? [] : suspect;
     });
   });
   MEMORIES.set(counts, { minute, suspects, usual });
   return suspects;
 }
 
-function comparedWaves({ run, open, counts }: GateInput): Pick<Suspect, "wave" | "isInherited">[] {
+function comparedWaves({ open, counts }: GateInput): Pick<Suspect, "wave" | "isInherited">[] {
   const waves = Array.from({ length: open + 1 }, (_, wave) => wave);
-  const inherits = (wave: number): boolean => counts.sizeOf("inherits", wave) > 0;
-  // The version may be the fix, so it must get as far as the unfinished version has come.
-  const hasCaughtUp = !run.plan.waves.some((_, wave) => wave > open && inherits(wave));
   return [
     ...waves.map((wave) => ({ wave, isInherited: false })),
-    ...(hasCaughtUp ? waves.filter(inherits) : []).map((wave) => ({ wave, isInherited: true })),
+    ...waves.filter((wave) => counts.sizeOf("inherits", wave) > 0).map((wave) => ({ wave, isInherited: true })),
   ];
+}
+
+/**
+ * The version may be the fix, so it must get as far as the cause of the inherited downtime has
+ * come. Later waves lack that cause if the trouble began only after a version that never reached
+ * them.
+ */
+function mayAffectLaterWaves({ sites }: Suspect, { run, open, counts, fleet, facts }: GateInput): boolean {
+  const later = run.plan.waves.flatMap((_, wave) => (wave > open ? counts.group("inherits", wave) : []));
+  if (later.length === 0) return false;
+  const versions = facts.history.rollouts.get(run.rollout)?.versions;
+  const newestAt = later.reduce((last, { site }) => {
+    const member = fleet.get(site);
+    const item = member && itemOf(member.site, facts.bundle);
+    return Math.max(last, (item && versions?.get(versionKey(item))?.startedAt) ?? 0);
+  }, 0);
+  const missed = [...(versions ?? [])].flatMap(([version, { startedAt }]) =>
+    version !== versionKey(run.target) && startedAt > newestAt ? startedAt : [],
+  );
+  const missedAt = Math.min(...missed);
+  return 2 * sites.filter(({ onset }) => onset < missedAt).length >= sites.length;
 }
 
 function compareKind(
