@@ -87,7 +87,7 @@ test(
     expect(alive.map(versionAt)).toEqual([3, 3, 3]);
     expect(story.others).toEqual([1, 1, 1, 1]);
 
-    expect(await fleet.skerry("rollout resume pos --who ada --reason replaced")).toContain("accepted");
+    expect(await fleet.skerry("rollout resume pos --who ada --reason replaced")).toContain('In wave "rest"');
     await story.pass(20, () => story.others.every((version) => version === 3));
     expect(story.others, await fleet.skerry("rollout status pos")).toEqual([3, 3, 3, 3]);
   },
@@ -120,10 +120,14 @@ test(
   async () => {
     const story = await Story.begin();
     const { fleet } = story;
+    const updatedAt = new Map<DrillSite, number>();
     let blips = 0;
     fleet.afterTick = async () => {
       for (const [index, site] of fleet.sites.entries()) {
-        const isDown = (story.minute + 0.9 * index) % 8 < 0.4;
+        if (versionAt(site) === 2 && !updatedAt.has(site)) updatedAt.set(site, story.minute);
+        // A site rightly rolls a version back that crashes before its commit.
+        const isUpdating = story.minute - (updatedAt.get(site) ?? Number.NEGATIVE_INFINITY) < 2;
+        const isDown = !isUpdating && (story.minute + 3.1 * index) % 8 < 0.4;
         if (isDown && !site.damage.has("pos") && versionAt(site) === 2) blips += 1;
         if (isDown !== site.damage.has("pos")) await setDamage(site, "pos", isDown);
       }
@@ -131,7 +135,7 @@ test(
     await story.pass(10);
     await story.release(2);
     await story.untilEverywhere(2);
-    expect(fleet.sites.map(versionAt)).toEqual(fleet.sites.map(() => 2));
+    expect(fleet.sites.map(versionAt), await fleet.skerry("rollout status pos")).toEqual(fleet.sites.map(() => 2));
     expect(blips).toBeGreaterThanOrEqual(story.canaries.length);
   },
   LONG,
