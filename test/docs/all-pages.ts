@@ -48,43 +48,49 @@ function compactJson(value: unknown, indent = ""): string {
   return `${isList ? "[" : "{"}\n${entries.join(",\n")}\n${indent}${isList ? "]" : "}"}`;
 }
 
+/** The subject of each page of rules, by its file name. */
+const RULE_PAGES = {
+  "build-rules": "Builds",
+  "chart-rules": "Helm charts",
+  "health-rules": "Health",
+  "update-rules": "Updates",
+  "secret-rules": "Secrets",
+  "policy-rules": "Policies and signed images",
+  "mirror-rules": "Git branches and mirrors",
+  "import-rules": "Imports and takeovers",
+  "rollout-rules": "Rollouts",
+  "crash-rules": "Crashes",
+  "hub-rules": "The hub",
+  "agent-rules": "The agent",
+  "site-rules": "Joining, holds, nodes and images",
+  "drift-rules": "Drift",
+  "network-rules": "A site's network",
+  "remote-sites": "USB drives and a site's owner",
+  "trust-rules": "Trust",
+  "login-rules": "Logins and roles",
+  brokers: "MQTT brokers",
+  scale: "Large fleets",
+  "release-rules": "Releases",
+  "plan-rules": "Plan and apply",
+  "operation-rules": "Daily operation",
+  "monitoring-rules": "Metrics, alerts and health",
+};
+
 function indexPage(): string {
   const { title, intro, rules, types } = indexTextsOf();
-  const titles = PAGES.map((page) => ({ name: page.name, of: textsOf(page).title }));
-  const links = [
-    ...titles,
-    { name: "build-rules", of: "Rules for builds" },
-    { name: "chart-rules", of: "Rules for Helm charts" },
-    { name: "health-rules", of: "Rules for health" },
-    { name: "update-rules", of: "Rules for updates" },
-    { name: "secret-rules", of: "Rules for secrets" },
-    { name: "policy-rules", of: "Rules for policies and signed images" },
-    { name: "mirror-rules", of: "Rules for Git branches and mirrors" },
-    { name: "import-rules", of: "Rules for imports and takeovers" },
-    { name: "rollout-rules", of: "The rules of rollouts" },
-    { name: "crash-rules", of: "Rules for crashes" },
-    { name: "hub-rules", of: "The rules of the hub" },
-    { name: "agent-rules", of: "The rules of the agent" },
-    { name: "site-rules", of: "Rules for joining, holds, nodes and images" },
-    { name: "drift-rules", of: "Rules for drift" },
-    { name: "network-rules", of: "Rules for a site's network" },
-    { name: "remote-sites", of: "Rules for USB drives and for a site's owner" },
-    { name: "trust-rules", of: "The rules of trust" },
-    { name: "login-rules", of: "The rules of logins and roles" },
-    { name: "brokers", of: "MQTT brokers" },
-    { name: "scale", of: "Large fleets" },
-    { name: "release-rules", of: "The rules of releases" },
-    { name: "plan-rules", of: "The rules of plan and apply" },
-    { name: "operation-rules", of: "The rules of daily operation" },
-    { name: "monitoring-rules", of: "Metrics, alerts and health" },
-    { name: "site-messages", of: "Messages about a site" },
-    { name: "findings", of: findingTextsOf().title },
-    { name: "reasons", of: REASONS_TITLE },
-    { name: "releases", of: RELEASES_TITLE },
-    { name: "errors", of: errorTextsOf().title },
-    { name: "commands", of: COMMANDS_TITLE },
-    { name: "api", of: apiTextsOf().title },
-  ].map(({ name, of }) => `- [${of}](${name}.md)`);
+  const lists = {
+    commands: COMMANDS_TITLE,
+    api: apiTextsOf().title,
+    errors: errorTextsOf().title,
+    findings: findingTextsOf().title,
+    reasons: REASONS_TITLE,
+    "site-messages": "Messages about a site",
+    releases: RELEASES_TITLE,
+  };
+  const links = (titles: Record<string, string>) =>
+    Object.entries(titles)
+      .map(([name, of]) => `- [${of}](${name}.md)`)
+      .join("\n");
   const typeRows = TYPES.map(({ name }) => {
     const { meaning = "", examples = [] } = types[name] ?? {};
     return [name, meaning, examples.map(code).join(", ")];
@@ -92,8 +98,11 @@ function indexPage(): string {
   return markdown([
     `# ${title}`,
     intro,
-    links.join("\n"),
+    links(lists),
+    "## Rules",
+    links(RULE_PAGES),
     "## All files",
+    links(Object.fromEntries(PAGES.map((page) => [page.name, textsOf(page).title]))),
     rules,
     "## Types",
     table(["Type", "Meaning", "Examples"], typeRows),

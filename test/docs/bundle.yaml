@@ -225,8 +225,7 @@ keys:
   health.rules[].kind: The kind. At most one rule for a kind, and 64 rules.
   health.rules[].cel: A CEL expression on the live object (`object`). The object is healthy if it is true.
   health.checks[].name: >-
-    The name of a [check of the application](../bundles/health.md#check-the-application). At most 16 checks. They need hub and
-    agent 0.3.0.
+    The name of a [check of the application](../bundles/health.md#check-the-application). At most 16 checks.
   health.checks[].service: The Service that `http` or `prometheus` asks. With `http`, it must be part of the bundle.
   health.checks[].port: The number or name of a port of the Service.
   health.checks[].http.path: The check passes if a GET of this path answers with a status from 200 to 299.
@@ -236,7 +235,7 @@ keys:
   health.checks[].prometheus.allowNoData: If `true`, the check passes if the result is empty or NaN.
   health.checks[].hub: >-
     The site keeps an update only if it [still reaches the hub](../bundles/health.md#check-the-link-to-the-hub). Such a check
-    has no other key than `name`. It needs hub and agent 0.10.0.
+    has no other key than `name`.
   health.checks[].initialDelay: How long an update waits with the first run, after all objects are healthy.
   health.checks[].interval: The time between two runs.
   health.checks[].failureThreshold: >-
@@ -244,16 +243,14 @@ keys:
     pass.
   logs.sites: >-
     The sites that may [send the logs](../operate/daily-work.md#what-does-the-application-say) of this version to the hub.
-    Without `logs`, no site does. It needs hub and agent 0.3.0.
+    Without `logs`, no site does.
   repair.sites: >-
-    The sites that the hub may ask for [repairs](../operate/repair.md). Without `repair`, it may ask none. It needs hub and agent
-    0.4.0.
+    The sites that the hub may ask for [repairs](../operate/repair.md). Without `repair`, it may ask none.
   repair.restart: The hub may restart the Deployments, StatefulSets and DaemonSets of this version.
   repair.suspendAtMost: The total time within a day for which the hub may suspend this version.
   actions.NAME.description: What the action does, for the site's page and `skerry site show`.
   actions.NAME.job: >-
-    The file with the Job of this [action](../operate/actions.md). It must be outside of `content`. Actions need hub and
-    agent 0.6.0.
+    The file with the Job of this [action](../operate/actions.md). It must be outside of `content`.
   actions.NAME.sites: The sites that may run the action, and send its output to the hub.
   actions.NAME.timeout: The site stops the action after this time.
   actions.NAME.minInterval: The least time between two starts at one site.
@@ -269,7 +266,7 @@ keys:
   drift.ignore[].name: Only objects with this name.
   drift.ignore[].only: >-
     The paths name images, and only their digest is ignored. An image that has the same name and tag in the cluster
-    stays without a digest, and any other image is replaced. Needs agents of 0.6.0.
+    stays without a digest, and any other image is replaced.
   drift.ignore[].paths: Fields that others may change, as JSON pointers into the rendered object.
   object selector.apiVersion: Only objects of this API version.
   object selector.kind: Only objects of this kind.

@@ -30,6 +30,12 @@ const COMMON_OPTIONS = [...Map.groupBy(ALL_OPTIONS, String).values()]
   .filter((rows) => rows.length >= COMMON_FROM)
   .flatMap((rows) => rows.slice(0, 1));
 
+/** A usage line names one of these sets if the command takes all of its options. */
+const OPTION_SETS = {
+  "hub options": ["--hub", "--output", "--token-file", "--who"],
+  "signing options": ["--message", "--key", "--branch", "--no-publish", "--dry-run"],
+};
+
 /** From the same texts as \`--help\`. */
 export function commandsPage(): string {
   const groups = Map.groupBy(leafCommands(PROGRAM), ({ path }) => path.split(" ")[0] ?? "");
@@ -37,7 +43,10 @@ export function commandsPage(): string {
     `# ${COMMANDS_TITLE}`,
     INTRO,
     "## Common options",
-    "Each command lists which of these options it takes.",
+    "The usage line of each command names the common options that it takes, singly or as a set:",
+    Object.entries(OPTION_SETS)
+      .map(([name, flags]) => `- \`[${name}]\`: ${flags.map((flag) => `\`${flag}\``).join(", ")}`)
+      .join("\n"),
     table(["Option", "Meaning"], COMMON_OPTIONS),
     ...[...groups].flatMap(([name, commands]) => [
       `## ${name}`,
@@ -53,20 +62,46 @@ function commandParts(path: string, command: Command): string[] {
     const word = `${given[index]}${variadic ? "..." : ""}`;
     return required ? `<${word}>` : `[${word}]`;
   });
-  const usage = ["skerry", path, ...words].join(" ");
+  const usage = [...words, ...commonWords(command)];
   const description = command.description();
-  const options = command.options.filter((option) => !isCommon(option)).map(optionRow);
-  const common = command.options
-    .filter(isCommon)
-    .map(({ long, mandatory }) => `\`${long}\`${mandatory ? " (required)" : ""}`);
+  // An example without arguments would only repeat the heading.
+  const examples = (EXAMPLES[path] ?? []).filter((example) => example !== `skerry ${path}`);
   return [
     ...(name === undefined ? [] : [`### ${group} ${name}`]),
-    ...(words.length === 0 ? [] : [`\`${usage}\``]),
+    ...(usage.length === 0 ? [] : [`\`skerry ${path} ${usage.join(" ")}\``]),
     wrapped(escaped(`${description.slice(0, 1).toUpperCase()}${description.slice(1)}.`)),
-    `\`\`\`sh\n${(EXAMPLES[path] ?? []).join("\n")}\n\`\`\``,
-    options.map(([flags, meaning]) => `- ${flags}: ${meaning}`).join("\n"),
-    ...(common.length === 0 ? [] : [wrapped(`[Common options](#common-options): ${common.join(", ")}.`)]),
+    examples.length === 0 ? "" : `\`\`\`sh\n${examples.join("\n")}\n\`\`\``,
+    ownOptionLines(path, command).join("\n"),
   ];
+}
+
+function commonWords(command: Command): string[] {
+  const common = command.options.filter(isCommon);
+  const sets = Object.entries(OPTION_SETS).filter(([, flags]) =>
+    flags.every((flag) => common.some(({ long }) => long === flag)),
+  );
+  const single = common.filter(({ long = "" }) => !sets.some(([, flags]) => flags.includes(long)));
+  return [
+    ...single.map(({ long, mandatory }) => (mandatory ? `${long}` : `[${long}]`)),
+    ...sets.map(([name]) => `[${name}]`),
+  ];
+}
+
+/** An option that an earlier command has with the same meaning links to that command. */
+function ownOptionLines(path: string, command: Command): string[] {
+  const own = command.options.filter((option) => !isCommon(option));
+  return [...Map.groupBy(own, firstCommandWith)].flatMap(([first, options]) =>
+    first === path
+      ? options.map((option) => `- ${optionRow(option).join(": ")}`)
+      : `- ${options.map(({ flags }) => `\`${flags}\``).join(", ")}: as for [${first}](#${first.replaceAll(" ", "-")})`,
+  );
+}
+
+function firstCommandWith(option: Option): string {
+  const row = String(optionRow(option));
+  return (
+    leafCommands(PROGRAM).find(({ command }) => command.options.map(optionRow).map(String).includes(row))?.path ?? ""
+  );
 }
 
 function optionRow({ flags, description, mandatory, argChoices }: Option): string[] {

@@ -18,20 +18,23 @@ export function findingsPage(): string {
   const alertOf = (cause: string, alert: object | string = ""): string =>
     typeof alert === "object" ? cause : alert === "part" ? "the name of the dependency" : alert;
   const ofSites = [...SITE_ROWS].filter(([cause]) => !cause.startsWith("behind-"));
+  const siteRows = ofSites.map(([cause, { label, severity, state = "", alert, released = [] }]) => ({
+    always: [`\`${cause}\``, meanings[cause] ?? label, severity, alertOf(cause, alert)],
+    ofState: [state, released.map((code) => `\`${code}\``).join(", ")],
+  }));
+  const setsState = ({ ofState }: (typeof siteRows)[number]) => ofState.some((cell) => cell !== "");
   return markdown([
     `# ${title}`,
     intro,
     "## Findings of a site",
     table(
-      ["Cause", "Meaning", "Severity", "State", "Alert", "`condition` and `cause` in JSON"],
-      ofSites.map(([cause, { label, severity, state = "", alert, released = [] }]) => [
-        `\`${cause}\``,
-        meanings[cause] ?? label,
-        severity,
-        state,
-        alertOf(cause, alert),
-        released.map((code) => `\`${code}\``).join(", "),
-      ]),
+      ["Cause", "Meaning", "Severity", "Alert", "State", "`condition` and `cause` in JSON"],
+      siteRows.filter(setsState).map(({ always, ofState }) => [...always, ...ofState]),
+    ),
+    "These findings do not change a site's state:",
+    table(
+      ["Cause", "Meaning", "Severity", "Alert"],
+      siteRows.filter((row) => !setsState(row)).map(({ always }) => always),
     ),
     "## Findings of rollouts and of the hub",
     table(

@@ -167,7 +167,7 @@ keys:
   repository.status.api: "The address of the server's API without a path, as in `https://api.github.com`."
   repository.status.project: The path of the project. At GitLab, with all groups.
   repository.status.tokenFile: The file with a token that may write commit statuses.
-  repository.status.caFile: The CA certificates (PEM) that the API's certificate is checked against.
+  repository.status.caFile: As `repository.caFile`, for this server.
   repository.status.page: The address of the web UI, which the commit status links to.
   http.host: The address that the web UI and the API listen on.
   http.port: The port of the web UI and the API without TLS. `0` takes a free one. Required without `tls`.
@@ -183,20 +183,20 @@ keys:
   alerts.certificate: How long before its certificate expires the hub sends an alert.
   alerts.webhook.url: The address that gets each alert as JSON.
   alerts.webhook.secretFile: "The file with the secret of the signature in `X-Hub-Signature-256`."
-  alerts.webhook.caFile: The CA certificates (PEM) that the server's certificate is checked against.
+  alerts.webhook.caFile: As `repository.caFile`, for this server.
   alerts.slack.urlFile: The file with the address of an incoming webhook of Slack. Anyone with this address can post there.
   alerts.teams.urlFile: The file with the address of a workflow of Microsoft Teams.
   alerts.alertmanager.url: The address of Alertmanager.
-  alerts.alertmanager.user: The user for HTTP basic authentication. Goes with `passwordFile`.
-  alerts.alertmanager.passwordFile: The file with the password of `user`.
-  alerts.alertmanager.tokenFile: The file with a bearer token. Not with `user`.
-  alerts.alertmanager.caFile: The CA certificates (PEM) that the server's certificate is checked against.
+  alerts.alertmanager.user: As `repository.user`.
+  alerts.alertmanager.passwordFile: As `repository.passwordFile`.
+  alerts.alertmanager.tokenFile: As `repository.tokenFile`.
+  alerts.alertmanager.caFile: As `repository.caFile`, for this server.
   alerts.email.server: >-
     The mail server. `smtps://` is TLS from the start, on port 465. `smtp://` changes to TLS, on port 587; without TLS
     only in a private network.
   alerts.email.user: The user at the mail server. Goes with `passwordFile`.
   alerts.email.passwordFile: The file with the password of `user`.
-  alerts.email.caFile: The CA certificates (PEM) that the server's certificate is checked against.
+  alerts.email.caFile: As `repository.caFile`, for this server.
   alerts.email.from: The sender.
   alerts.email.to: The recipients.
   login.required: Whether viewing the fleet needs a login also on the port without TLS. On the port with TLS it always does.
@@ -205,7 +205,7 @@ keys:
   login.provider.clientSecretFile: The file with the hub's secret at the provider.
   login.provider.groupsClaim: The claim that lists the groups of a person. Dots lead into a nested claim.
   login.provider.scopes: The scopes that the hub asks for, in addition to `openid`.
-  login.provider.caFile: The CA certificates (PEM) that the provider's certificate is checked against.
+  login.provider.caFile: As `repository.caFile`, for this server.
   "login.groups[].group": A group, as the provider names it. Several entries for one group add up.
   "login.groups[].roles": What its members may do.
   "login.groups[].bundles": The roles count only for these bundles.

@@ -105,7 +105,9 @@ export function pageOf(page: Page): string {
     intro,
     ...(first ?? []),
     ...tablesOf(page).flatMap(({ name, heading, rows }) =>
-      name === null ? [keyTable(rows)] : [`## ${heading}`, sections[name] ?? "", keyTable(rows)],
+      name === null
+        ? ["Keys are optional unless they are marked as required.", keyTable(rows)]
+        : [`## ${heading}`, sections[name] ?? "", keyTable(rows)],
     ),
     ...(page.signed === undefined
       ? []
@@ -131,7 +133,7 @@ function keyTable(rows: readonly Row[]): string {
 
 function defaultCell({ requiredIn, defaultText }: Row): string {
   if (requiredIn === "") return "**required**";
-  return defaultText ?? (requiredIn === undefined ? "optional" : `required with \`${requiredIn}\``);
+  return defaultText ?? (requiredIn === undefined ? "" : `required with \`${requiredIn}\``);
 }
 
 /** A key that is described as another key has the rules of that key. */

@@ -53,7 +53,7 @@ keys:
     share of them is ready.
   prepare.approveTakeover: >-
     A site that does not run the bundle yet [waits for an approval](rollout-rules.md#approve-a-takeover) if its dry
-    run shows that values would change or Pods would restart. Needs a hub of 0.6.0.
+    run shows that values would change or Pods would restart.
   quorum: The share of a wave's sites that must be online, not held, and in their window before the next wave starts.
   pace.concurrent: How many sites may update at once.
   pace.perMinute: How many sites are given the version in any minute.
@@ -65,7 +65,7 @@ keys:
     After too many failures, `pause` stops the run, `revertWave` also reverts the failed wave, and `revertAll` reverts all waves.
   crashes: >-
     With `pause`, the run pauses if the hub [blames its version for crashes](../operate/crashes.md). With `warn`,
-    which is the default, the hub only lists them and sends an alert. Needs a hub of 0.7.0.
+    which is the default, the hub only lists them and sends an alert.
   site.deadline: >-
     How long a site may take until it is healthy. The time starts when it is given the version, and again when it
     accepts. After that, a connected site that has not committed the version counts as failed.
@@ -86,7 +86,7 @@ keys:
     `emergency` ignores `windows`, `soak` and `prepare`. Two people must approve before the first wave starts.
   exclusive: >-
     With `true`, the rollout keeps its sites even if a run of another rollout begins later. `skerry bundle remove
-    --selector` writes it. It needs a hub and `skerry` of 0.7.0.
+    --selector` writes it.
   waves[].name: The name of the wave, unique in the file.
   waves[].sites: Only sites with these labels.
   waves[].take: >-

@@ -43,8 +43,7 @@ keys:
   hubs[].ca: The path of a certificate (PEM) that must vouch for the hub, or `""` for the public authorities. Sites check its key, and ignore its dates.
   rights: >-
     How agents get their RBAC rights. With `follow`, an agent grants itself the rights that a new root
-    asks for, and so is as powerful as `cluster-admin`: [agent.md](../sites/agent.md#rights). Agents, hubs and
-    commands before 0.3.0 refuse a root with this key.
+    asks for, and so is as powerful as `cluster-admin`: [agent.md](../sites/agent.md#rights).
   bundles[].pattern: The bundles of this delegation. If several match a bundle, the most specific one counts.
   bundles[].keys: The names of the keys that may sign these bundles.
   bundles[].threshold: >-

@@ -109,7 +109,7 @@ function typeOf(schema: Schema, named: readonly NamedType[]): string {
     case "string":
       return sized("text");
     case "number":
-      return sized(format === undefined ? "number" : "whole number");
+      return format === undefined ? sized("number") : shortened(sized("whole number"));
     case "object":
       return "`{}`";
     case "boolean":
@@ -131,6 +131,11 @@ function typeOf(schema: Schema, named: readonly NamedType[]): string {
     default:
       throw new Error(`the docs have no word for the type ${type}`);
   }
+}
+
+/** The two most common ranges of whole numbers have names. */
+function shortened(type: string): string {
+  return { "whole number, at least 1": "positive integer", "whole number, 0 to 65535": "port number" }[type] ?? type;
 }
 
 function codes(values: readonly unknown[]): string {
