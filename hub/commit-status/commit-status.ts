@@ -2,7 +2,6 @@ import { assertNever } from "../../shared/errors.ts";
 import { releaseName } from "../../shared/texts/labels.ts";
 import { describeHealth, NONE_UNHEALTHY } from "../../shared/texts/site-health.ts";
 import { keepsVersions } from "../rollout/model/purpose.ts";
-import { shownPause } from "../rollout/status/phase.ts";
 import { describePause, judgeRun, rowOf } from "../rollout/status/reasons.ts";
 import { describeRevert } from "../rollout/status/run-status.ts";
 import { joinSentences } from "../rollout/status/sentences.ts";
@@ -92,7 +91,7 @@ function describeRun({ run, heldBy }: RunSnapshot): string {
     }
     case "paused": {
       const failing = heldBy.find((reason) => rowOf(reason).finding === "run-failed");
-      return `Paused ${describePause(failing ?? shownPause(run, phase), { partial: true })}`;
+      return `Paused ${describePause(failing ?? phase.because, { partial: true })}`;
     }
     case "completed":
       return `${id} has completed with ${version}`;

@@ -7,7 +7,6 @@ import { factsOfBundle } from "../rollout/facts/bundle-facts.ts";
 import { isPausedByRestore, type Run } from "../rollout/model/run.ts";
 import { withoutRestorePause } from "../rollout/requests/start-run.ts";
 import { upgradeWaits, withoutUpgradeWaits } from "../rollout/requests/upgrade-waits.ts";
-import { shownPause } from "../rollout/status/phase.ts";
 import { describePause } from "../rollout/status/reasons.ts";
 import { notice } from "../store/notice.ts";
 import type { Batch, Meta } from "../store/store.ts";
@@ -88,7 +87,7 @@ function changedRuns(before: ReadonlyMap<string, Run>, after: ReadonlyMap<string
     const { id, phase } = run;
     if (hasResumed(was, run) || (phase.kind === "paused" && was.phase.kind !== "paused")) result.runs.push(id);
     else if (phase.kind === "paused")
-      result.left.push({ run: id, why: describePause(shownPause(run, phase), { partial: true }) });
+      result.left.push({ run: id, why: describePause(phase.because, { partial: true }) });
   }
   return result;
 }

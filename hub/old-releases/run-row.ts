@@ -3,7 +3,9 @@
  * file translates between that row and the model of `hub/rollout`.
  */
 import type { FinishedJob, PauseReason } from "../../shared/api/run-status.ts";
+import { equalJson } from "../../shared/documents/canonical-json.ts";
 import { type Purpose, type Repeats, repeatsFor, withRepeats } from "../rollout/model/purpose.ts";
+import type { Reason } from "../rollout/model/reason.ts";
 import { type LateSites, type Pause, type Run, type SiteRules, UNTOUCHED } from "../rollout/model/run.ts";
 import { apiReason, NO_SUCCESSOR, reasonOfPause } from "../rollout/status/api-status.ts";
 import { reasonOf } from "../rollout/status/reasons.ts";
@@ -11,9 +13,14 @@ import { reasonOf } from "../rollout/status/reasons.ts";
 /** A live run and the summary of an archived run both have these facts. */
 type RunFacts = Omit<Run, "spec" | "plan" | "sites">;
 
+/** A row has the reason of a phase or of a revert in the form of the API. */
+type Released<Fact> = Fact extends { because: unknown } ? Omit<Fact, "because"> & { because: PauseReason } : Fact;
+
 /** Lists the fields whose name or form differs from the model. */
 interface RunRow {
   startedAt: number;
+  phase: Released<Run["phase"]>;
+  revert?: Released<Run["revert"]>;
   back: boolean;
   keepsVersions?: true;
   repeats?: Repeats;
@@ -35,9 +42,12 @@ interface RunRow {
 
 export function runToRow(run: RunFacts): object {
   const { purpose, place, renamed, pauses, alsoReverted, superseded, lateSites, slotsTakenAt, ...same } = run;
+  const { phase, revert } = run;
   const ofRollback = purpose.kind === "return" ? purpose : undefined;
   const row: { [Key in keyof RunRow]-?: RunRow[Key] | null | undefined } = {
     ...same,
+    phase: "because" in phase ? { ...phase, because: apiReason(phase.because) } : phase,
+    revert: revert && { ...revert, because: apiReason(revert.because) },
     back: purpose.kind === "return",
     keepsVersions: purpose.kind === "records" || null,
     repeats: repeatsFor(run),
@@ -69,25 +79,32 @@ export function runFromRow<Facts extends RunFacts>(row: unknown): Facts {
   const purpose: Purpose = back
     ? { kind: "return", provenFrom, jobs: ran, confirmedIn }
     : { kind: keepsVersions ? "records" : "release" };
+  const { phase, revert } = same;
+  const latePause = catchUpPause ? pauseFromRow("crashes" in catchUpPause ? "crashes" : "gate", catchUpPause) : null;
   const translated = {
+    // `earlier-releases.ts` converts the phases of hubs before 0.5.0, whose rows have no stage.
+    ...("because" in phase &&
+      "stage" in same && { phase: { ...phase, because: reasonFromRow(phase.because, pauses) } }),
+    ...(revert && { revert: { ...revert, because: reasonOfPause(revert.because) } }),
     purpose: withRepeats(purpose, repeats),
     place: place ?? same.startedAt,
     ...(isRenamed && { renamed: { stoppedAs } }),
     pauses: pauses.map((pause) => ("because" in pause ? pauseFromRow(pause.kind, pause.because) : pause)),
     alsoReverted: passed,
     ...(superseded && { superseded: { ...superseded, by: superseded.by === NO_SUCCESSOR ? null : superseded.by } }),
-    lateSites: { rules: catchUp, pause: latePauseFromRow(catchUpPause), resumedAt: catchUpResumedAt },
+    lateSites: { rules: catchUp, pause: latePause as LateSites["pause"], resumedAt: catchUpResumedAt },
     slotsTakenAt: given,
   } satisfies Partial<RunFacts>;
   return { ...UNTOUCHED, ...same, ...translated } as unknown as Facts;
 }
 
+/** The API's form lacks some figures of a gate's verdict, but the gate's pause has them all. */
+function reasonFromRow(because: PauseReason, pauses: NonNullable<RunRow["pauses"]>): Reason {
+  const verdict = pauses.find((pause) => "verdict" in pause)?.verdict;
+  return verdict !== undefined && equalJson(apiReason(verdict), because) ? verdict : reasonOfPause(because);
+}
+
 function pauseFromRow(kind: Pause["kind"], because: PauseReason): Pause {
   if (kind === "gate" || because.kind !== "person") return { kind: "gate", verdict: reasonOfPause(because) };
   return kind === "person" ? { kind, who: because.who, reason: because.reason } : { kind, message: because.reason };
-}
-
-function latePauseFromRow(because: PauseReason | undefined): LateSites["pause"] {
-  if (because === undefined) return null;
-  return pauseFromRow(because.kind === "person" && because.crashes ? "crashes" : "gate", because) as LateSites["pause"];
 }

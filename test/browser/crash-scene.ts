@@ -38,9 +38,12 @@ export function crashing(now: number): Snapshot {
     members,
     rollouts: base.rollouts.filter(({ name }) => name === "pos").map((file) => ({ ...file, version: "1.4.0" })),
     runs: [...judged.values()].map((run) => {
-      const why = run.pauses[0] && apiReason(reasonOf(run.pauses[0]));
-      if (why === undefined) return seen(run);
-      return seen({ ...run, phase: { kind: "paused", because: why, since: now } }, { kind: "paused", why });
+      const because = run.pauses[0] && reasonOf(run.pauses[0]);
+      if (because === undefined) return seen(run);
+      return seen(
+        { ...run, phase: { kind: "paused", because, since: now } },
+        { kind: "paused", why: apiReason(because) },
+      );
     }),
     crashes: [...entries].map(([bundle, list]) => ({ bundle, entries: list })),
   };

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { Site } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
+import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
 import type { Snapshot } from "../../hub/views/snapshot.ts";
 import type { RunStatus } from "../../shared/api/run-status.ts";
 import { ALL_COUNTED, sampleOf, targetOf } from "../hub/rollout/samples.ts";
@@ -33,7 +34,7 @@ function withFirstSite(scene: Snapshot, change: Partial<Site>): Snapshot {
 
 function reverting(): Snapshot {
   const [now, why] = [Date.now(), { kind: "person", who: "ada", reason: "the link drops" } as const];
-  const run = runFor({ "s-0001": "offline" }, { kind: "reverting", because: why, since: now }, now);
+  const run = runFor({ "s-0001": "offline" }, { kind: "reverting", because: reasonOfPause(why), since: now }, now);
   run.sites = ProgressMap.of(
     [...run.sites].map(([id, site]) => [id, id === "s-0001" ? { ...site, rollbackTo: targetOf(1) } : site]),
   );

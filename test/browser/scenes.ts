@@ -2,6 +2,7 @@ import type { FleetMember } from "../../hub/fleet/site.ts";
 import { ProgressMap } from "../../hub/rollout/model/progress-map.ts";
 import { type Run, UNTOUCHED } from "../../hub/rollout/model/run.ts";
 import type { SiteProgress } from "../../hub/rollout/model/site-progress.ts";
+import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
 import type { StoredEvent } from "../../hub/store/store.ts";
 import type { RunSnapshot, Snapshot } from "../../hub/views/snapshot.ts";
 import type { RunStatus } from "../../shared/api/run-status.ts";
@@ -317,7 +318,7 @@ export function paused(now: number): Snapshot {
       "s-0006": "reverted",
       "s-0007": "offline",
     },
-    { kind: "paused", because: why, since: now - 8_000 },
+    { kind: "paused", because: reasonOfPause(why), since: now - 8_000 },
     now,
   );
   const doing = {

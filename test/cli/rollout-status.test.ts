@@ -11,6 +11,7 @@ import { type Api } from "../../hub/http/server.ts";
 import { deliveryMetrics } from "../../hub/metrics/delivery-metrics.ts";
 import type { RolloutFile } from "../../hub/repository/repository-state.ts";
 import type { Phase } from "../../hub/rollout/model/run.ts";
+import { reasonOfPause } from "../../hub/rollout/status/api-status.ts";
 import { AppError } from "../../shared/errors.ts";
 import { rollingHub, type ScriptedHub } from "../hub/http/hub.ts";
 import { startApi } from "../hub/http/start-api.ts";
@@ -164,7 +165,10 @@ test("a failed watch ends with the site's own cause, which arrives after the pau
   const watching = await startWatch();
   const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
   const because = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
-  const run = runOf({ "s-1": [0, "failed"] }, { phase: { kind: "paused", because, since: NOW } });
+  const run = runOf(
+    { "s-1": [0, "failed"] },
+    { phase: { kind: "paused", because: reasonOfPause(because), since: NOW } },
+  );
   const member = siteOf("s-1");
   hub.show({ members: [member], runs: [seen(run, { kind: "paused", why: because })] });
   const before = hub.reads;

@@ -148,8 +148,8 @@ function stageOf({ milestones, begunAt }: OldRun, phase: OldPhase): Stage {
 
 function phaseOf(phase: OldPhase): Phase {
   if (phase.kind === "paused" || phase.kind === "reverting")
-    return { kind: phase.kind, because: phase.because, since: phase.since };
-  if (phase.kind === "reverted") return { kind: phase.kind, because: phase.because, at: phase.at };
+    return { kind: phase.kind, because: reasonOfPause(phase.because), since: phase.since };
+  if (phase.kind === "reverted") return { kind: phase.kind, because: reasonOfPause(phase.because), at: phase.at };
   return phase.kind === "superseded" ? { kind: phase.kind, by: phase.by, at: phase.at } : phase;
 }
 
@@ -176,7 +176,7 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
   };
   const finished = phase.kind === "reverting" ? {} : { finishedAt: common.at };
   if (next?.target.bundle === target.bundle && compareVersionOrder(next.target.pair, target.pair) < 0) {
-    const because = { kind: "file", words: `the file was reverted to ${next.target.version}` } as const;
+    const because = reasonOfPause({ kind: "file", words: `the file was reverted to ${next.target.version}` });
     return { because, covers: "rollout", jobs: [], ...common, ...finished };
   }
   // If a newer run superseded a rollback run, its rollback was for the version of the run before
@@ -190,11 +190,8 @@ function revertOf(old: OldRun, phase: OldPhase, next: OldRun | undefined, meta: 
         ? phase
         : undefined;
   if (rollback === undefined && takesBack === undefined && milestones?.reverted === undefined) return undefined;
-  const {
-    because = { kind: "person", who: "hub", reason: "the reason was not kept" },
-    jobs = [],
-    wave = null,
-  } = rollback ?? {};
+  const { jobs = [], wave = null } = rollback ?? {};
+  const because = reasonOfPause(rollback?.because ?? { kind: "person", who: "hub", reason: "the reason was not kept" });
   const isPartial = takesBack === false || isAboutRecords(old) || isAutomatic({ because });
   return {
     because,

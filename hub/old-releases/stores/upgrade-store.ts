@@ -106,7 +106,7 @@ function withReach<T extends Pick<Run, "revert" | "abort" | "milestones">>(run: 
   if (run.revert === undefined) return run;
   const { forNewSites: _, ...revert }: Revert & { forNewSites?: unknown } = run.revert;
   const { because, at } = revert;
-  const isOfValues = because.kind === "file" && because.words === "the file went back to earlier values";
+  const isOfValues = because.kind === "file" && because.message === "the file went back to earlier values";
   const wasStopped = run.abort !== undefined || (run.milestones?.reverted ?? at) < at;
   return { ...run, revert: isOfValues && !wasStopped ? { ...revert, isLocal: true } : revert };
 }

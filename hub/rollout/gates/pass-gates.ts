@@ -14,7 +14,6 @@ import type { Reason } from "../model/reason.ts";
 import { enterWave, hasPause, openWave, type Revert, type Run, withPause } from "../model/run.ts";
 import { NEVER_COUNTED, UPDATING } from "../model/site-progress.ts";
 import { withRevert } from "../requests/record-revert.ts";
-import { apiReason } from "../status/api-status.ts";
 import { isPause, reasonOf } from "../status/reasons.ts";
 import { countByDrive } from "./drive-gate.ts";
 import type { Gate } from "./gate.ts";
@@ -130,7 +129,7 @@ function afterPauses(run: Run, pauses: readonly Reason[], { facts, fleet }: Gate
       ? run
       : withPause(run, { kind: "gate", verdict: failure ?? verdict });
   const covers = then === "revertWave" ? run.plan.waves.findIndex(({ name }) => name === failure.wave) : "changed";
-  return withRevert(run, { because: apiReason(failure), covers }, facts, fleet);
+  return withRevert(run, { because: failure, covers }, facts, fleet);
 }
 
 /**

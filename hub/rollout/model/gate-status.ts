@@ -6,7 +6,8 @@ type Status<Kind> = Extract<RunStatus, { kind: Kind }>;
 /** This is the status in which the gates leave a run. The API's `RunStatus` is derived from it. */
 export type GateStatus =
   | Held
-  | Status<"reverting" | "reverted" | "aborted" | "superseded">
+  | Status<"aborted" | "superseded">
+  | (Omit<Status<"reverting" | "reverted">, "why"> & { why: Reason })
   | (Omit<Status<"completed">, "stopped"> & { stopped?: Reason });
 
 export interface Held {

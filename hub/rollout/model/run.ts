@@ -1,4 +1,4 @@
-import type { FinishedJob, PauseReason } from "../../../shared/api/run-status.ts";
+import type { FinishedJob } from "../../../shared/api/run-status.ts";
 import type { Rollout } from "../../../shared/documents/rollout.ts";
 import type { Plan, PlannedWave, Target } from "../../../shared/waves/plan.ts";
 import type { PastRequest } from "../../fleet/requests.ts";
@@ -182,7 +182,7 @@ export type PauseCause =
 
 export interface Revert {
   /** The cause is a person, a revert in Git, or the failures in a wave. */
-  because: PauseReason;
+  because: Reason;
   /**
    * Says which sites roll back. `rollout` covers all sites that have the version from this rollout,
    * and `changed` only those that this run has changed. A number covers only the sites that the run
@@ -238,9 +238,9 @@ export type Phase =
   | { kind: "planned" }
   | { kind: "preparing"; since: number }
   | { kind: "rolling"; wave: number; step: "opening" | "soaking" | "gating"; since: number }
-  | { kind: "paused"; because: PauseReason; since: number }
-  | { kind: "reverting"; because: PauseReason; since: number }
-  | { kind: "reverted"; because: PauseReason; at: number }
+  | { kind: "paused"; because: Reason; since: number }
+  | { kind: "reverting"; because: Reason; since: number }
+  | { kind: "reverted"; because: Reason; at: number }
   | { kind: "completed"; at: number }
   | { kind: "aborted"; who: string; reason: string; at: number }
   | { kind: "superseded"; by: string; at: number };

@@ -21,7 +21,7 @@ import {
   withTroubleAccepted,
 } from "../model/run.ts";
 import { exposureOf, pendingProgress, type SiteProgress } from "../model/site-progress.ts";
-import { withAccepted } from "../status/reasons.ts";
+import { reasonOf, withAccepted } from "../status/reasons.ts";
 import { withApproval } from "./approvals.ts";
 import { scopeOfPerson, withRevert } from "./record-revert.ts";
 import { withoutRestorePause } from "./start-run.ts";
@@ -45,7 +45,7 @@ export function applyVerb(run: Run, command: VerbCommand, facts: BundleFacts, fl
   const { id } = run;
   const { who, reason, site = "" } = command;
   const { now } = facts;
-  const because = { kind: "person", who, reason } as const;
+  const because = reasonOf({ kind: "person", who, reason });
   const blockers = facts.runs.get(id)?.blockers ?? [];
   // `promote` and `retry` end the pause of a gate. Without such a pause, they act like `resume`.
   const pastItsGate = () =>

@@ -12,6 +12,7 @@ import type { RolloutRecord } from "../facts/rollout-record.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isAutomatic, isStopped, type Run } from "../model/run.ts";
 import { pendingProgress } from "../model/site-progress.ts";
+import { reasonOf } from "../status/reasons.ts";
 import { describeStop } from "../status/run-status.ts";
 import { withRevert } from "./record-revert.ts";
 
@@ -73,7 +74,7 @@ export function revertedByFile(replaced: Run, target: Target, facts: BundleFacts
   const isCurrent = isReverted && (revert.term === facts.hub.term || revert.because.kind === "file");
   if (isCurrent && isLocal === (revert.isLocal === true)) return last;
   const message = `the file was reverted to ${isSameContent ? "earlier values" : target.version}`;
-  const because = { kind: "file", words: message } as const;
+  const because = reasonOf({ kind: "file", message });
   return withRevert(last, { because, covers: "rollout", ...(isLocal && { isLocal }) }, facts, fleet);
 }
 

@@ -1,5 +1,5 @@
 import type { RevertView } from "../../../shared/api/fleet.ts";
-import type { FinishedJob, PauseReason } from "../../../shared/api/run-status.ts";
+import type { FinishedJob } from "../../../shared/api/run-status.ts";
 import { isReportOf, type ReportItem } from "../../../shared/messages/report.ts";
 import { finishedJobsAt } from "../../../shared/waves/finished-jobs.ts";
 import type { ExcludedSite } from "../../../shared/waves/plan.ts";
@@ -14,6 +14,7 @@ import { isVisited, siteState } from "../facts/evidence.ts";
 import type { AnyRun } from "../model/archived-run.ts";
 import { isAboutRecords, isRollbackRun, jobsOfRollbackRun } from "../model/purpose.ts";
 import type { Revert, Run } from "../model/run.ts";
+import { reasonOf } from "../status/reasons.ts";
 import { keptVersions } from "./kept-versions.ts";
 import {
   type NeededObject,
@@ -53,7 +54,7 @@ export interface RollbackPreview {
 type Scope = Pick<Revert, "because" | "covers" | "isLocal" | "keepsValuesSince">;
 
 /** If a run only brought newer site records, a person's revert takes back only those records. */
-export function scopeOfPerson(run: Run, because: PauseReason): Scope {
+export function scopeOfPerson(run: Run, because: Revert["because"]): Scope {
   return { because, covers: isAboutRecords(run) ? "changed" : "rollout" };
 }
 
@@ -89,7 +90,13 @@ export function rollbackPreview(
 ): RollbackPreview {
   const all = [...members];
   if (!isRollbackRun(run)) {
-    const result = preview(run, scopeOfPerson(run, { kind: "person", who: "", reason: "" }), facts, all, versions);
+    const result = preview(
+      run,
+      scopeOfPerson(run, reasonOf({ kind: "person", who: "", reason: "" })),
+      facts,
+      all,
+      versions,
+    );
     const movesNobody =
       run.revert === undefined && result.sites === 0 && result.alreadyBack === undefined && !isAboutRecords(run);
     const kept = movesNobody ? keptVersions(run, facts, all) : [];

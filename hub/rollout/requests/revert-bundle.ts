@@ -9,6 +9,7 @@ import type { Target } from "../../../shared/waves/plan.ts";
 import { type BundleFacts, newestOfFile } from "../facts/bundle-facts.ts";
 import type { RolloutRecord } from "../facts/rollout-record.ts";
 import { isAutomatic, isUnrevertedRollbackRun, type Revert, type Run } from "../model/run.ts";
+import { reasonOf } from "../status/reasons.ts";
 import { applyVerb } from "./apply-verb.ts";
 import { passedVersions, withPassed } from "./file-change.ts";
 import { withRevert } from "./record-revert.ts";
@@ -86,7 +87,7 @@ function revertRollout(
   if (isDone && passed.length === 0) return null;
   const run = withPassed(present, passed, hub.members, now);
   const scope = {
-    because: { kind: "person", who, reason },
+    because: reasonOf({ kind: "person", who, reason }),
     covers: "rollout",
     keepsValuesSince: firstStartOf(run, facts),
     // A limited role must not narrow a stop that already reaches all rollouts.

@@ -8,7 +8,7 @@ import type { Failure, NotCounted, PauseReason, RunStatus } from "../../../share
 import { namesExcusedSites } from "../../../shared/api/run-status.ts";
 import type { GateStatus } from "../model/gate-status.ts";
 import { allOf, type Figures, idsOf, NO_SITES, type Reason, WHOLE_RUN } from "../model/reason.ts";
-import { whoStopped } from "./blocker-reasons.ts";
+import { whoPaused } from "./blocker-reasons.ts";
 import { describePause, isPause } from "./reasons.ts";
 
 const ALL_COUNTED: NotCounted = { offline: NO_SITES, held: NO_SITES, deferred: NO_SITES };
@@ -18,6 +18,7 @@ export function apiStatus(status: GateStatus): RunStatus {
     const { stopped, ...rest } = status;
     return { ...rest, ...(stopped && { stopped: apiReason(stopped) }) };
   }
+  if ("why" in status) return { ...status, why: apiReason(status.why) };
   if (status.kind !== "held") return status;
   const { kind: _, heldBy, excused, ...ofPause } = status;
   const [first, ...others] = heldBy;
@@ -140,18 +141,14 @@ export function apiReason(reason: Reason): PauseReason {
       return { kind: "person", who: "hub", reason: reason.message, crashes: true };
     case "elsewhere":
       return { kind: "person", who: "hub", reason: reason.message, elsewhere: true };
-    case "restore":
-    case "mirror":
-      return { kind: "person", who: "hub", reason: reason.message };
-    case "staging":
-    case "stopped":
-      return { kind: "person", who: whoStopped(reason), reason: reason.message };
-    default:
-      return { kind: "person", who: "hub", reason: describePause(reason).replace(/^because /, "") };
+    default: {
+      const words = "message" in reason ? reason.message : describePause(reason).replace(/^because /, "");
+      return { kind: "person", who: whoPaused(reason) ?? "hub", reason: words };
+    }
   }
 }
 
-/** The database has reverts, phases and the pauses of older hubs in the form of the API. */
+/** Reads a reason from a stored row or from a status, which have it in the form of the API. */
 export function reasonOfPause(why: PauseReason): Reason {
   const named = (ids: readonly string[], outcome: Failure["outcome"]) =>
     allOf(ids.map((site) => ({ site, outcome, code: null })));

@@ -36,7 +36,7 @@ export const BLOCKER_REASONS = {
     remedy: (_, run) => `To accept the crashes so far and continue, run ${command("resume", run)}`,
   },
   // The message of a restore already ends with the command that lifts it.
-  restore: { ...OPEN, meaning: "The hub was restored, or has lost its database", cause: byHub },
+  restore: { ...OPEN, meaning: "The hub was restored, or has lost its database", cause: byAuthor },
   fleet: {
     ...BY_PERSON,
     meaning: "A person has paused the fleet",
@@ -58,21 +58,21 @@ export const BLOCKER_REASONS = {
   staging: {
     ...FAILING,
     meaning: "A rollout in `after` has reverted the version with other values",
-    cause: byRollout,
+    cause: byAuthor,
     remedy: (_, run) => `To continue, run ${command("resume", run)}`,
     limited: limitStop,
   },
   stopped: {
     ...FAILING,
     meaning: "The version was reverted or aborted",
-    cause: byRollout,
+    cause: byAuthor,
     remedy: afterStop,
     limited: limitStop,
   },
   mirror: {
     effect: "suspends",
     meaning: "The hub's mirror lacks the version",
-    cause: byHub,
+    cause: byAuthor,
     remedy: () =>
       "The run continues by itself when the mirror has the version. For the cause, run `skerry fleet status`",
     limited: OPEN.limited,
@@ -112,16 +112,15 @@ function afterStop(_: Reason, run: Run): string {
   return `${revert}. To give this version to further sites anyway, run ${command("start", run)}`;
 }
 
-function byHub({ message }: { message: string }): string {
-  return `by hub: ${message}`;
+function byAuthor(reason: Reason<"restore" | "mirror" | "stopped" | "staging">): string {
+  return `by ${whoPaused(reason)}: ${reason.message}`;
 }
 
-function byRollout(stop: Reason<"stopped" | "staging">): string {
-  return `by ${whoStopped(stop)}: ${stop.message}`;
-}
-
-export function whoStopped({ rollout }: Reason<"stopped" | "staging">): string {
-  return rollout === null ? "another run" : `rollout ${rollout}`;
+/** Returns null if the cause is what happened at the sites, or the rollout file. */
+export function whoPaused(reason: Reason): string | null {
+  if (reason.kind === "restore" || reason.kind === "mirror") return "hub";
+  if (reason.kind !== "stopped" && reason.kind !== "staging") return "who" in reason ? reason.who : null;
+  return reason.rollout === null ? "another run" : `rollout ${reason.rollout}`;
 }
 
 /** The message names the other rollout, and may name its failed sites. */

@@ -3,8 +3,7 @@ import type { ErrorCode } from "../../../shared/errors.ts";
 import { targetName } from "../../../shared/texts/labels.ts";
 import type { Reason } from "../model/reason.ts";
 import { hasEnded, openWave, type Run } from "../model/run.ts";
-import { reasonOfPause } from "./api-status.ts";
-import { shownPause } from "./phase.ts";
+import { whoPaused } from "./blocker-reasons.ts";
 import { describePause, pauseDetails, reasonOf } from "./reasons.ts";
 import { describeRollback } from "./run-status.ts";
 
@@ -43,12 +42,9 @@ export function noticesOf(before: Run, after: Run): RunNotice[] {
 }
 
 /** Returns the person who brought the run into this phase. */
-function actorOf(run: Run): string | null {
-  const { phase } = run;
+function actorOf({ phase }: Run): string | null {
   if (phase.kind === "aborted") return phase.who;
-  if (!("because" in phase)) return null;
-  const why = phase.kind === "paused" ? shownPause(run, phase) : reasonOfPause(phase.because);
-  return why.kind === "person" ? why.who : null;
+  return "because" in phase ? whoPaused(phase.because) : null;
 }
 
 function describeChange(before: Run, after: Run): string | null {
@@ -65,22 +61,20 @@ function describeChange(before: Run, after: Run): string | null {
   }
   if (hasEnded(after) && !hasEnded(before)) return `rollout ${after.rollout} has ended, because its file was deleted`;
   if (before.phase === phase) return null;
-  const isNew = before.phase.kind !== phase.kind;
+  const version = targetName(target);
   switch (phase.kind) {
     case "planned":
       return null;
     case "preparing":
-      return before.stage.kind === "planned" ? `${id}: sites prepare ${targetName(target)}` : null;
+      return before.stage.kind === "planned" ? `${id}: sites prepare ${version}` : null;
     case "rolling":
       return was === wave ? null : `${id}: wave ${plan.waves[phase.wave]?.name} opened`;
-    case "paused": {
-      const why = shownPause(after, phase);
-      return withDetails(`${id} paused ${describePause(why, { version: targetName(target) })}`, why);
-    }
+    case "paused":
+      return withDetails(`${id} paused ${describePause(phase.because, { version })}`, phase.because);
     case "reverting":
       return revert === undefined ? null : `${id} ${describeRollback(revert, after)}`;
     case "reverted":
-      return isNew ? `${id} reverted` : null;
+      return before.phase.kind === "reverted" ? null : `${id} reverted`;
     case "completed":
       return `${id} completed`;
     case "aborted":

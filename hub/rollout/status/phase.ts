@@ -1,23 +1,18 @@
 import type { RunStatus } from "../../../shared/api/run-status.ts";
 import { equalJson } from "../../../shared/documents/canonical-json.ts";
 import { type GateStatus, reasonsOf } from "../model/gate-status.ts";
-import type { Reason } from "../model/reason.ts";
 import { type Milestones, openWave, type Phase, type Run } from "../model/run.ts";
-import { apiReason, NO_SUCCESSOR, reasonOfPause } from "./api-status.ts";
-import { blamesVersion, isPause, rowOf } from "./reasons.ts";
+import { NO_SUCCESSOR } from "./api-status.ts";
+import { blamesVersion, describePause, isPause, rowOf } from "./reasons.ts";
 
 /**
  * Returns the run with the phase that shows this status, or the same object if the phase is
  * unchanged.
  */
 export function withPhase(run: Run, status: GateStatus, now: number): Run {
-  const [before, phase] = [run.phase, phaseOf(run, status, now)];
-  const isSame =
-    "since" in before && "since" in phase
-      ? equalJson(before, { ...phase, since: before.since })
-      : equalJson(before, phase);
-  if (isSame) return run;
-  const reached = milestoneOf(phase, status);
+  const phase = phaseOf(run, status, now);
+  if (equalJson(identityOf(run.phase), identityOf(phase))) return run;
+  const reached = milestoneOf(phase);
   const isFirst = reached !== null && run.milestones?.[reached] === undefined;
   return { ...run, phase, ...(isFirst && { milestones: { ...run.milestones, [reached]: now } }) };
 }
@@ -29,7 +24,7 @@ function phaseOf(run: Run, status: GateStatus, now: number): Phase {
   if (superseded !== undefined && status.kind !== "completed")
     return { kind: "superseded", by: superseded.by ?? NO_SUCCESSOR, at: superseded.at };
   const [first] = reasonsOf(status);
-  if (first !== undefined && isPause(first)) return { kind: "paused", because: apiReason(first), since: now };
+  if (first !== undefined && isPause(first)) return { kind: "paused", because: first, since: now };
   if (status.kind === "reverting") return { kind: status.kind, because: status.why, since: now };
   if (status.kind === "reverted") return { kind: "reverted", because: status.why, at: run.revert?.finishedAt ?? now };
   if (stage.kind === "planned" || stage.kind === "completed") return stage;
@@ -41,19 +36,19 @@ function phaseOf(run: Run, status: GateStatus, now: number): Phase {
   return { kind: "rolling", wave, step: step ?? lastStep, since: now };
 }
 
-/** Returns the reason that a paused phase shows. The phase itself has only its released form. */
-export function shownPause(run: Pick<Run, "pauses">, { because }: Extract<Phase, { kind: "paused" }>): Reason {
-  const ofGate = run.pauses.find((pause) => pause.kind === "gate");
-  return ofGate !== undefined && equalJson(apiReason(ofGate.verdict), because)
-    ? ofGate.verdict
-    : reasonOfPause(because);
+/**
+ * A phase lasts as long as people read the same about it. The kind of its reason cannot decide
+ * that, because a stored row does not tell a person's pause from a freeze, for example.
+ */
+function identityOf(phase: Phase): object {
+  const because = "because" in phase ? [describePause(phase.because), phase.because.sites] : null;
+  return { ...phase, because, since: null };
 }
 
-function milestoneOf(phase: Phase, status: GateStatus): keyof Milestones | null {
+function milestoneOf(phase: Phase): keyof Milestones | null {
   if (phase.kind === "completed" || phase.kind === "reverted") return phase.kind;
-  const [first] = reasonsOf(status);
-  if (phase.kind === "paused") return first && (first.kind === "crashes" || blamesVersion(first)) ? "failed" : null;
-  return phase.kind === "reverting" || phase.kind === "aborted" ? "failed" : null;
+  const isBlamed = phase.kind === "paused" && (phase.because.kind === "crashes" || blamesVersion(phase.because));
+  return isBlamed || phase.kind === "reverting" || phase.kind === "aborted" ? "failed" : null;
 }
 
 /** Returns when the phase, or the current step of the phase, started. */

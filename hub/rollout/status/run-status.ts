@@ -84,8 +84,8 @@ function also(sentence: Sentence): Sentence {
 }
 
 /** A file pauses a run when it cannot be used, but reverts a run when it names a lower version. */
-export function describeRevert(why: Revert["because"], options?: Parameters<typeof describePause>[1]): string {
-  return why.kind === "file" ? `because ${why.words}` : describePause(reasonOfPause(why), options);
+export function describeRevert(why: Reason, options?: Parameters<typeof describePause>[1]): string {
+  return why.kind === "file" ? `because ${why.message}` : describePause(why, options);
 }
 
 function rollback(
@@ -93,7 +93,8 @@ function rollback(
   status: StatusOf<"reverting" | "reverted">,
   { version, rolledBackTo, hasUnchangedSites }: Details,
 ): Sentence[] {
-  const { why, back, of, behind, left, jobs, keeping, partial } = status;
+  const { back, of, behind, left, jobs, keeping, partial } = status;
+  const why = reasonOfPause(status.why);
   // The run also waits for the answer of a site that had already rolled back by itself.
   const done = behind.count > 0 ? "confirmed the rollback" : "rolled back";
   const versions = rolledBackTo.join(" or ");
@@ -103,7 +104,7 @@ function rollback(
       : `${back === 1 ? "has" : "have"} ${done}${versions && ` to ${versions}`}`;
   return [
     `${phase} ${describeRevert(why, { version, partial })}`,
-    ...pauseDetails(reasonOfPause(why)),
+    ...pauseDetails(why),
     of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${result}`,
     status.kind === "reverting" ? waitingFor(behind) : sitesAre(behind, withOutcome, "still to roll back"),
     aboutSites(left, (names) => `${names} cannot roll back`),

@@ -145,7 +145,7 @@ function describeRevertInGit(run: Run, { runs }: FleetFacts): Sentence {
   );
   const sites = rolledBack.map(([site]) => site).toSorted();
   const versions = new Set(rolledBack.map(([, { rollbackTo }]) => rollbackTo?.version));
-  const result = `rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.words}`;
+  const result = `rolled back to ${[...versions].join(" or ")}, because ${before.revert.because.message}`;
   return aboutSites(sites, (names) => `${names} ${sites.length === 1 ? "has" : "have"} ${result}`);
 }
 

@@ -6,6 +6,7 @@ import { problemsOf } from "../../../hub/alerts/problems.ts";
 import type { Receiver } from "../../../hub/alerts/receivers/receiver.ts";
 import type { HubConfig } from "../../../hub/config.ts";
 import { hubHealth } from "../../../hub/process/hub-health.ts";
+import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { ServerRefusal } from "../../../hub/sending/server-refusal.ts";
 import type { AlertState } from "../../../hub/store/alert-state.ts";
 import { certificateState } from "../../../hub/views/dependencies/trust-states.ts";
@@ -21,7 +22,7 @@ const HOUR = 3_600_000;
 const TIMES = { offline: HOUR, stuck: 2 * HOUR, backup: 7 * 24 * HOUR };
 const HEALTHY = new Map();
 const WHY = { kind: "person", who: "ada", reason: "stock-taking" } as const;
-const paused = runOf({}, { phase: { kind: "paused", because: WHY, since: NOW } });
+const paused = runOf({}, { phase: { kind: "paused", because: reasonOfPause(WHY), since: NOW } });
 const PAUSED = problemsOf(snapshotOf({ runs: [seen(paused, { kind: "paused", why: WHY })] }), HEALTHY, TIMES);
 const NOTHING = problemsOf(snapshotOf(), HEALTHY, TIMES);
 

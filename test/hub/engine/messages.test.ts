@@ -179,7 +179,7 @@ test("a hub that finds out that it was restored pauses its runs, and fences the 
   const site = lab.site("s-1");
   await site.hello({ event: 12, shown: { ack: signedByHub("s-1", "down/ack", ackBody(0, 12)) } });
   await lab.settle();
-  expect(lab.run("pos-1").run.phase).toMatchObject({ kind: "paused", because: { kind: "person", who: "hub" } });
+  expect(lab.run("pos-1").run.phase).toMatchObject({ kind: "paused", because: { kind: "restore" } });
   expect(site.set).toMatchObject({ term: 2 });
   expect(site.acks.at(-1)).toMatchObject({ term: 2 });
   const pausing = lab.commits.find(({ batch }) => batch.meta !== undefined);

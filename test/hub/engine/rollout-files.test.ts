@@ -43,7 +43,7 @@ test("a deleted file pauses its run; the same file resumes it", async () => {
   await lab.pass(20);
   expect(lab.run("pos-1").run.phase).toMatchObject({
     kind: "paused",
-    because: { kind: "file", words: "rollouts/pos.yaml was deleted" },
+    because: { kind: "file", message: "rollouts/pos.yaml was deleted" },
   });
   expect(lab.site("s-2").set).toBeNull();
   lab.deploy(rollout("1.0.0"));

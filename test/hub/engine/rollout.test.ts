@@ -247,7 +247,7 @@ test("the revert of a run that has not begun stops its version in the rollout th
   await lab.hub.act({ run: "other-1", verb: "pause", who: "kim", reason: "later" });
   const revert = { run: "other-1", verb: "revert", who: "kim", reason: "no" } as const;
   await lab.hub.act(revert);
-  expect(lab.run("pos-1").run.phase).toMatchObject({ kind: "paused", because: { who: "rollout other" } });
+  expect(lab.run("pos-1").run.phase).toMatchObject({ kind: "paused", because: { rollout: "other" } });
   lab.site("s-3").dark = false;
   await lab.pass(30);
   expect(lab.site("s-3").set?.items ?? []).toEqual([]);

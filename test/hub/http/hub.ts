@@ -9,6 +9,7 @@ import type {
 import type { BundleRevertPreview } from "../../../hub/rollout/requests/preview-bundle-revert.ts";
 import type { RollbackPreview } from "../../../hub/rollout/requests/record-revert.ts";
 import { refusalReason } from "../../../hub/rollout/requests/verb-rules.ts";
+import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import type { ConnectionChange, Person, StoredEvent } from "../../../hub/store/store.ts";
 import type { HubPort, ObjectsAnswer, SitePreview, Snapshot } from "../../../hub/views/snapshot.ts";
 import { AppError } from "../../../shared/errors.ts";
@@ -191,10 +192,13 @@ export class ScriptedHub implements HubPort {
     }
     const refusal = refusalReason(before.run, { ...command, verb }, blockersOf(before.run));
     if (refusal !== null) throw new AppError("usage", refusal);
-    const cause = { kind: "person", who, reason } as const;
-    const phase = { kind: "paused", because: cause, since: this.#snapshot.now } as const;
+    const phase = {
+      kind: "paused",
+      because: reasonOf({ kind: "person", who, reason }),
+      since: this.#snapshot.now,
+    } as const;
     const run = { ...before.run, ...inPhase(phase) };
-    this.show({ runs: [seen(run, { kind: "paused", why: cause })] });
+    this.show({ runs: [seen(run, { kind: "paused", why: { kind: "person", who, reason } })] });
     return run;
   }
 }

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { HubCounters } from "../../../hub/metrics/counters.ts";
 import { fleetMetrics } from "../../../hub/metrics/fleet-metrics.ts";
 import { hubMetrics } from "../../../hub/metrics/hub-metrics.ts";
+import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { Snapshot } from "../../../hub/views/snapshot.ts";
 import type { PauseReason } from "../../../shared/api/run-status.ts";
@@ -69,7 +70,7 @@ test("a site cannot invent time series", () => {
 
 test("says what a paused run waits for, and nothing for one that has ended", () => {
   const why: PauseReason = { kind: "person", who: "ada", reason: "stock-taking" };
-  const paused = runOf({}, { phase: { kind: "paused", because: why, since: NOW } });
+  const paused = runOf({}, { phase: { kind: "paused", because: reasonOfPause(why), since: NOW } });
   const text = fleetMetrics(snapshotOf({ runs: [seen(paused, { kind: "paused", why })] }));
   expect(text).toContain(`_waiting_since_timestamp_seconds{rollout="pos",reason="paused-person"} ${NOW / 1000}\n`);
   const completed = seen(runOf({}, { phase: { kind: "completed", at: NOW } }));

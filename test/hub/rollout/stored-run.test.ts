@@ -1,8 +1,13 @@
 import { expect, it } from "vitest";
 import { runFromRow, runToRow } from "../../../hub/old-releases/run-row.ts";
 import { countedWaves } from "../../../hub/rollout/model/archived-run.ts";
+import { allOf } from "../../../hub/rollout/model/reason.ts";
+import { type PauseCause, type Run } from "../../../hub/rollout/model/run.ts";
 import { pendingProgress, type SiteProgress } from "../../../hub/rollout/model/site-progress.ts";
 import { changesToStore, runFromStore } from "../../../hub/rollout/model/stored-run.ts";
+import { apiReason } from "../../../hub/rollout/status/api-status.ts";
+import { withPhase } from "../../../hub/rollout/status/phase.ts";
+import { reasonOf } from "../../../hub/rollout/status/reasons.ts";
 import { memberOf, runOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
@@ -60,4 +65,25 @@ it("an ordinary run stores none of the fields for special cases", () => {
   const special = ["provenFrom", "ran", "repeats", "lifts", "pauses", "place", "given", "milestones"];
   expect(special.filter((field) => field in runToRow(hub.run("north")))).toEqual([]);
   expect(hub.run("north").plan).not.toHaveProperty("had");
+});
+
+const SITES = { wave: "lab", sites: allOf([{ site: "a", outcome: "succeeded", code: null }]) };
+
+it.each<PauseCause>([
+  { kind: "fleet", who: "ada", reason: "tills are down" },
+  { kind: "freeze", who: "ada", reason: "Christmas" },
+  { kind: "restore", message: "the hub was restored" },
+  { kind: "mirror", message: "the mirror lacks 1.2.0" },
+  { kind: "stopped", rollout: "south", message: "it has reverted 1.2.0" },
+  { kind: "crashes", message: "1.2.0 crashes too often" },
+  { kind: "file", message: "it has no version" },
+  { kind: "gate", verdict: { kind: "restarted", ...SITES, counted: 1, times: 3 } },
+  { kind: "gate", verdict: { kind: "harmed", ...SITES, counted: 1, needed: 1, bundle: "dns", seconds: 90 } },
+])("the pause %j is stored as released hubs did, and is no new pause after a restart", (cause) => {
+  const status = { kind: "held", heldBy: [reasonOf(cause)] } as const;
+  const run = withPhase({ ...runOf([memberOf("a")]), pauses: cause.kind === "gate" ? [cause] : [] }, status, 5);
+  const row = JSON.parse(JSON.stringify(runToRow(run))) as { phase: unknown };
+  expect(row.phase).toEqual({ kind: "paused", because: apiReason(reasonOf(cause)), since: 5 });
+  const loaded = runFromRow<Run>(row);
+  expect(withPhase(loaded, status, 9)).toBe(loaded);
 });

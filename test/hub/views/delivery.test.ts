@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { Milestones, Phase } from "../../../hub/rollout/model/run.ts";
+import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { deliveryOf } from "../../../hub/views/bundles/delivery.ts";
 
 const HOUR = 3_600_000;
@@ -65,7 +66,9 @@ test.each([
   ],
   [
     "a reverted run of 0.1.0 has failed",
-    run(4, undefined, { phase: { kind: "reverted", because: { kind: "file", words: "" }, at: 5 * HOUR } }),
+    run(4, undefined, {
+      phase: { kind: "reverted", because: reasonOfPause({ kind: "file", words: "" }), at: 5 * HOUR },
+    }),
     1,
   ],
   [

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
+import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { versionNames } from "../../../hub/views/bundles/known-versions.ts";
 import { eventView, fleetView, rolloutList } from "../../../hub/views/fleet/fleet-view.ts";
 import { fleetView as schema } from "../../../shared/api/fleet.ts";
@@ -197,9 +198,9 @@ describe("a run", () => {
   it.each([
     [{ kind: "planned" }, [null, null]],
     [{ kind: "rolling", wave: 1, step: "soaking", since: NOW }, ["rest", "soaking"]],
-    [{ kind: "paused", because: { kind: "file", words: "gone" }, since: NOW }, ["lab", null]],
-    [{ kind: "reverting", wave: null, because: { kind: "file", words: "x" }, jobs: [], since: NOW }, [null, null]],
-    [{ kind: "reverted", wave: null, because: { kind: "file", words: "x" }, jobs: [], at: NOW }, [null, null]],
+    [{ kind: "paused", because: reasonOfPause({ kind: "file", words: "gone" }), since: NOW }, ["lab", null]],
+    [{ kind: "reverting", because: reasonOfPause({ kind: "file", words: "x" }), since: NOW }, [null, null]],
+    [{ kind: "reverted", because: reasonOfPause({ kind: "file", words: "x" }), at: NOW }, [null, null]],
     [{ kind: "completed", at: NOW }, [null, null]],
     [{ kind: "aborted", who: "ann", reason: "no", at: NOW }, [null, null]],
     [{ kind: "superseded", by: "pos-3", at: NOW }, [null, null]],

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { bundleHistory } from "../../../hub/views/bundles/bundle-history.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
@@ -13,7 +14,7 @@ test.each([
 ] as const)("the reason of a pause, after the second site became %s", (second, words) => {
   const failed = [{ site: "s-1", outcome: "reverted", code: "unhealthy" } as const];
   const why = { kind: "failures", wave: "lab", failed, ended: 1, over: "2%" } as const;
-  const phase = { kind: "paused", because: why, since: NOW } as const;
+  const phase = { kind: "paused", because: reasonOfPause(why), since: NOW } as const;
   const run = runOf({ "s-1": [0, "reverted"], "s-2": [0, second] }, { phase });
   expect(fleetView(snapshotOf({ runs: [seen(run, { kind: "paused", why })] })).runs[0]?.words).toMatch(words);
 });
@@ -53,7 +54,7 @@ test.each([
     ended: 1,
     over: "0%",
   } as const;
-  const run = runOf({ "s-1": [0, "pending"] }, { phase: { kind: "paused", because: why, since: NOW } });
+  const run = runOf({ "s-1": [0, "pending"] }, { phase: { kind: "paused", because: reasonOfPause(why), since: NOW } });
   const snapshot = snapshotOf({ members: [siteOf("s-1")], runs: [seen(run, { kind: "paused", why })] });
   expect(fleetView(snapshot).runs[0]?.words).toContain(words);
 });
@@ -63,7 +64,7 @@ test.each([
   [{ failed: { digest: shortenDigest(runOf({}).target.digest), code: "unhealthy" } }, "1 of 1 sites has rolled back."],
 ] as const)("after a revert, a site has rolled back only if it had applied the version: %o", (item, words) => {
   const why = { kind: "person", who: "ada", reason: "wrong prices" } as const;
-  const revert = { because: why, covers: "rollout", jobs: [], at: NOW, term: 1 } as const;
+  const revert = { because: reasonOfPause(why), covers: "rollout", jobs: [], at: NOW, term: 1 } as const;
   const status = { kind: "reverted", why, back: 1, of: 1, behind: sampleOf("pending"), left: [], jobs: [] } as const;
   const runs = [seen(runOf({ "s-1": [0, "reverted"] }, { revert }), status)];
   expect(fleetView(snapshotOf({ members: [siteOf("s-1", item)], runs })).runs[0]?.words).toContain(words);

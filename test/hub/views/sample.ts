@@ -120,7 +120,7 @@ export function inPhase(
       return {
         phase,
         stage,
-        pauses: [because.kind === "person" ? because : { kind: "gate", verdict: reasonOfPause(because) }],
+        pauses: [because.kind === "person" ? because : { kind: "gate", verdict: because }],
       };
     }
     case "aborted":
@@ -154,7 +154,8 @@ export function seen(
   run: Run,
   status: RunStatus = { kind: "completed", healthy: 1, of: 1, behind: sampleOf("pending") },
 ): RunSnapshot {
-  const paused = status.kind === "paused" && inPhase({ kind: "paused", because: status.why, since: NOW });
+  const paused =
+    status.kind === "paused" && inPhase({ kind: "paused", because: reasonOfPause(status.why), since: NOW });
   return {
     run,
     ...outlookOf(status),

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { statusLines } from "../../../cli/commands/fleet/status-text.ts";
 import type { FleetMember } from "../../../hub/fleet/site.ts";
 import type { Run } from "../../../hub/rollout/model/run.ts";
+import { reasonOfPause } from "../../../hub/rollout/status/api-status.ts";
 import { fleetView } from "../../../hub/views/fleet/fleet-view.ts";
 import type { RunSnapshot, Snapshot } from "../../../hub/views/snapshot.ts";
 import type { SiteOutcome } from "../../../shared/documents/rollout.ts";
@@ -65,7 +66,10 @@ function runs(): RunSnapshot[] {
     ROLLED_BACK.includes(id) ? "reverted" : UPDATED.includes(id) ? "succeeded" : "pending";
   const progress = { wave: "lab", healthy: 18, of: 20, needed: 20, waitingFor: sampleOf("verifying"), ...ALL_COUNTED };
   return [
-    seen(run("pos", ofPos, { phase: { kind: "paused", because: why, since: NOW } }), { kind: "paused", why }),
+    seen(run("pos", ofPos, { phase: { kind: "paused", because: reasonOfPause(why), since: NOW } }), {
+      kind: "paused",
+      why,
+    }),
     seen(
       run("pos-backup", (id) => (BACKED_UP.includes(id) ? "succeeded" : "pending")),
       { kind: "moving", ...progress },

@@ -1,5 +1,6 @@
 import { authorize } from "../../../hub/http/auth/auth.ts";
 import { grantsOf } from "../../../hub/people/token-owner.ts";
+import { apiReason } from "../../../hub/rollout/status/api-status.ts";
 import type { RunSnapshot } from "../../../hub/views/snapshot.ts";
 import { VERBS, type Verb } from "../../../shared/run-verbs.ts";
 import type { OperatorRequest } from "../checks/operator-requests.ts";
@@ -95,7 +96,8 @@ function ask({ hosts, context }: StoryContext, person: (typeof PEOPLE)[number], 
 export function resumeAfterRestore({ hosts, context }: StoryContext): void {
   const hub = hosts.leading?.hub ?? null;
   for (const { run } of hub?.read().runs ?? []) {
-    if (run.phase.kind !== "paused" || run.phase.because.kind !== "person" || run.phase.because.who !== "hub") continue;
+    const why = run.phase.kind === "paused" ? apiReason(run.phase.because) : undefined;
+    if (why?.kind !== "person" || why.who !== "hub") continue;
     context.trace.event(`operator resume ${run.id}`);
     context.trace.note(`operator resume ${run.id}`);
     hub?.act({ run: run.id, verb: "resume", who: "ada", reason: "the store is what we have" }).catch(() => {});
