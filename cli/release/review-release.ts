@@ -137,7 +137,7 @@ async function printRollouts(
   const { version, draft } = plan;
   await printCommit(signing, [...draft.paths, ...rootFilesOf(plan), ...toSign.map(({ file }) => file)], draft.edits);
   for (const { file, deployed, written, text, firstText } of plan.outdated) {
-    context.print(`roll out by ${file}: ${deployed ?? "new"} -> ${version}`);
+    context.print(`roll out with ${file}: ${deployed ?? "new"} -> ${version}`);
     if (deployed !== null && written !== deployed && written !== version)
       context.printNotes("warning", [`${version} replaces the version ${written} that you have written into ${file}`]);
     if (text === null && firstText === undefined) context.printNotes("warning", shortSoakWarnings(file, fleet));

@@ -6,7 +6,8 @@ export const STALE_DRAFTS_FILE = "stale-drafts.txt";
 
 export function formatStaleDrafts(files: readonly string[]): string {
   const head = [
-    "# `skerry apply` does not sign the drafts below, because they were edited before it first ran.",
+    "# `skerry apply` does not sign the drafts below.",
+    "# They already had unsigned changes when this fleet began to use `skerry apply`.",
     "# Delete a line to have its draft signed. Keep this file, even if it lists nothing.",
   ];
   return `${[...head, ...files].join("\n")}\n`;

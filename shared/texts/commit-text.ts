@@ -26,10 +26,10 @@ function outlook(open: readonly CommitStage[], now: number): string {
   const first =
     unknown.find(({ failed }) => failed) ?? unknown.find(({ waitsFor }) => waitsFor?.kind !== "rollout") ?? unknown[0];
   if (first !== undefined)
-    return `When it is everywhere is not known, because ${first.rollout} ${stateText(first, now)}.`;
+    return `The hub cannot say when it will reach all sites, because ${first.rollout} ${stateText(first, now)}.`;
   const end = open.reduce((latest, stage) => ((stage.end ?? "") > latest ? (stage.end ?? "") : latest), "");
   return Date.parse(end) > now
-    ? `It is everywhere ${atTime(end, now)} at the earliest.`
+    ? `It will reach all sites ${atTime(end, now)} at the earliest.`
     : "Its rollouts wait only for their sites.";
 }
 

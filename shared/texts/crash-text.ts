@@ -30,7 +30,7 @@ export function crashSentences(facts: CrashFacts): string {
     verdict !== "watched" &&
       !partial &&
       of + unknown < 3 &&
-      `Only ${of + unknown === 1 ? "one site runs" : "two sites run"} it, so the machine may be the cause`,
+      `Only ${of + unknown === 1 ? "one site runs" : "two sites run"} it, so the cause may be a faulty machine`,
     unknown > 0 && `The crashes of ${formatCount(unknown, "further site")} are unknown`,
     facts.holdsLateSites && "No late site catches up to it",
   ];
@@ -50,7 +50,7 @@ function pastText({ before, replaces, of }: CrashFacts): string {
   const past = replaces === undefined ? "this version" : `the crashes of ${replaces} began`;
   if (before === null) return `No crashes were counted before ${past}, so there is nothing to compare with`;
   const had = `${of === 1 ? "this site" : "these sites"} had ${crashCount(before.crashes)}`;
-  if (before.isAsLong) return `In as much time before ${past}, ${had}`;
+  if (before.isAsLong) return `In the same length of time before ${past}, ${had}`;
   return `Before ${past}, ${had}, but ${of === 1 ? "it has" : "they have"} only a short history`;
 }
 

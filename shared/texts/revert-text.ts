@@ -76,4 +76,4 @@ export function choicesProblem({ bundle, choices = [] }: BundleRevertView): { me
 }
 
 export const STILL_IN_MAIN =
-  "While main has the change, the next release brings it back. To take it out, run this command, and then push or open a pull request:";
+  "If the change stays in main, the next release deploys it again. To remove it from main, run this command, and then push or open a pull request:";

@@ -325,7 +325,7 @@ test("what needs me, and is anything about to run out?", async () => {
     "· The join files of autumn end on 12 Nov at 00:00",
     "    Create new ones if machines still have to join.",
     "",
-    "pos  1.1.0  2 of 5; next at 09:10",
+    "pos  1.1.0  2 of 5; next step at 09:10",
     "",
     "The hub works.",
   ]);

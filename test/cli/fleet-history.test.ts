@@ -43,7 +43,7 @@ async function versionsOf(lab: ShopLab): Promise<string> {
 test("a bundle has one row, with its rollouts in the order of `after`", async () => {
   const lab = await stagedLab({ waves: [{ name: "first", take: 1, soak: "2h" }, { name: "rest" }] });
   const { out } = await (await commandsOf(lab))("fleet", "status");
-  expect(out).toContain("pos  1.1.0  staging done > north 1 of 3, south done; next at 10:00");
+  expect(out).toContain("pos  1.1.0  staging done > north 1 of 3, south done; next step at 10:00");
 });
 
 test("the entry of a reverted version also counts the sites of a run that has not completed", async () => {

@@ -136,7 +136,7 @@ function hubText(status: StatusView): string | null {
   return ["The hub works.", ...(untried.length === 0 ? [] : [`Not tried yet: ${untried.join(", ")}.`])].join(" ");
 }
 
-/** For example: `pos  4.13.0  staging done > north 120 of 1,500, south waiting; next at 04:00`. */
+/** For example: `pos  4.13.0  staging done > north 120 of 1,500; next step at 04:00`. */
 function bundleRows(rows: readonly BundleStages[], now: number): Cell[][] {
   const width = Math.max(...rows.map(({ bundle }) => bundle.length));
   return rows.map((row) => {

@@ -106,7 +106,13 @@ function rollback(
     `${phase} ${describeRevert(why, { version, partial })}`,
     ...pauseDetails(why),
     of === 0 ? "No site has to roll back" : `${sitesOf(back, of)} ${result}`,
-    status.kind === "reverting" ? waitingFor(behind) : sitesAre(behind, withOutcome, "still to roll back"),
+    status.kind === "reverting"
+      ? waitingFor(behind)
+      : aboutSample(
+          behind,
+          withOutcome,
+          (names) => `${names} ${behind.count === 1 ? "has" : "have"} not rolled back yet`,
+        ),
     aboutSites(left, (names) => `${names} cannot roll back`),
     keepingIt(keeping),
     jobs.length > 0 && `A rollback does not undo ${jobNames(jobs)}`,

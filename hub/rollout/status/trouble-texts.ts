@@ -30,13 +30,13 @@ export function describeTrouble(reason: Described, version: string): string {
 }
 
 /**
- * Returns a sentence such as `That happened to 1 of 282 other sites, and is usual for 1 in 200`.
+ * For example: `That happened to 1 of 282 other sites, and normally happens to 1 site in 200`.
  */
 export function describeBaseline({ others, usualOneIn }: Compared): string | null {
   const [unhealthy, usual] = [others?.unhealthy, usualOneIn].map((count) => count?.toLocaleString("en"));
   const parts = [
     others !== undefined && others.of > 0 && `happened to ${unhealthy} of ${formatCount(others.of, "other site")}`,
-    usual !== undefined && `is usual for 1 in ${usual}`,
+    usual !== undefined && `normally happens to 1 site in ${usual}`,
   ].filter(Boolean);
   return parts.length === 0 ? null : `That ${parts.join(", and ")}`;
 }

@@ -171,7 +171,7 @@ export const WAIT_REASONS = {
       ),
     ],
     remedy: (_, run, heldBy) =>
-      `The run goes on by itself after one soak without such downtime. ${revertOrAccept(run, heldBy)}`,
+      `The run goes on by itself when a whole soak time has passed without such downtime. ${revertOrAccept(run, heldBy)}`,
     limited: (reason, own) => {
       const seen = limitTrouble(reason, own);
       const { trouble, since, isInherited } = reason;

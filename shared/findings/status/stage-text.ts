@@ -76,8 +76,8 @@ export function progressText(stage: Stage): string {
   return ["failed", "approval", "paused"].includes(stage.state) ? `${counts} (${text})` : text;
 }
 
-/** For example: `next tomorrow at 04:00`. It is null if no stage waits for a time. */
+/** For example: `next step tomorrow at 04:00`. It is null if no stage waits for a time. */
 export function nextText(stages: readonly Stage[], now: number): string | null {
   const [at] = stages.flatMap(({ nextAt }) => nextAt ?? []).toSorted();
-  return at === undefined ? null : `next ${atTime(at, now)}`;
+  return at === undefined ? null : `next step ${atTime(at, now)}`;
 }

@@ -31,7 +31,7 @@ test("a release raises the version, shows what it signs, and does nothing the se
     "  ~ apps/v1 Deployment shop/till",
     "      /spec/replicas: 2 -> 3",
     "commit bundles/pos/bundle.yaml, bundles/pos/manifests/till.yaml",
-    "roll out by rollouts/pos.yaml: 1.4.2 -> 1.4.3",
+    "roll out with rollouts/pos.yaml: 1.4.2 -> 1.4.3",
   ];
   const before = [fleet.refs(), fleet.git("status", "--short")];
   expect(await fleet.ok("release", "pos", "--dry-run")).toEqual([...plan, "dry run: nothing was changed"]);

@@ -26,7 +26,7 @@
       expect: { north is held by: suspect soaking }
     - rule: The run names the bundle and compares
       when: each of ab sees base unhealthy, 3h pass, 1m pass
-      expect: { north says: 'The run waits, because base has been unhealthy for 3 h or more at 2 of 3 sites in wave "lab" since their update to the version. That happened to 0 of 3 other sites, and is usual for 1 in 84. This concerns a, b. Also, wave "lab" has soaked for 23 h of 30 d.' }
+      expect: { north says: 'The run waits, because base has been unhealthy for 3 h or more at 2 of 3 sites in wave "lab" since their update to the version. That happened to 0 of 3 other sites, and normally happens to 1 site in 84. This concerns a, b. Also, wave "lab" has soaked for 23 h of 30 d.' }
     - rule: An outage that has ended still counts
       when: each of ab sees base unhealthy, 20m pass, each of ab sees base healthy, 20m pass
       expect: { north is held by: suspect soaking }

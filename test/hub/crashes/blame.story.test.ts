@@ -31,7 +31,7 @@ describe("the blame", () => {
     const lab = await withOneCanary();
     await lab.release("1.1.0", ONE_CANARY);
     await lab.crash(["s-1"]);
-    expect(lab.listed()[0]?.words).toMatch(/Only one site runs it, so the machine may be the cause\.$/);
+    expect(lab.listed()[0]?.words).toMatch(/Only one site runs it, so the cause may be a faulty machine\.$/);
   });
 
   test("spares an old version at its last site", async () => {

@@ -21,7 +21,7 @@ async function pausedForCrashes(): Promise<{ lab: CrashLab; sentence: string }> 
   const since = `${released.slice(0, 10)} ${released.slice(11, 16)} UTC`;
   return {
     lab,
-    sentence: `pos 1.1.0 has crashed 27 times at 3 of 3 sites since ${since}, mostly OOMKilled in shop/till. In as much time before this version, these sites had 1 crash.`,
+    sentence: `pos 1.1.0 has crashed 27 times at 3 of 3 sites since ${since}, mostly OOMKilled in shop/till. In the same length of time before this version, these sites had 1 crash.`,
   };
 }
 

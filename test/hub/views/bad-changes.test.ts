@@ -48,7 +48,7 @@ test("harm is in the status at once, outlasts a restart, and sends an alert with
   lab.clock.advance(8 * HOUR_MS);
   await lab.pass(2);
   expect(lab.alerts().paused.get("pos-2")?.words).toMatch(
-    /pos-scale has been unhealthy for [78] h or more at 3 of 3 sites in wave "lab" since their update to 1.1.0. That happened to 0 of 3 other sites, and is usual for 1 in 84/,
+    /pos-scale has been unhealthy for [78] h or more at 3 of 3 sites in wave "lab" since their update to 1.1.0. That happened to 0 of 3 other sites, and normally happens to 1 site in 84/,
   );
   expect(lab.commitStatus("pos")?.state).toBe("failure");
 });

@@ -103,7 +103,7 @@ test("a completed run waits for no site, and neither does a reverted one", async
   await lab.ask("revert", "pos-2");
   expect(lab.view("pos-2")).toMatchObject({
     phase: "reverted",
-    words: expect.stringContaining("s-3 (offline) is still to roll back."),
+    words: expect.stringContaining("s-3 (offline) has not rolled back yet."),
     next: expect.stringContaining("rollouts/pos.yaml can stay as it is"),
   });
 });
