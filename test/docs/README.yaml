@@ -43,6 +43,9 @@ types:
   image digest:
     meaning: "`sha256:` and 64 hexadecimal digits."
     examples: ["sha256:9834876dcfb05cb167a5c24953eba58c4ac89b1adf57f28f2f9d09af107ee8f0"]
+  URL:
+    meaning: An HTTP(S) address without a query or fragment.
+    examples: ["https://example.com/fleet"]
   time:
     meaning: Date and time in UTC, in whole seconds.
     examples: ["2026-01-31T12:00:00Z"]

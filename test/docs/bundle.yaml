@@ -67,7 +67,7 @@ examples:
       plainSecrets: [shop/demo]
       clusterScoped: [ClusterIssuer.cert-manager.io]
       checks: [{ cel: "object.kind != 'Pod'", message: no bare pods }]
-  - title: A chart of a repository, with manifests
+  - title: A chart of a repository, with a kustomization from Git
     text: |
       kind: BundleSource/v1
       name: till
@@ -75,7 +75,7 @@ examples:
       content:
         helm: { repository: "https://charts.example.com", name: till, version: "6.x" }
         namespace: shop
-        manifests: manifests
+        kustomize: { git: "https://git.example.com/shops/till.git", semver: "1.x", path: deploy/store }
       scope: [{ sites: {} }]
   - title: Several charts
     text: |
@@ -117,14 +117,6 @@ examples:
           issuer: https://token.actions.githubusercontent.com
       rollouts: [pos-staging, pos]
       imageMirror: { platforms: [linux/amd64, linux/arm64], hub: true }
-  - title: A kustomization in the application's repository
-    text: |
-      kind: BundleSource/v1
-      name: pos
-      version: 1.4.2
-      content:
-        kustomize: { git: "https://git.example.com/shops/till.git", semver: "1.x", path: deploy/store }
-      scope: [{ sites: {} }]
   - title: A version that removes the bundle
     text: |
       kind: BundleSource/v1
@@ -199,7 +191,7 @@ keys:
   content.charts[].helm.repository: As `content.helm.repository`.
   content.charts[].helm.name: As `content.helm.name`.
   content.charts[].helm.version: As `content.helm.version`.
-  content.charts[].releaseName: The name of its Helm release, unique in the bundle.
+  content.charts[].releaseName: As `content.releaseName`, and unique in the bundle.
   content.charts[].namespace: The namespace that this chart is rendered for.
   content.charts[].values: As `content.values`.
   content.charts[].skipHooks: As `content.skipHooks`.

@@ -9,6 +9,7 @@ import { rolloutFile, withRolloutDefaults } from "../../shared/documents/rollout
 import { rootDocument } from "../../shared/documents/root.ts";
 import * as types from "../../shared/documents/schema-types.ts";
 import { siteRecord } from "../../shared/documents/site-record.ts";
+import { webAddress } from "../../shared/http/credential-files.ts";
 import type { NamedType, Schema } from "./schema-keys.ts";
 
 /**
@@ -41,6 +42,7 @@ export const TYPES: readonly NamedType[] = (
     ["version", types.version],
     ["digest", types.sha256],
     ["image digest", types.imageDigest],
+    ["URL", webAddress],
     ["time", types.timestamp],
     ["label selector", types.labelSelector],
     ["labels", types.labels],

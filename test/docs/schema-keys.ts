@@ -113,7 +113,7 @@ function typeOf(schema: Schema, named: readonly NamedType[]): string {
     case "object":
       return "`{}`";
     case "boolean":
-      return "`true`, `false`";
+      return "boolean";
     case "enum":
       return codes(Object.values(entries));
     case "literal":
