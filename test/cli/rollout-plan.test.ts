@@ -124,6 +124,20 @@ test("the plan warns of a large wave that a single site can hold", async () => {
   expect(await output("95%")).not.toContain("can hold");
 });
 
+test.each([
+  ["BST", "the time zone BST in a window is an abbreviation, which stands for Asia/Dhaka"],
+  ["site", "the time zone IST in the labels of s-1 is an abbreviation"],
+  ["Europe/London", null],
+])("the plan's warning about a window with the zone %s is: %s", async (zone, warning) => {
+  const file = `${FILE}windows: [{ cron: "0 2 * * *", for: 4h, zone: ${zone} }]\n`;
+  const sites = fleet([site("s-1", { ring: "lab", zone: "IST" }), site("s-2", { region: "north", zone: "UTC" })]);
+  const { code, err } = await skerry(...(await planArguments(sites, file)));
+  expect(code).toBe(0);
+  expect(err.filter((line) => line.includes("abbreviation"))).toEqual(
+    warning === null ? [] : [expect.stringContaining(`warning: ${warning}`)],
+  );
+});
+
 test("the plan names the sites of each wave, the rest, and those left out", async () => {
   const left = { ...site("s-9"), bundles: ["kiosk"] };
   const sites = [site("s-1", { ring: "lab" }), site("s-2", { region: "north" }), site("s-3"), left];

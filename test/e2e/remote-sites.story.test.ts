@@ -314,4 +314,13 @@ describe("a ship and a plant", LONG, () => {
     await plant.start(windowIn(23));
     await waitFor(async () => expect(await plant.runs()).toBe("1.5.0 second"));
   });
+
+  test("the agent's log warns of an abbreviated time zone in the owner's window", async () => {
+    const log = () => readFileSync(join(stage.dir, "plant", "agent.log"), "utf8");
+    // The windows so far were in UTC.
+    expect(log()).not.toContain("abbreviation");
+    await plant.start({ owner: { windows: [{ cron: "0 2 * * *", for: "4h", zone: "BST" }] } });
+    const warning = "the time zone BST in owner.windows is an abbreviation, which stands for Asia/Dhaka";
+    await waitFor(async () => expect(log()).toContain(warning));
+  });
 });

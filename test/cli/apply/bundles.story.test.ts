@@ -96,6 +96,12 @@ test.each<[string, number, string, (clone: Clone) => unknown]>([
     "warning: rollouts/pos.yaml: no wave before the last one has a site with env=",
     (clone) => clone.edit("rollouts/pos.yaml", "name: all", "name: canary, take: 1, spread: [env]"),
   ],
+  [
+    "an abbreviated time zone",
+    0,
+    "warning: rollouts/pos.yaml: the time zone BST in a window is an abbreviation, which stands for Asia/Dhaka",
+    (clone) => clone.edit("rollouts/pos.yaml", /$/, 'windows: [{ cron: "0 2 * * *", for: 4h, zone: BST }]\n'),
+  ],
   ["a new namespace", 0, "skerry release pos --delegate", (clone) => clone.write(TILL, SIGNAGE_YAML)],
 ])("the check of %s exits with %i", async (_name, code, words, change) => {
   const { host } = await team();

@@ -213,3 +213,12 @@ test("an unreachable repository is reported once, and so is its return", async (
     "the fleet repository is reachable again",
   ]);
 });
+
+test("a run whose window has an abbreviated time zone starts, and an event warns of it once", async () => {
+  lab.deploy(rollout("1.0.0", 'windows: [{ cron: "0 2 * * *", for: 4h, zone: BST }]\n'));
+  await lab.pass(20);
+  expect(phases()).toEqual([expect.stringMatching(/^pos-1 (rolling|completed)$/)]);
+  expect((await lab.notices()).filter((text) => text.includes("abbreviation"))).toEqual([
+    expect.stringContaining("pos-1: the time zone BST in a window is an abbreviation, which stands for Asia/Dhaka"),
+  ]);
+});
