@@ -206,7 +206,7 @@ async function executeStep(
       results.untracked.push(step.ref);
       break;
     case "leave": {
-      const [object, row] = [await leaveToHelm(step, deps), previous.get(formatRef(step.ref))];
+      const [object, row] = [await leaveToHelm(step, { ...deps, allow }), previous.get(formatRef(step.ref))];
       if (object === null || row === undefined || step.part === "object") {
         live.recordDeleted(step.ref, step.uid);
         results.untracked.push(step.ref);

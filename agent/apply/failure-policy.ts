@@ -66,6 +66,19 @@ export async function protectFromConfig(chart: KubeObject, kube: Client): Promis
   if (live && failurePolicyOf(live) === "reinstall") await kube.apply(withPolicy(config, policy), GUARD);
 }
 
+/**
+ * Before a HelmChartConfig is deleted, its policy goes into a chart with data. The chart's own
+ * policy applies from then on, perhaps to an upgrade that k3s has not even begun.
+ */
+export async function protectWithoutConfig(config: KubeObject, allow: PruneAllow, kube: Client): Promise<void> {
+  const { apiVersion, name, namespace } = refOf(config);
+  const chart = { apiVersion, kind: "HelmChart", metadata: { name, namespace } };
+  const [live, policy] = [await unlessForbidden(kube.get(refOf(chart))), failurePolicyOf(config)];
+  if (!live || policy === undefined || (failurePolicyOf(live) ?? "reinstall") !== "reinstall") return;
+  if ((await claimLostWithRelease(live, allow, kube)) !== null)
+    await unlessForbidden(kube.apply(withPolicy(chart, policy), GUARD));
+}
+
 function withPolicy(object: KubeObject, failurePolicy: string): KubeObject {
   return { ...object, spec: { ...objectAt(object, "spec"), failurePolicy } };
 }

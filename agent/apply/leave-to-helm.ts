@@ -6,13 +6,14 @@ import { journaled } from "../../shared/process/journaled.ts";
 import { BUNDLE_LABEL } from "../../shared/render/render.ts";
 import type { Step } from "../plan/apply-plan.ts";
 import type { ApplyDeps } from "./apply-object.ts";
+import { protectWithoutConfig } from "./failure-policy.ts";
 
 const ONLY_LABEL = { "f:metadata": { "f:labels": { [`f:${BUNDLE_LABEL}`]: {} } } };
 
 /** Returns the object as it is afterwards, or null if it is gone. The step can be repeated. */
 export async function leaveToHelm(
   { ref, uid, part }: Extract<Step, { do: "leave" }>,
-  { kube, journal }: Pick<ApplyDeps, "kube" | "journal">,
+  { kube, journal, allow }: Pick<ApplyDeps, "kube" | "journal" | "allow">,
 ): Promise<KubeObject | null> {
   const live = await kube.get(ref);
   if (live?.metadata["uid"] !== uid) return null;
@@ -23,6 +24,7 @@ export async function leaveToHelm(
     return (await journaled(journal, "kube.apply", () => kube.apply(object, options))).object;
   };
   if (part === "values") {
+    await protectWithoutConfig(live, allow, kube);
     const labels = { [BUNDLE_LABEL]: objectAt(live.metadata, "labels")[BUNDLE_LABEL] ?? "" };
     const spec = { failurePolicy: failurePolicyOf(live) ?? null };
     return await apply({ ...bare, metadata: { ...bare.metadata, labels }, spec });

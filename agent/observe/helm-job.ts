@@ -36,7 +36,7 @@ export const HELM_JOBS: Selection = { labels: CHART_LABEL };
 export const HELM_RELEASES: Selection = { labels: "owner=helm,status!=superseded" };
 
 /** After a change of a HelmChart, k3s needs a second or two to replace the old, completed Job. */
-export const REPLACE_MS = 10_000;
+const REPLACE_MS = 10_000;
 
 /** A HelmChartConfig is installed by the Job of the chart with the same name. */
 export function installJobOf({ namespace, name }: ObjectRef): ObjectRef {
@@ -81,14 +81,9 @@ export function jobSettings(job: JsonObject): NonNullable<ObservedObject["helmSe
 }
 
 /** The result is empty unless Helm has written the object, or it is the Job of a chart. */
-export function helmFactsOf(
-  object: KubeObject,
-  now: number,
-): Pick<ObservedObject, "helmRevision" | "helmSettings" | "ofRelease" | "graceEnds"> {
+export function helmFactsOf(object: KubeObject): Pick<ObservedObject, "helmRevision" | "helmSettings" | "ofRelease"> {
   const labels = objectAt(object.metadata, "labels");
-  // The controller replaces a Complete Job at once, unless the release is as it should be.
-  if (object.kind === "Job" && CHART_LABEL in labels)
-    return { helmSettings: jobSettings(object), graceEnds: now + REPLACE_MS };
+  if (object.kind === "Job" && CHART_LABEL in labels) return { helmSettings: jobSettings(object) };
   const { [RELEASE_NAME]: release, [RELEASE_NAMESPACE]: namespace } = objectAt(object.metadata, "annotations");
   if (typeof release === "string") return { ofRelease: `${String(namespace)}/${release}` };
   if (object["type"] !== "helm.sh/release.v1") return {};
@@ -110,8 +105,12 @@ export function helmJobHealth(
   if (mayBeOld) return progressing("k3s may not have processed it yet");
   if (live.helmJobs === undefined || unseenReason(live.helmJobs, ref) !== undefined) return HEALTHY;
   const job = live.helmJobs.objects.get(formatRef(ref));
-  // A HelmChartConfig may exist before its chart.
-  if (job === undefined) return kind === "HelmChart" ? progressing(`its Job ${ref.name} does not exist`) : HEALTHY;
+  // A HelmChartConfig may exist before its chart. But after repeated failures, k3s also waits for
+  // longer and longer before it creates the next Job.
+  if (job === undefined) {
+    const isExpected = kind === "HelmChart" || isUnfinished(declared.name, live);
+    return isExpected ? progressing(`its Job ${ref.name} does not exist`) : HEALTHY;
+  }
   const { verdict, helmSettings: { policy, hash, namespace, hasSecretValues, isPaused } = {} } = job;
   if (isPaused) return progressing(`k3s is starting or replacing its Job ${ref.name}`);
   // Only the Job tells a HelmChartConfig where its release is.
@@ -131,6 +130,15 @@ export function helmJobHealth(
   const isFirst = isNew && revisions.every(({ status }) => status !== "deployed");
   const mayRecover = (policy === "reinstall" && newest.number > 1) || (isFirst && verdict.health === "progressing");
   return newest.status === "failed" && !mayRecover ? failed(reason) : progressing(reason);
+}
+
+/** Returns true if a release with this name, in any namespace, has failed or is being changed. */
+function isUnfinished(name: string, live: LiveView): boolean {
+  return [...(live.helmReleases?.objects.values() ?? [])].some(
+    ({ ref: { namespace }, helmRevision }) =>
+      helmRevision?.release === name &&
+      (revisionsOf({ name, namespace }, live)[0]?.status ?? "deployed") !== "deployed",
+  );
 }
 
 /** Returns the visible revisions of a release, the newest first. */

@@ -68,7 +68,6 @@ export class LiveState {
   private readonly cronRuns: CronRuns;
   taintedNodes: readonly ClusterNode[] = [];
   private nodeDownAt = Number.NEGATIVE_INFINITY;
-  private lastDeletionAt = Number.NEGATIVE_INFINITY;
   private closed = false;
   private readonly deps: LiveStateDeps;
 
@@ -148,6 +147,12 @@ export class LiveState {
     this.pods.downNodes = nodes;
   }
 
+  /** Returns the monotonic times until which the Jobs of a bundle's charts may be the old ones. */
+  chartGraceEnds(bundle: string): number[] {
+    const objects = this.helmJobs === null ? [] : [...this.objects.values()];
+    return objects.flatMap((each) => (each.bundle === bundle && each.helmJob ? (each.graceEnds ?? []) : []));
+  }
+
   /** `nodes` has all nodes while any of them is cordoned or tainted, and is empty otherwise. */
   setTaintedNodes(nodes: readonly ClusterNode[]): void {
     if (isDeepStrictEqual(nodes, this.taintedNodes)) return;
@@ -176,7 +181,6 @@ export class LiveState {
       whyJobNeeds: (ref) => this.cronRuns.whyNeeded(ref),
       downNodes: this.pods.downNodes,
       nodeDownAt: this.nodeDownAt,
-      lastDeletionAt: this.lastDeletionAt,
       ...(this.helmJobs !== null && { helmJobs: this.helmJobs.view() }),
       ...(this.helmReleases !== null && { helmReleases: this.helmReleases.view() }),
     };
@@ -296,7 +300,6 @@ export class LiveState {
     const known = this.objects.get(name);
     if (known !== undefined && known.uid !== String(object.metadata["uid"])) return;
     this.objects.delete(name);
-    this.lastDeletionAt = this.deps.clock.monotonic();
     this.deletedAt.delete(name);
     this.deletedAt.set(name, String(object.metadata["resourceVersion"] ?? ""));
     const [oldest] = this.deletedAt.keys();

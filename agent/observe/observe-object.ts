@@ -1,6 +1,7 @@
 import { checksOf, coversRequest, EXEMPTION_CONDITION, isGuard } from "../../shared/kubernetes/admission.ts";
 import { hasForeignData } from "../../shared/kubernetes/foreign-data.ts";
 import { HEALTHY, type HealthVerdict } from "../../shared/kubernetes/health.ts";
+import { isHelmChart } from "../../shared/kubernetes/helm-releases.ts";
 import { isPartOfK3s, keepMarkOf } from "../../shared/kubernetes/keep-marks.ts";
 import {
   formatRef,
@@ -101,8 +102,9 @@ export function observeObject(
     ...(podRevision !== undefined && { podRevision }),
     ...(isCronJob(ref) && { jobTemplate: podSpecHash(objectAt(objectAt(object, "spec"), "jobTemplate")) }),
     ...(waitsForOldPods(object) && { waitsForOldPods: true }),
-    ...(rule === undefined && helmJobOf(object, now, previous)),
-    ...helmFactsOf(object, now),
+    ...(rule !== undefined && isHelmChart(object) && { hasRule: true }),
+    ...helmJobOf(object, now, previous),
+    ...helmFactsOf(object),
     ...(hasGrace && { graceEnds: (previous?.uid === uid ? previous.graceEnds : undefined) ?? now + STATUS_GRACE_MS }),
   };
 }
@@ -207,7 +209,7 @@ function verdictOf(ref: ObjectRef, name: string, live: LiveView, now: number | n
   const observed = live.objects.get(name);
   if (observed === undefined) return { health: "progressing", reason: "does not exist" };
   const { verdict, graceEnds, helmJob } = observed;
-  if (verdict.health !== "healthy") return verdict;
+  if (verdict.health !== "healthy" || observed.hasRule) return verdict;
   // A change of its HelmChartConfig replaces the Job of a chart too.
   const config = helmJob && live.objects.get(formatRef({ ...ref, kind: "HelmChartConfig" }));
   const isInGrace = now !== null && [graceEnds, config?.graceEnds].some((end) => end !== undefined && now < end);

@@ -1,8 +1,7 @@
 /** Decides how the site gives up an object without making k3s or a prune destroy a Helm release. */
 import { installsRelease, isSuspended, releaseOf } from "../../shared/kubernetes/helm-releases.ts";
-import { formatRef, type ObjectRef, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
-import { REPLACE_MS } from "../observe/helm-job.ts";
-import { healthOfObjects } from "../observe/observe-object.ts";
+import { formatRef, type ObservedObject, unseenReason } from "../../shared/kubernetes/kube-object.ts";
+import { helmJobHealth } from "../observe/helm-job.ts";
 import type { InventoryRow } from "../store/store.ts";
 import { LEFT_TO_HELM, type PlanInput, type Step, type WaitingObject } from "./apply-plan.ts";
 
@@ -14,13 +13,10 @@ function resumesChart({ desired, earlier }: PlanInput): boolean {
   );
 }
 
-/** While k3s repeats a failed upgrade, its Job is Complete or absent for a moment each time. */
-function runsWithoutValues(config: ObjectRef, job: ObjectRef, { live, now }: PlanInput): boolean {
-  const { helmJobs } = live;
-  if (helmJobs === undefined || unseenReason(helmJobs, job) !== undefined) return false;
-  const { lastDeletionAt = Number.NEGATIVE_INFINITY } = helmJobs;
-  const isSteady = now >= (helmJobs.objects.get(formatRef(job))?.graceEnds ?? lastDeletionAt + REPLACE_MS);
-  return isSteady && healthOfObjects({ objects: [{ ref: config }] }, live, new Map(), now)[0]?.[1].health === "healthy";
+/** Without the right to read Jobs, the site cannot tell, and keeps the HelmChartConfig. */
+function runsWithoutValues({ ref, helmJob, graceEnds = 0 }: ObservedObject, { live, now }: PlanInput): boolean {
+  if (!helmJob || live.helmJobs === undefined || unseenReason(live.helmJobs, helmJob.ref) !== undefined) return false;
+  return helmJobHealth(helmJob, live, ref.kind, now < graceEnds).health === "healthy";
 }
 
 /** Returns what must happen in place of the deletion of an object, or null if nothing must. */
@@ -35,7 +31,7 @@ export function beforeDeletion(
   // With the HelmChartConfig, its policy would go too, and k3s would reinstall a failed release.
   if (ref.kind === "HelmChartConfig" && helmJob?.keepsRelease === true) {
     if (!isPrepared) return { ...leave, part: "values" };
-    if (runsWithoutValues(ref, helmJob.ref, input)) return null;
+    if (runsWithoutValues(observed, input)) return null;
     return { reason: "deletion", object: formatRef(ref), message: "is deleted when its chart runs without its values" };
   }
   // Which objects belong to the chart shows only when Helm has upgraded it.

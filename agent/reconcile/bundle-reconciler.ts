@@ -163,13 +163,15 @@ export class BundleReconciler {
    * requires one.
    */
   wakeIn(state: BundleState | undefined): number | null {
-    const { clock } = this.deps;
+    const { clock, live } = this.deps;
     const monotonic = clock.monotonic();
     const { reviewAt } = this.losses;
     const delays = [
       ...dueIn(this.progress, { monotonic, wall: clock.now() }),
       ...this.applier.retryTimes().map((time) => time - monotonic),
       ...this.handover.dueIn(),
+      // The deletion of a HelmChartConfig may wait for this.
+      ...live.chartGraceEnds(this.bundle).flatMap((time) => (time > monotonic ? time - monotonic : [])),
       ...(state !== undefined && isSettled(state) && reviewAt !== null ? [reviewAt - monotonic] : []),
       ...(state !== undefined && isUpdating(state) ? [UPDATE_WAKE_MS] : []),
     ];

@@ -13,8 +13,8 @@ type Health = PlanInput["health"];
 
 /** Returns the UID of the chart's newest revision, if that is deployed. */
 function deployedRevision(name: string, live: LiveView): string | undefined {
-  const release = live.objects.get(name)?.helmJob?.release;
-  const [newest] = release === undefined ? [] : revisionsOf(release, live);
+  const { helmJob, hasRule } = live.objects.get(name) ?? {};
+  const [newest] = helmJob === undefined || hasRule ? [] : revisionsOf(helmJob.release, live);
   return newest?.status === "deployed" ? newest.uid : undefined;
 }
 

@@ -158,6 +158,8 @@ export interface ObservedObject extends Fingerprint {
     keepsRelease: boolean;
     isNew: boolean;
   };
+  /** Is set if a rule of the bundle decides on the health of such a chart, and not its Job. */
+  hasRule?: true;
   /** For the Job of a HelmChart, its failure policy and the hash of the chart's configuration. */
   helmSettings?: {
     policy: string | undefined;
@@ -269,8 +271,6 @@ export interface LiveView {
    * version in which it offers the kind, or null if the kind is gone.
    */
   unserved?: ReadonlyMap<string, string | null>;
-  /** When the watches last saw a deletion, in monotonic ms. */
-  lastDeletionAt?: number;
   /** The Jobs with which k3s installs charts, if a bundle has charts. They lack Skerry's label. */
   helmJobs?: LiveView;
   /** The Secrets with the current and the failed revisions of Helm, if a bundle has charts. */

@@ -110,6 +110,21 @@ it("a HelmChartConfig belongs to the Job of the chart with its name, if there is
   expect(words(CONFIG)).toContain("Job helm-install-till: 0 of 1 completions");
 });
 
+it("a HelmChartConfig is not healthy while k3s waits before the next Job for a failed release", () => {
+  const record = (version: number, status: string) => {
+    const metadata = { name: `sh.helm.release.v1.till.v${version}`, namespace: "tills" };
+    const labels = { owner: "helm", name: "till", version: String(version), status };
+    tell({ apiVersion: "v1", kind: "Secret", type: "helm.sh/release.v1", metadata }, {}, { labels });
+    return words(CONFIG);
+  };
+  follow(CONFIG);
+  tell(CONFIG, {});
+  clock.advance(20_000);
+  expect(record(1, "deployed")).toBe("healthy");
+  expect(record(2, "failed")).toMatch(/^progressing: .*its Job helm-install-till does not exist/);
+  expect(record(3, "deployed")).toBe("healthy");
+});
+
 it("a chart whose Job is Complete has the health of the newest revision of its release", () => {
   const chart = { ...CHART, spec: { chart: "till", targetNamespace: "tills" } };
   const record = (version: number, status: string, name = "till", namespace = "tills") => {

@@ -40,6 +40,13 @@ function jobWith(env: JsonObject[]): KubeObject {
   return { apiVersion: "batch/v1", kind: "Job", metadata, spec: { template: { metadata: { labels }, spec } } };
 }
 
+/** Returns the Secret in which Helm records a revision of the release. */
+function revision(version: number, status: string): KubeObject {
+  const labels = { owner: "helm", name: "ledger", version: String(version), status };
+  const metadata = { name: `sh.helm.release.v1.ledger.v${version}`, namespace: NAMESPACE, labels };
+  return { apiVersion: "v1", kind: "Secret", type: "helm.sh/release.v1", metadata };
+}
+
 it.each([
   [true, undefined, WITH_HELM, "retry"],
   [true, "reinstall", WITH_HELM, "retry"],
@@ -88,16 +95,30 @@ it("a rollback empties a HelmChartConfig, and deletes it only when the chart run
   const job = (await site.edit(jobWith([]))).object;
   await reach(site, "verifying", 2, [CONF, config({ valuesContent: "port: 99999" })]);
   await rollBack(site);
+  await site.edit(revision(2, "failed"));
+  await site.until("failed", () => site.live().view().helmReleases?.objects.size === 1);
   site.skip(60_000);
   await site.run();
   expect(await site.specOf(config({}))).toEqual({ failurePolicy: "retry" });
   await site.kube.remove(refOf(job), { uid: String(job.metadata["uid"]), propagation: "Background" });
-  // The controller may be about to create the next Job.
+  // After repeated failures, the controller waits for any time before it creates the next Job.
   await site.until("no Job", () => site.live().view().helmJobs?.objects.size === 0);
+  site.skip(60_000);
   await site.run();
   await read(site, config({}));
+  await site.edit(revision(3, "deployed"));
+  await gone(site, refOf(config({})));
+});
+
+it.each([true, false])("with data: %s, a chart keeps the policy of a HelmChartConfig that goes", async (hasData) => {
+  const site = await siteWith([CHART], hasData);
+  await reach(site, "committed", 2, [CHART, config({ failurePolicy: "retry", valuesContent: "a: b" })], WITH_HELM);
+  expect(await site.policy()).toBeUndefined();
+  await reach(site, "committed", 3, [CHART], { ...WITH_HELM, prune: { share: "100%" } });
   site.skip(60_000);
   await gone(site, refOf(config({})));
+  expect(await site.policy()).toBe(hasData ? "retry" : undefined);
+  expect(site.events().filter((event) => event.startsWith("drift"))).toEqual([]);
 });
 
 it("Helm is told to keep the claims of a chart, until the bundle allows their deletion", async () => {
