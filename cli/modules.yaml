@@ -170,6 +170,7 @@ inspect:
   - read-events.ts
   - read-status.ts
   - render-for-site.ts
+  - revert-in-git.ts
   - root-effects.ts
   - root-view.ts
   - site-names.ts

@@ -322,6 +322,7 @@ texts:
   - forecast-text.ts
   - freeze-text.ts
   - gate-text.ts
+  - git-revert-command.ts
   - kept-objects.ts
   - labels.ts
   - lost-history-text.ts

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { type BundleRevertView, bundleRevertView } from "../../shared/api/bundle-revert.ts";
 import { AppError } from "../../shared/errors.ts";
+import { listFirst } from "../../shared/list-first.ts";
 import { wantsData } from "../../shared/output/option.ts";
 import { command as advice } from "../../shared/texts/behind-reasons.ts";
 import {
@@ -13,6 +14,7 @@ import {
 } from "../../shared/texts/revert-text.ts";
 import type { CliContext } from "../context.ts";
 import { HubClient } from "../hub-client.ts";
+import { revertInGit } from "../inspect/revert-in-git.ts";
 import { waitForMain } from "../inspect/wait-for-main.ts";
 import { confirm } from "../output/confirm.ts";
 import { type VerbOptions, withVerbOptions } from "./options.ts";
@@ -47,8 +49,17 @@ async function revert(context: CliContext, bundle: string, options: RevertOption
   }
   // The request names the version that the person has seen, in case a run has completed meanwhile.
   const done = await client.revertBundle(path, { reason, who, to: preview.to ?? undefined });
-  if (wantsData(output)) return context.printData(done);
-  context.print("", resultLine(done), done.git === null ? [] : [STILL_IN_MAIN, `  ${done.git}`]);
+  if (!wantsData(output)) context.print("", resultLine(done));
+  const { command: git, sharedFiles } = (await revertInGit(context.repo(), done)) ?? {
+    command: done.git,
+    sharedFiles: [],
+  };
+  if (sharedFiles.length > 0)
+    context.printNotes("warning", [
+      `the Git command also restores ${listFirst(sharedFiles, 3)}, which other bundles may use`,
+    ]);
+  if (wantsData(output)) context.printData({ ...done, git });
+  else if (git !== null) context.print(STILL_IN_MAIN, `  ${git}`);
 }
 
 function previewLines(view: BundleRevertView): string[] {

@@ -104,3 +104,14 @@ test.each(ROWS.map((row, index) => ({ ...row, index })))(
   },
   600_000,
 );
+
+test("after the Git command of a revert, the next release lacks the bad change", async () => {
+  pos = "pos-in-git";
+  await shops.install(pos, "old");
+  await play("complete 1.0.1");
+  const [command] = /git restore .*/.exec(await shops.operator.must(`skerry revert ${pos} --reason bad`)) ?? [];
+  await type(`${command} && git push`);
+  await type(`sed -i s/usual/other/ bundles/${pos}/bundle.yaml && skerry release ${pos}`);
+  await shops.finishRun(pos);
+  await waitFor(async () => expect(await shops.till(pos, shop)).toMatchObject({ version: "1.0.0", printer: "other" }));
+}, 600_000);
