@@ -5,7 +5,6 @@
  */
 
 import type { BundleRevertView } from "../api/bundle-revert.ts";
-import type { BundleManifest } from "../documents/bundle-manifest.ts";
 import { shellLine } from "../shell-line.ts";
 
 export type RevertedVersions = Pick<BundleRevertView, "bundle" | "to" | "versions">;
@@ -14,7 +13,7 @@ export type RevertedVersions = Pick<BundleRevertView, "bundle" | "to" | "version
  * Returns the folders of the reverted versions, each with the version whose sources it gets back.
  * `published` begins with the lowest version. The result is empty if no command can be named.
  */
-export function foldersToRestore<Version extends Pick<BundleManifest, "version" | "source">>(
+export function foldersToRestore<Version extends { version: string; source: { path: string } }>(
   { to, versions }: RevertedVersions,
   published: readonly Version[],
 ): { path: string; from: Version }[] {

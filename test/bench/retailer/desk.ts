@@ -11,9 +11,9 @@ export const BUNDLE = "digital-signage-player";
 
 /** An operator has a fresh clone, and the keys. */
 export interface Desk {
-  changeLine(logLevel: string): Promise<void>;
+  changeLine(logLevel: string, bundle?: string): Promise<void>;
   /** Replaces these settings in the bundle's rollout files, except that for staging. */
-  editProduction(settings: object): void;
+  editProduction(settings: object, bundle?: string): void;
   /** Returns the command's processor time. Throws unless it prints what is `expected`. */
   skerry(command: string, expected: RegExp, env?: Record<string, string>): Promise<number>;
 }
@@ -21,15 +21,15 @@ export interface Desk {
 export async function openDesk(fleet: RunningFleet): Promise<Desk> {
   const { dir, hub } = fleet;
   const clone = await fleet.clone();
-  const file = join(clone, "bundles", BUNDLE, "manifests/app.yaml");
   return {
-    changeLine: async (level) => {
+    changeLine: async (level, bundle = BUNDLE) => {
+      const file = join(clone, "bundles", bundle, "manifests/app.yaml");
       // Until its index is newer than the files, Git reads all of them again and again.
       await promisify(execFile)("git", ["status"], { cwd: clone });
       writeFileSync(file, readFileSync(file, "utf8").replace(/(?<=LOG_LEVEL: )\w+/, level));
     },
-    editProduction: (settings) => {
-      for (const rollout of globSync(join(clone, `rollouts/${BUNDLE}-{production,north,south}.yaml`)))
+    editProduction: (settings, bundle = BUNDLE) => {
+      for (const rollout of globSync(join(clone, `rollouts/${bundle}-{production,north,south}.yaml`)))
         writeFileSync(rollout, stringify({ ...parse(readFileSync(rollout, "utf8")), ...settings }));
     },
     skerry: async (command, expected, more) => {

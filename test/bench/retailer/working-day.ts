@@ -14,10 +14,11 @@ import { memoryOf } from "../solo-site.ts";
 import { BUNDLE, type Desk, openDesk } from "./desk.ts";
 import { atRest, get, releaseToAll, restart, SLOWLY } from "./hub-work.ts";
 import { firstScreenBytes, pagesOf } from "./pages.ts";
+import { startOtherRuns, storeWeekOfTrouble } from "./troubled-week.ts";
 
-export const PEER = "0.10.0";
+export const PEER = "0.11.0";
 /** The fleet was saved by today's hub, and the peer refuses a newer schema. */
-const TO_PEER_SCHEMA = "PRAGMA user_version = 18";
+const TO_PEER_SCHEMA = "PRAGMA user_version = 19";
 const STATUS_CALLS = 3;
 /** Some of the hub's work comes once a minute. */
 const REST_SAMPLE_MS = 60_000;
@@ -44,13 +45,15 @@ type Detail =
   | "smallMemoryAtRest"
   | "start"
   | "disk"
-  | "rollout";
+  | "rollout"
+  | "otherRuns";
 export type Sample = Partial<Record<Row | Detail, number>>;
 
 export async function workingDay(
   folder: string,
   { programs, isPeer }: { programs: string; isPeer: boolean },
   rows: readonly Row[],
+  isTroubled: boolean,
 ): Promise<Sample> {
   const undo = new Undo();
   try {
@@ -61,9 +64,12 @@ export async function workingDay(
       // At its first start, a hub verifies all site records that another release has stored.
       await fleet.restart(0, []);
     }
+    // The peer keeps no such history.
+    if (isTroubled && !isPeer) storeWeekOfTrouble(fleet);
     await restart(fleet, online);
     const pid = fleet.hub.pid();
     const sample: Sample = { start: cpuOf(pid), memoryAtRest: memoryOf(pid).now };
+    if (isTroubled) [, sample.otherRuns] = await withHubTime(fleet, () => startOtherRuns(fleet, desk));
     await desk.changeLine("debug");
     if (rows.includes("small")) return await inSmallFleet(fleet, desk);
     const wants = (row: Row): boolean => rows.includes(row);
