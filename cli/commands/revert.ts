@@ -67,10 +67,11 @@ function previewLines(view: BundleRevertView): string[] {
   return [revertHeadline(view), ...sites.map((line) => `  ${line}`)];
 }
 
-function resultLine({ bundle, runs }: BundleRevertView): string {
-  return runs.length === 0
-    ? `To revert further, run ${advice(`revert ${bundle} --to VERSION`)}.`
-    : "The revert has begun. To follow it, run `skerry fleet status`.";
+function resultLine({ bundle, runs, groups }: BundleRevertView): string {
+  if (runs.length === 0) return `To revert further, run ${advice(`revert ${bundle} --to VERSION`)}.`;
+  return groups.some(({ from, to }) => from !== to)
+    ? "The revert has begun. To follow it, run `skerry fleet status`."
+    : "No site rolls back, but the hub gives the reverted versions to no further site.";
 }
 
 function explainOldHub(error: unknown): never {

@@ -18,6 +18,7 @@ export interface RevertInGit {
 export async function revertInGit(checkout: string, revert: RevertedVersions): Promise<RevertInGit | null> {
   try {
     const repository = await openRepository(checkout);
+    if ((await branchHead(repository, `bundles/${revert.bundle}`)) === null) return null;
     await fetchOrigin(repository);
     const [{ folder }, main] = [repository, await branchHead(repository, "main")];
     if (main === null) return null;

@@ -16,6 +16,7 @@ export type Lag = {
   /** This is null if the candidate is a removal. */
   candidate: string | null;
   opensAt: string | null;
+  isBelowFloor?: true;
 };
 
 /** For example: `runs pos 1.0.0 instead of 1.1.0, because it is offline`. */

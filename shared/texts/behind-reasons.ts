@@ -8,6 +8,8 @@ export interface BehindFacts {
   candidate: string | null;
   /** This is a text such as `at 23:00`. */
   opensAt: string | null;
+  /** Is set if no revert can take the site to the wanted version. */
+  isBelowFloor?: true;
 }
 
 interface BehindText {
@@ -96,7 +98,7 @@ const TEXTS = {
     cause: () => "the hub does not downgrade a site unless a person reverts its version",
     // Without a candidate, the version came from another rollout or from a USB drive.
     next: (facts) =>
-      `Release a higher version in rollout ${facts.rollout}${facts.candidate ? `, or run ${revertToWanted(facts)}` : ""}.`,
+      `Release a higher version in rollout ${facts.rollout}${facts.candidate && !facts.isBelowFloor ? `, or run ${revertToWanted(facts)}` : ""}.`,
   },
   ineligible: {
     cause: () => "it cannot run that version",

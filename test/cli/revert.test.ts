@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { type DailyFleet, dailyFleet } from "./daily-fleet.ts";
+import { type DailyFleet, dailyFleet, deploy } from "./daily-fleet.ts";
 
 const REVERT = ["revert", "pos", "--reason", "wrong prices", "--who", "ada"];
 
@@ -47,3 +47,23 @@ test("an unknown application or version changes nothing", async () => {
   });
   expect(await versionInLab(fleet)).toBe("1.1.0");
 });
+
+test.each([true, false])(
+  "with a floor in the way: %s, the status advises only a revert that works",
+  async (hasFloor) => {
+    const fleet = await openFleet();
+    const { lab, skerry } = fleet;
+    lab.site("s-2").sick.clear();
+    if (hasFloor) for (const site of lab.sites.values()) site.floor = [1, 2];
+    lab.publish(3);
+    deploy(lab, "1.2.0", "8e3f6c5");
+    expect(await versionInLab(fleet)).toBe("1.2.0");
+    await skerry("rollout", ...REVERT);
+    expect(await versionInLab(fleet)).toBe("1.1.0");
+    const status = (await skerry("fleet", "status")).out.join("\n");
+    expect(status).toContain("Release a higher version");
+    expect(status.includes("skerry revert pos --to 1.0.0"), status).toBe(!hasFloor);
+    await skerry(...REVERT, "--to", "1.0.0");
+    expect(await versionInLab(fleet)).toBe(hasFloor ? "1.1.0" : "1.0.0");
+  },
+);

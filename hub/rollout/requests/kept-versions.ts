@@ -30,7 +30,7 @@ export function keptVersions(
       if (!rollout || !earlier || earlier.id === run.id || !canRevertVersion(earlier))
         return { version, sites: same.length };
       const to = completedBefore(earlier, [rollout])?.version;
-      return { version, sites: same.length, run: earlier.id, ...(to !== undefined && { to }) };
+      return { version, sites: same.length, ...(to !== undefined && { run: earlier.id, to }) };
     },
   );
 }

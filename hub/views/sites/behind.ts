@@ -3,6 +3,7 @@ import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import { type Lag, lagAdvice } from "../../../shared/findings/behind-causes.ts";
 import { detailOf, type Finding } from "../../../shared/findings/causes.ts";
 import { ownValue } from "../../../shared/own-value.ts";
+import { ineligibleReason } from "../../../shared/waves/eligibility.ts";
 import type { Target } from "../../../shared/waves/plan.ts";
 import { versionKey } from "../../fleet/commits.ts";
 import type { FleetMember } from "../../fleet/site.ts";
@@ -89,11 +90,13 @@ export function lagOf(member: FleetMember, lagging: LaggingRollout): LagFinding 
   const reason = (isMoving && isOffline) || (awaitsTurn && lagging.isOverdue(member)) ? "offline" : behind.reason;
   const mayHaveFailed = wanted !== undefined && (reason === "failed" || reason === "not-ready");
   const words = behind.why ?? (mayHaveFailed ? siteExplanation(member, bundle, shortenDigest(wanted.digest)) : null);
+  const isBelowFloor = reason === "ahead" && wanted && ineligibleReason(member, wanted)?.code === "floor";
   const facts = {
     reason,
     ...difference(member, wanted, lagging),
     candidate: candidate?.target.removes ? null : (candidate?.target.version ?? ""),
     opensAt: reason === "window" ? lagging.opensAt(member.labels) : null,
+    ...(isBelowFloor && { isBelowFloor }),
   };
   return {
     cause: `behind-${reason}`,

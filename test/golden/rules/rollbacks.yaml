@@ -426,6 +426,9 @@
       expect: { north would keep: nothing }
     - rule: It does not offer the same run for a revert
       expect: { south would keep: 1.5.0=1 }
+    - rule: It does not offer the first version, which no revert can leave
+      when: south names v5+5 nightly
+      expect: { south would keep: 1.5.0=1 }
     - rule: It does not offer a run that is reverted already
       when: south completes v5+5, d is held, revert south, south names v5+6
       expect: { south would keep: 1.5.0=1 }
