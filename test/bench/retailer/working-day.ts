@@ -17,8 +17,12 @@ import { firstScreenBytes, pagesOf } from "./pages.ts";
 import { startOtherRuns, storeWeekOfTrouble } from "./troubled-week.ts";
 
 export const PEER = "0.11.0";
-/** The fleet was saved by today's hub, and the peer refuses a newer schema. */
-const TO_PEER_SCHEMA = "PRAGMA user_version = 19";
+/** The fleet was saved by today's hub. The peer refuses its schema, and stores trouble otherwise. */
+const TO_PEER_SCHEMA = `
+  PRAGMA user_version = 19;
+  UPDATE sites SET body = json_remove(body, '$.trouble');
+  UPDATE sites SET body = json_replace(body, '$.outages',
+    (SELECT json_group_array(json_set(value, '$.after', json('{}'))) FROM json_each(body, '$.outages')));`;
 const STATUS_CALLS = 3;
 /** Some of the hub's work comes once a minute. */
 const REST_SAMPLE_MS = 60_000;

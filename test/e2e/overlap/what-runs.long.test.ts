@@ -22,7 +22,8 @@ let shops: Shops;
 let shop: Site;
 let pos = "";
 beforeAll(async () => {
-  shops = await Shops.open(2, undo);
+  // The second shop lets a run complete while the first one is offline.
+  shops = await Shops.open(3, undo);
   shop = shops.stage.sites[1] as Site;
 });
 afterAll(() => undo.all());
@@ -50,6 +51,7 @@ const STEPS: Readonly<Record<string, (...words: string[]) => Promise<void>>> = {
   "complete (\\S+)": async (version) => {
     await play(`release ${version}`);
     await shops.finishRun(pos);
+    await waitFor(async () => expect(await shops.lastRun(pos)).toMatchObject({ version, phase: "completed" }));
   },
   "complete (\\S+) and (\\S+)": (first, second) => play(`complete ${first}, and complete ${second}`),
   "complete (\\S+) together with a new password": (version) => play(`set a new password, and complete ${version}`),
@@ -100,7 +102,8 @@ test.each(ROWS.map((row, index) => ({ ...row, index })))(
     await play(action);
     await shops.setAbsent(shop, false);
     await shops.rest();
-    await waitFor(async () => expect(await Promise.all(shops.stage.sites.map(described))).toEqual(expected));
+    const sites = shops.stage.sites.slice(0, 2);
+    await waitFor(async () => expect(await Promise.all(sites.map(described))).toEqual(expected));
   },
   600_000,
 );
