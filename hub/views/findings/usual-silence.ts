@@ -25,9 +25,13 @@ export function usualEndOf(faults: readonly EndedFault[], since: number): number
     }
     return undefined;
   };
-  const weeks = [7, 14, 21].flatMap((days) => endLike(silences, since, days) ?? []);
+  const [latest = 0, second] = [7, 14, 21]
+    .flatMap((days) => endLike(silences, since, days) ?? [])
+    .toSorted((a, b) => b - a);
   // Of several weeks, two must agree, so that a holiday does not excuse a dead shop a week later.
-  const weekly = weeks.toSorted((a, b) => b - a)[1] ?? last(7, 14, 21);
+  // They do if one was a little early and the other a little late.
+  const weekly =
+    second === undefined ? last(7, 14, 21) : latest - second <= 2 * slackFor(second - since) ? latest : second;
   return Math.max(last(1, 2, 3) ?? 0, weekly ?? 0) || undefined;
 }
 
