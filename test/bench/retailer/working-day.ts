@@ -22,7 +22,8 @@ const TO_PEER_SCHEMA = `
   PRAGMA user_version = 19;
   UPDATE sites SET body = json_remove(body, '$.trouble');
   UPDATE sites SET body = json_replace(body, '$.outages',
-    (SELECT json_group_array(json_set(value, '$.after', json('{}'))) FROM json_each(body, '$.outages')));`;
+    json((SELECT json_group_array(json_set(json(value), '$.after', json('{}'))) FROM json_each(body, '$.outages'))))
+    WHERE json_type(body, '$.outages') = 'array';`;
 const STATUS_CALLS = 3;
 /** Some of the hub's work comes once a minute. */
 const REST_SAMPLE_MS = 60_000;
