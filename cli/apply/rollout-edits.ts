@@ -279,7 +279,7 @@ async function authorizationStep(
 export function refusalOf(hub: Pick<RolloutList, "rollouts"> | null, { name, file, spec }: OpenRollout): string | null {
   const seen = hub?.rollouts.find((each) => each.name === name && each.version === spec.version);
   if (seen?.isStopped)
-    return `${file} names ${spec.version}, which is stopped at the hub. Revert or correct its change in a pull request, or run \`skerry rollout start ${name} --reason TEXT\``;
+    return `${file} names ${spec.version}, which is stopped at the hub. Revert or correct its change in a pull request`;
   return seen?.refused ? `the hub starts no run for ${file}: ${seen.refused}` : null;
 }
 

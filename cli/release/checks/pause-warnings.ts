@@ -1,16 +1,21 @@
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { askHub } from "../../agents/ask-hub.ts";
 import type { CliContext } from "../../context.ts";
+import type { HubClient } from "../../hub-client.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 
 /** A person's release ends another person's pause, whereas `skerry apply` keeps it. */
 export async function pauseWarnings(context: CliContext, { version, outdated }: ReleasePlan): Promise<string[]> {
   const names = outdated.flatMap(({ name, deployed }) => (deployed === null ? [] : name));
-  const runs = names.length > 0 && (await askHub(context, async (hub) => (await hub.rollouts({ last: 1 })).runs));
-  return (runs || []).flatMap(({ rollout, id, because, keepsPause }) => {
-    if (!names.includes(rollout) || keepsPause !== true) return [];
-    const why = because.kind === "paused" && because.why.kind === "person" ? because.why : null;
-    const pause = why === null ? `A person has paused ${id}` : `${why.who} has paused ${id} (${why.reason})`;
-    return `${pause}. This release ends that pause, and ${version} starts in the first wave. To pause it too, run ${command(`rollout pause ${rollout}`)} afterwards`;
-  });
+  // The last runs of all rollouts would be megabytes in a large fleet.
+  const ask = (hub: HubClient) => Promise.all(names.map((rollout) => hub.rollouts({ rollout, last: 1 })));
+  const lists = names.length > 0 && (await askHub(context, ask));
+  return (lists || [])
+    .flatMap(({ runs }) => runs)
+    .flatMap(({ rollout, id, because, keepsPause }) => {
+      if (keepsPause !== true) return [];
+      const why = because.kind === "paused" && because.why.kind === "person" ? because.why : null;
+      const pause = why === null ? `A person has paused ${id}` : `${why.who} has paused ${id} (${why.reason})`;
+      return `${pause}. This release ends that pause, and ${version} starts in the first wave. To pause it too, run ${command(`rollout pause ${rollout}`)} afterwards`;
+    });
 }
