@@ -45,6 +45,17 @@ test.each(["0.7.0", "0.8.0"])(
     const fine = { status: 0, stderr: "" };
     expect(old(bob, "release", "pos", ...BOB)).toEqual(fine);
     expect(bob.pushed("bundles/pos", "bundle.json")).toBe(signed);
+    // The upgrade steps name this line of a new bundle, which only the new `skerry` can read.
+    expect(old(bob, "release", "--all", ...BOB).stderr).toMatch(
+      /^[^\n]*bundles\/signage\/bundle.yaml:\d+ \/floor.*\n$/,
+    );
+    ada.git("pull", "--quiet");
+    await ada.write(
+      "bundles/signage/bundle.yaml",
+      ada.read("bundles/signage/bundle.yaml").replace(/^floor: .*\n/m, ""),
+    );
+    ada.git("commit", "--quiet", "--all", "-m", "Remove the floor");
+    ada.git("push", "--quiet");
     const refs = bob.refs();
     expect([old(bob, "release", "--all", ...BOB), bob.refs()]).toEqual([fine, refs]);
     expect(old(bob, "site", "label", "s-1", "region=east", ...ADA)).toEqual(fine);
