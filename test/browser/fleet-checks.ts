@@ -165,6 +165,7 @@ export const FLEET_CHECKS: readonly Check[] = [
       stage.hub.show({ ...calm(Date.now()), alerts: () => alerts });
       const page = await stage.open();
       await page.getByText("2 open alerts, 1 not delivered").click();
+      await page.getByRole("link", { name: "Essen 1 is offline" }).waitFor();
       assert.match(
         await page.getByRole("region", { name: "Alerts" }).innerText(),
         /40 sites\s+critical.*now has 31\. Not delivered to slack\. Delivered to email\..*Essen 1.*Delivered to email, slack/s,
