@@ -1,6 +1,14 @@
 import { expect, it } from "vitest";
 import { binomialTail, fisherTail } from "../../../hub/fleet/chances.ts";
-import { type Baseline, strongestEvidence, type Troubled } from "../../../hub/rollout/gates/comparison.ts";
+import {
+  type Baseline,
+  evidenceOf,
+  hasHistory,
+  mayBeSuspect,
+  sparesOthers,
+  strongestEvidence,
+  type Troubled,
+} from "../../../hub/rollout/gates/comparison.ts";
 import { strictWaveWarnings } from "../../../shared/waves/strict-waves.ts";
 import { Random } from "../../sim/random.ts";
 
@@ -77,6 +85,57 @@ it("a hub with one day of history is as strict as one with a week", () => {
   );
   expect(chances[0]).toBeLessThan(1 / 300);
   expect(chances[0]).toBe(chances[1]);
+});
+
+it.each([
+  [300, 300, true],
+  [10, 300, false],
+  [0, 0, false],
+])("%i days of history for %i sites are a day of history: %s", (siteDays, sites, expected) => {
+  expect(hasHistory({ ...baselineOf([]), siteDays, sites })).toBe(expected);
+});
+
+/** With the least share of 0.02%, these counts have the chances 1 in 50 and 1 in 5,000. */
+it("one troubled site in a hundred is no evidence in any fleet, but two can be", () => {
+  expect([mayBeSuspect(1, 100), mayBeSuspect(2, 100)]).toEqual([false, true]);
+});
+
+it.each([
+  ["is no evidence", { siteDays: 2_100, lasts: true, isAlone: false }, undefined],
+  ["is evidence if it is the whole wave", { siteDays: 2_100, lasts: false, isAlone: true }, 1],
+  ["is evidence without history while its trouble lasts", { siteDays: 0, lasts: true, isAlone: false }, 1],
+  ["is no evidence without history once it has recovered", { siteDays: 0, lasts: false, isAlone: false }, undefined],
+])("one site alone %s", (_, { siteDays, lasts, isAlone }, count) => {
+  const [site, wave] = [
+    { downtime: HOUR, onset: 0, lasts },
+    { sites: isAlone ? 1 : 3, isAlone },
+  ];
+  expect(strongestEvidence([site], wave, { ...baselineOf([0, 0, 0]), siteDays })?.count).toBe(count);
+});
+
+it("the evidence counts every site with at least that much downtime", () => {
+  const [wave, baseline] = [{ sites: 30, isAlone: false }, baselineOf(Array(270).fill(10 * MINUTE))];
+  const equal = troubled(...Array(20).fill(HOUR), ...Array(5).fill(10 * MINUTE));
+  const different = troubled(...Array.from({ length: 20 }, (_, index) => 2 * HOUR - index * MINUTE));
+  expect(strongestEvidence(equal, wave, baseline)?.count).toBe(20);
+  expect(strongestEvidence(different, wave, baseline)?.count).toBe(20);
+});
+
+it("five long outages that no other site had weigh more than ten that some others had too", () => {
+  const baseline = baselineOf([...Array(20).fill(HOUR), ...Array(262).fill(0)]);
+  const sites = troubled(...Array(5).fill(5 * HOUR), ...Array(5).fill(HOUR));
+  expect(strongestEvidence(sites, CANARY, baseline)).toMatchObject({ count: 5, downtime: 5 * HOUR });
+});
+
+it("a site is compared with the wave only if it lacked the version when the trouble began", () => {
+  const others = [-HOUR, HOUR, Number.POSITIVE_INFINITY].map((exposedAt) => ({ exposedAt, downtime: 0, lasts: false }));
+  expect(evidenceOf(troubled(HOUR, HOUR), 3, { ...baselineOf([]), others }).others).toEqual({ unhealthy: 0, of: 2 });
+});
+
+it("troubled sites that have got the version since excuse it only if no other site is left", () => {
+  const [later, baseline] = [{ exposedAt: HOUR, downtime: HOUR, lasts: true }, baselineOf([0, 0])];
+  expect(sparesOthers(troubled(HOUR), { ...baseline, others: [later, ...baseline.others] })).toBe(true);
+  expect(sparesOthers(troubled(HOUR), { ...baseline, others: [later] })).toBe(false);
 });
 
 it.each([
