@@ -22,6 +22,12 @@
     - rule: A loss that arrives during the pause needs a decision of its own
       when: north names v2, a verifies, b verifies, a has lost web, a commits, b has lost till, b commits, resume north
       expect: { north says: /"rest". Service shop.till no longer selects any Pod. That happened at b/ }
+    - rule: The status names only the loss that is left when another one has ended
+      when: north names v2 canary, a has lost web and till, a commits, a no longer has its first loss
+      expect: { north says: /"lab". Service shop.till no longer selects any Pod. That happened at a/ }
+    - rule: A pause whose loss has ended names the next loss, so that one resume accepts it
+      when: north names v2, a verifies, b verifies, a has lost web, a commits, a no longer has its losses, b has lost till, b commits, resume north, sites follow
+      expect: { north is: completed }
     - rule: An edit of the file is no answer
       when: north names v2 canary, a has lost web, a commits, north names v2 three-waves, a accepts
       expect: { north is: paused, b gets: nothing }
@@ -58,6 +64,12 @@
     - rule: The status no longer names a loss that has ended, and a person decides
       when: a no longer has its losses
       expect: { north says: /caused a loss in wave "lab". which has ended since/, b gets: nothing }
+    - rule: A loss has not ended just because its site has begun another update
+      when: a begins an unknown v3
+      expect: { north says: /Service shop.web no longer selects any Pod/ }
+    - rule: Nor because its site was deleted
+      when: a is deleted
+      expect: { north says: /Service shop.web no longer selects any Pod/ }
     - rule: Resume does not accept a loss that has ended
       when: a no longer has its losses, resume north, b has lost web, b commits
       expect: { north says: /wave "early". Service shop.web no longer selects any Pod/, c gets: nothing }

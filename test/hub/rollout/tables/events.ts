@@ -103,6 +103,10 @@ const OF_SITE: Events<TableSite> = {
     site.losses = undefined;
     site.accept({ items: site.disk.item(86_400, 0) });
   },
+  "no longer has its first loss": (site) => {
+    const losses = (site.losses = site.losses?.slice(1) ?? []);
+    site.accept({ items: site.disk.item(86_400, 0).map((item) => ({ ...item, losses })) });
+  },
   "is ready": (site) => site.accept({ prepared: [site.wanted()] }),
   "would change (\\d) values?": (site, count) =>
     site.accept({ prepared: [{ ...site.wanted(), diff: count.repeat(16), ...(count === "0" && { harmless: true }) }] }),
