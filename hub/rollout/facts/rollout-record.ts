@@ -51,6 +51,8 @@ export interface RolloutRecord {
   replaced: AnyRun | undefined;
   /** Maps each version to its last run, in the order in which the file first named the versions. */
   versions: ReadonlyMap<string, AnyRun>;
+  /** Says when the file last changed to each version. An edit of another line does not count. */
+  namedAt: ReadonlyMap<string, number>;
 }
 
 /**
@@ -64,6 +66,7 @@ export function rolloutRecord(
 ): RolloutRecord {
   const [versions, completed] = [new Map<string, AnyRun>(), new Set<string>()];
   const reverted = new Map<string, Pick<Stop, "run" | "target">>();
+  const namedAt = new Map<string, number>();
   let newest = runs[0] as AnyRun;
   let highest = newest.target;
   let lastPublished = newest.target.pair;
@@ -78,7 +81,9 @@ export function rolloutRecord(
     if (stage.kind === "completed") completed.add(version);
     if (compareVersions(target, highest) > 0) highest = target;
     if (compareVersionOrder(target.pair, lastPublished) > 0) lastPublished = target.pair;
-    if (versionKey(newest.target) !== version) replaced = newest;
+    const isChange = versionKey(newest.target) !== version;
+    if (isChange) replaced = newest;
+    if (isChange || !namedAt.has(version)) namedAt.set(version, run.startedAt);
     // A new name must not take sites from the other rollouts that select them.
     if (run.renamed === undefined) begunAt = Math.max(begunAt, run.begunAt ?? 0);
     newest = run;
@@ -102,6 +107,7 @@ export function rolloutRecord(
     begunAt,
     replaced,
     versions,
+    namedAt,
   };
 }
 

@@ -84,14 +84,14 @@ function comparedWaves({ open, counts }: GateInput): Pick<Suspect, "wave" | "isI
 function mayAffectLaterWaves({ sites }: Suspect, { run, open, counts, fleet, facts }: GateInput): boolean {
   const later = run.plan.waves.flatMap((_, wave) => (wave > open ? counts.group("inherits", wave) : []));
   if (later.length === 0) return false;
-  const versions = facts.history.rollouts.get(run.rollout)?.versions;
+  const namedAt = facts.history.rollouts.get(run.rollout)?.namedAt;
   const newestAt = later.reduce((last, { site }) => {
     const member = fleet.get(site);
     const item = member && itemOf(member.site, facts.bundle);
-    return Math.max(last, (item && versions?.get(versionKey(item))?.startedAt) ?? 0);
+    return Math.max(last, (item && namedAt?.get(versionKey(item))) ?? 0);
   }, 0);
-  const missed = [...(versions ?? [])].flatMap(([version, { startedAt }]) =>
-    version !== versionKey(run.target) && startedAt > newestAt ? startedAt : [],
+  const missed = [...(namedAt ?? [])].flatMap(([version, at]) =>
+    version !== versionKey(run.target) && at > newestAt ? at : [],
   );
   const missedAt = Math.min(...missed);
   return 2 * sites.filter(({ onset }) => onset < missedAt).length >= sites.length;

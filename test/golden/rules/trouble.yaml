@@ -138,6 +138,9 @@
     - rule: A later wave that lacks the harmful version stays closed, although it has an unfinished one
       when: 1h pass, north names v3 soaking, a commits, a sees base unhealthy, north names v4 canary, sites follow
       expect: { north is held by: /^suspect/, a runs: v4, b runs: v2 }
+    - rule: An edit of the file in between does not open them
+      when: 1h pass, north names v3 soaking, a commits, a sees base unhealthy, north names v3 soaking one-by-one, north names v4 canary, sites follow
+      expect: { north is held by: /^suspect/, a runs: v4, b runs: v2 }
     - rule: Dead sites hold the next versions, which they never get
       when: each of ab leaves, 2d pass, north names v3 any-two, 5m pass, sites follow, north names v4 any-two, 5m pass, sites follow
       expect: { north is held by: /^suspect/, north begins with: a b c f, f runs: v1 }
