@@ -22,12 +22,13 @@ afterAll(() => undo.all(), LONG.timeout);
 /** Maps keys such as `s-1 menu first` to the text in that site's ConfigMap. */
 type Fields = Record<string, string>;
 
-async function inClusters(bundle: string): Promise<Fields> {
+/** Reads the bundles of all seeds, because a new label also changes the bundle of an earlier one. */
+async function inClusters(): Promise<Fields> {
   const fields: Fields = {};
   for (const [index, cluster] of shops.clusters.entries()) {
     const { body } = await ask(cluster, "GET", "/api/v1/namespaces/shop/configmaps");
     for (const { metadata, data } of (body as { items: { metadata: { name: string }; data: Fields }[] }).items)
-      for (const [key, text] of metadata.name.startsWith(`${bundle}-`) ? Object.entries(data) : [])
+      for (const [key, text] of metadata.name.startsWith("team-") ? Object.entries(data) : [])
         fields[`${SITES[index]} ${metadata.name} ${key}`] = text;
   }
   return fields;
@@ -145,21 +146,21 @@ test.each<[number, number, string]>([
     (clone: Clone) => set(clone, `sites/${pick(...SITES)}.yaml`, ["labels", "town"], pick("north", "south", "west")),
   ];
   const ship = async (branch: string): Promise<string> => {
-    const [before, old] = [await inClusters(name), host.clone()];
+    const [before, old] = [await inClusters(), host.clone()];
     const { code, text: plan } = await host.check(branch);
     expect(code, plan).toBe(0);
     const commit = host.merge(branch);
     const keys = ["pos", "site"].flatMap((key) => ["--key", join(stage.fleet.keys, key)]);
     const job = await host.job().skerry("apply", ...keys, "--watch", "--timeout", "3m");
     expect(job.code, job.text).toBe(0);
-    const after = await inClusters(name);
+    const after = await inClusters();
     expect(after, plan).toEqual(asPlanned(plan, before));
     const fieldLines = plan
       .split("\n\n")
       .flatMap((step) => (step.startsWith("sign") ? [] : (step.match(/^ +\/data\/(?:second|mode).*/gm) ?? [])));
     expect(fieldLines, plan).toEqual([...new Set(fieldLines)]);
     // A site that keeps its text although the manifest has changed must be named, with the reason.
-    for (const key of Object.keys(before).length === 0 ? [] : ["first", "second"]) {
+    for (const key of `s-1 ${name}-main mode` in before ? ["first", "second"] : []) {
       const [from, to] = [old, host.clone()].map((clone) => parseDocument(clone.read(main)).getIn(["data", key]));
       const missed = SITES.filter((site) => {
         const at = `${site} ${name}-main ${key}`;
