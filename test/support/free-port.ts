@@ -39,7 +39,8 @@ async function reserveRange(): Promise<number> {
 
 /** Null where another process listens. */
 function listen(port: number): Promise<Server | null> {
-  const server = createServer();
+  // An open connection would keep the server from closing, and its reset would be an uncaught error.
+  const server = createServer((socket) => socket.destroy());
   return new Promise((resolve) => {
     server.once("error", () => resolve(null));
     server.listen(port, "127.0.0.1", () => resolve(server));
