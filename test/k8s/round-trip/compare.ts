@@ -75,6 +75,8 @@ export async function fieldsOf(kube: Kube, unique: string): Promise<Map<string, 
 function isKept(path: string, twin: ReadonlyMap<string, string>): boolean {
   const [object = "", field = ""] = path.split(" /");
   const isAdded = !twin.has(`${object} /kind`);
+  // The played issuer has written a certificate into the Secret, which a new type would delete.
+  if (object.startsWith("v1 Secret ")) return isAdded || field === "type";
   if (isAdded) return / (?:Namespace|PersistentVolume|PersistentVolumeClaim|CustomResourceDefinition) /.test(object);
   if (object.startsWith("v1 Pod ")) return /limit-ranger$|resources\/requests\/cpu$/.test(field);
   if (object.includes(" PersistentVolumeClaim ")) return field === "spec/resources/requests/storage";
