@@ -28,8 +28,8 @@ intro: |
     A site that was *last seen unhealthy* stays a fault.
   - **Usual silence.** A silence that the site also had yesterday or a week ago is only a notice.
     If it outlasts its usual end by 70 minutes, as on a holiday, it is a fault from that end. Once
-    the hub has several weeks, a longer closure is usual only if two of the last three had it. A day
-    on which an outage hid the habit is skipped.
+    the hub has several weeks, a longer closure is usual only if two of the last three had it, with
+    ends at most 140 minutes apart. A day on which an outage hid the habit is skipped.
   - **Updates.** An update becomes a warning after `alerts.stuck`.
   - **Outages.** If the whole fleet is offline, or at least three sites that are half of those with one
     label, that is a warning after five minutes, and a fault after `alerts.offline`. Retired sites and
