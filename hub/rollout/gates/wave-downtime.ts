@@ -130,9 +130,7 @@ function spansOfVersion(
   { target }: Run,
 ): readonly Span[] {
   const { updatedAt, exposedAt, silentSince, isExcusable, outcome } = progress;
-  const [bundle, own] = [bundleOfKind(kind), itemOf(state, target.bundle)];
-  // A site names a node only if its update waits for nothing else, so the version is not at fault.
-  if (bundle === target.bundle && own?.awaitedNode !== undefined && !isSettled(own)) return [];
+  const bundle = bundleOfKind(kind);
   // What was unhealthy before the update is no evidence, unless an unfinished version had broken
   // it.
   if (bundle === target.bundle && isExcusable && exposedAt === undefined) return [];
@@ -143,6 +141,7 @@ function spansOfVersion(
   );
   const spans = troubleOf(state, kind, since <= hours.until ? since : undefined);
 
+  const own = itemOf(state, target.bundle);
   const hasCommitted = outcome === "succeeded" || (own !== undefined && isSettled(own) && isSameVersion(own, target));
   // The version may be the fix, so only the inherited trouble that still lasts is held against it.
   const isMended = ([start, ms]: Span): boolean =>

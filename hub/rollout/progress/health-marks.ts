@@ -2,7 +2,7 @@ import { isHealthy, isReportOf, isSettled } from "../../../shared/messages/repor
 import { ownValue } from "../../../shared/own-value.ts";
 import { isSameVersion, versionKey } from "../../fleet/commits.ts";
 import type { Assigned } from "../../fleet/site.ts";
-import { assignmentOfRun, failureOf, hasBegun, nextRetry, type SiteState } from "../facts/evidence.ts";
+import { assignmentOfRun, failureOf, hasBegun, isDownloading, nextRetry, type SiteState } from "../facts/evidence.ts";
 import { unacceptedLosses } from "../model/losses.ts";
 import { openWave } from "../model/run.ts";
 import {
@@ -73,12 +73,19 @@ function updatedAt(
   if (openWave(run) === null) return before.updatedAt;
   // A site can lose an assignment that it has accepted, but not begun.
   const hasLostIt = assignedAt === null && retriedAt === undefined && !isSameVersion(item, run.target);
-  if (before.updatedAt !== undefined) return hasLostIt ? undefined : before.updatedAt;
+  if (hasLostIt) return undefined;
+  const reportedAt = member.site.report?.at ?? now;
+  if (sent !== undefined && !hasBegun(item, sent) && !isSameVersion(item, sent)) {
+    if (isDownloading(member.site, sent.digest)) return undefined;
+    // The site is about to begin, and the version may cut its link before it can say so. But the
+    // trouble that this report shows is older than the version.
+    if (outcome === "applying") return reportedAt + 1;
+  }
+  if (before.updatedAt !== undefined) return before.updatedAt;
   const hasStarted = (each: SiteProgress["outcome"]) => ["applying", "verifying", "succeeded"].includes(each);
-  if (hasLostIt || !(hasStarted(outcome) || (sent !== undefined && FAILURES.has(outcome) && hasBegun(item, sent))))
-    return undefined;
+  if (!(hasStarted(outcome) || (sent !== undefined && FAILURES.has(outcome) && hasBegun(item, sent)))) return undefined;
   // Hubs before 0.11.0 did not note the time.
-  return (hasStarted(before.outcome) ? before.assignedAt : null) ?? member.site.report?.at ?? now;
+  return (hasStarted(before.outcome) ? before.assignedAt : null) ?? reportedAt;
 }
 
 /** A site that had the version before this run may have lost its claim long ago. */

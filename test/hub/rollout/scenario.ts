@@ -37,6 +37,7 @@ import { ScenarioSite } from "./scenario-site.ts";
  *                           failedValues=N, refused=CODE, floor=vN, job=NAME, node=AWAITED, held, irreversible (a phase was completed), unacknowledged,
  *                           lost (the report does not reach the hub)
  *                           sick=NAME (the Deployment that is down), stopped=NAME (scaled to zero, with new Pods)
+ *                           base=N (the site also runs the bundle `base`, of which so many objects are down)
  *  explain ID NAME [late]   the site's event says that this Deployment made the newest version fail; `late`: at the deadline
  *  prepared ID [CODE]       the site is ready, or why it is not
  *  downloading ID           the site acknowledges its set, and adds to its report that it waits for images
@@ -220,9 +221,10 @@ export class Scenario {
     const waitingOn = sick === undefined ? {} : { waitingOn: unhealthyVerdict(sick).reason };
     const stopped = { object: `apps/v1 Deployment shop/${options["stopped"]}`, replicas: 0, wanted: 2 };
     const scaled = "stopped" in options ? { scaled: [{ ...stopped, untested: true as const }] } : {};
+    const base = "base" in options ? this.#baseItem(Number(options["base"])) : [];
     const body: Report = {
       ...reportOf({}, "unacknowledged" in options ? before?.assignment : this.#setNumber(id)),
-      items: items.map((item) => ({ ...item, ...jobs, ...node, ...waitingOn, ...scaled })),
+      items: [...items.map((item) => ({ ...item, ...jobs, ...node, ...waitingOn, ...scaled })), ...base],
       record: member.record,
       ...(refused !== undefined && {
         refused: [{ bundle: "pos", digest: shortDigest(target.version), code: oneOf(ERROR_CODES, refused) }],
@@ -231,6 +233,12 @@ export class Scenario {
     };
     const online = { ...member, site: { ...member.site, presence: "online" as const } };
     this.hub.fleet.set(id, withReport(online, body, this.hub.now));
+  }
+
+  #baseItem(down: number): Report["items"] {
+    const site = new ScenarioSite();
+    site.update(revisionOf(targetOf(1), 1), "committed");
+    return site.item(0, down).map((item) => ({ ...item, bundle: "base" }));
   }
 
   #explain([id = "", name = "", late]: string[]): void {
