@@ -74,10 +74,9 @@ export function troubledSites(exposed: readonly Exposed[], input: GateInput): Me
   const otherRuns = [...facts.hub.runs.values()].filter(
     ({ target, stage }) => target.bundle !== run.target.bundle && stage.kind === "rolling",
   );
-  const all = exposed.flatMap((each) => {
-    const updates = otherUpdates(each.site, otherRuns);
-    return [...recordedKinds(each)].flatMap((kind) => troublesAt(each, kind, updates, run));
-  });
+  const all = exposed.flatMap((each) =>
+    [...recordedKinds(each)].flatMap((kind) => troublesAt(each, kind, otherRuns, run)),
+  );
   return Array.from(Map.groupBy(all, ({ kind, unit }) => `${unit} ${kind}`).values(), (sites) => {
     const [{ kind, unit }] = sites as [TroubledSite];
     return { kind, unit, troubled: sites.toSorted((a, b) => b.downtime - a.downtime) };
@@ -89,13 +88,18 @@ function recordedKinds({ state: { trouble, outages = [] } }: Exposed): Set<Troub
   return new Set(["silence", ...recorded, ...outages.map(({ bundle }) => kindOfBundle(bundle))]);
 }
 
-function troublesAt(exposed: Exposed, kind: TroubleKind, updates: readonly OtherUpdate[], run: Run): TroubledSite[] {
+function troublesAt(exposed: Exposed, kind: TroubleKind, otherRuns: readonly Run[], run: Run): TroubledSite[] {
   const { site, progress, state } = exposed;
+  const recorded = recordedSpans(exposed, kind);
+  // Most sites have had no trouble since their update, and leaving here saves most of the work.
+  if (recorded.every(([start]) => start < exposed.hours.from)) return [];
+
+  const updates = otherUpdates(site, otherRuns);
   const { updatedAt, exposedAt = updatedAt ?? 0 } = progress;
   const isNew = (state.trouble?.since ?? 0) > exposedAt - DAY_MS;
   const windowMs = Math.max(exposed.hours.windowMs, kind === "restarts" && isNew ? RESTARTS_WITHIN_MS : 0);
   const hours = { ...exposed.hours, windowMs };
-  const spans = spansOfVersion(exposed, kind, updates, run);
+  const spans = spansOfVersion(recorded, exposed, kind, updates, run);
   const counted = spans.filter((span) => isWithin(span, hours));
   if (counted.length === 0) return [];
 
@@ -122,24 +126,28 @@ function troublesAt(exposed: Exposed, kind: TroubleKind, updates: readonly Other
   ];
 }
 
+function recordedSpans({ state, progress, hours }: Exposed, kind: TroubleKind): readonly Span[] {
+  // The broker may not have noticed a dead link, but the run has missed the site's reports.
+  const since = Math.min(
+    lastsSince(state, kind) ?? Number.POSITIVE_INFINITY,
+    (kind === "silence" && progress.silentSince) || Number.POSITIVE_INFINITY,
+  );
+  return troubleOf(state, kind, since <= hours.until ? since : undefined);
+}
+
 /** Leaves out the trouble that says nothing about this version. */
 function spansOfVersion(
+  spans: readonly Span[],
   { state, progress, hours }: Exposed,
   kind: TroubleKind,
   updates: readonly OtherUpdate[],
   { target }: Run,
 ): readonly Span[] {
-  const { updatedAt, exposedAt, silentSince, isExcusable, outcome } = progress;
+  const { updatedAt, exposedAt, isExcusable, outcome } = progress;
   const bundle = bundleOfKind(kind);
   // What was unhealthy before the update is no evidence, unless an unfinished version had broken
   // it.
   if (bundle === target.bundle && isExcusable && exposedAt === undefined) return [];
-  // The broker may not have noticed a dead link, but the run has missed the site's reports.
-  const since = Math.min(
-    lastsSince(state, kind) ?? Number.POSITIVE_INFINITY,
-    (kind === "silence" && silentSince) || Number.POSITIVE_INFINITY,
-  );
-  const spans = troubleOf(state, kind, since <= hours.until ? since : undefined);
 
   const own = itemOf(state, target.bundle);
   const hasCommitted = outcome === "succeeded" || (own !== undefined && isSettled(own) && isSameVersion(own, target));
