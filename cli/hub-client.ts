@@ -192,7 +192,7 @@ export class HubClient {
 
   /**
    * With a `commit` of `main`, the answer says whether the hub has read that commit. Hubs before
-   * 0.3.0 ignore the rest of the query, and send all runs.
+   * 0.3.0 ignore the rest of the query, and send all runs. Hubs before 0.12.0 ignore `phase`.
    */
   rollouts({
     last,
@@ -200,6 +200,7 @@ export class HubClient {
   }: {
     rollout?: string | undefined;
     run?: string;
+    phase?: RunView["phase"];
     last?: number;
     commit?: string;
   }): Promise<RolloutList> {

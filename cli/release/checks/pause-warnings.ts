@@ -1,21 +1,16 @@
 import { command } from "../../../shared/texts/behind-reasons.ts";
 import { askHub } from "../../agents/ask-hub.ts";
 import type { CliContext } from "../../context.ts";
-import type { HubClient } from "../../hub-client.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 
 /** A person's release ends another person's pause, whereas `skerry apply` keeps it. */
 export async function pauseWarnings(context: CliContext, { version, outdated }: ReleasePlan): Promise<string[]> {
   const names = outdated.flatMap(({ name, deployed }) => (deployed === null ? [] : name));
-  // The last runs of all rollouts would be megabytes in a large fleet.
-  const ask = (hub: HubClient) => Promise.all(names.map((rollout) => hub.rollouts({ rollout, last: 1 })));
-  const lists = names.length > 0 && (await askHub(context, ask));
-  return (lists || [])
-    .flatMap(({ runs }) => runs)
-    .flatMap(({ rollout, id, because, keepsPause }) => {
-      if (keepsPause !== true) return [];
-      const why = because.kind === "paused" && because.why.kind === "person" ? because.why : null;
-      const pause = why === null ? `A person has paused ${id}` : `${why.who} has paused ${id} (${why.reason})`;
-      return `${pause}. This release ends that pause, and ${version} starts in the first wave. To pause it too, run ${command(`rollout pause ${rollout}`)} afterwards`;
-    });
+  const paused = names.length > 0 && (await askHub(context, (hub) => hub.rollouts({ phase: "paused", last: 1 })));
+  return (paused ? paused.runs : []).flatMap(({ rollout, id, because, keepsPause }) => {
+    if (!names.includes(rollout) || keepsPause !== true) return [];
+    const why = because.kind === "paused" && because.why.kind === "person" ? because.why : null;
+    const pause = why === null ? `A person has paused ${id}` : `${why.who} has paused ${id} (${why.reason})`;
+    return `${pause}. This release ends that pause, and ${version} starts in the first wave. To pause it too, run ${command(`rollout pause ${rollout}`)} afterwards`;
+  });
 }

@@ -10,6 +10,7 @@ import { MirrorFolder } from "../../../shared/mirror/mirror-folder.ts";
 import { readVersion } from "../../../shared/mirror/mirror-version.ts";
 import { noJournal } from "../../../shared/ports.ts";
 import { openRolloutFile } from "../../../shared/repository/open-rollout-file.ts";
+import { RUN_PHASES } from "../../../shared/run-verbs.ts";
 import type { AnyRun } from "../../rollout/model/archived-run.ts";
 import type { Run } from "../../rollout/model/run.ts";
 import { rolloutList, rolloutViews, runViews } from "../../views/fleet/fleet-view.ts";
@@ -30,6 +31,8 @@ const LIST = {
     rollout: z.optional(z.string()),
     /** Selects only this run. */
     run: z.optional(z.string()),
+    /** Selects only the runs in this phase. */
+    phase: z.optional(z.enum(RUN_PHASES)),
     /** Selects only this many of each rollout's newest runs, and reads no run from the store. */
     last: z.optional(positiveNumber(1000)),
   }),
@@ -75,8 +78,11 @@ export const ROLLOUT_ROUTES: readonly ReadRoute[] = [LIST, DETAILS, PREVIEW, RUN
 
 /** A limited role sees only some runs, so only the `whole` hub can tell which ones are deleted. */
 export function addRolloutRoutes(app: Hono, whole: HubPort): void {
-  addReadRoute(app, LIST, async ({ seen: { hub }, query: { commit, rollout, run: id, last } }) => {
-    const isWanted = (run: AnyRun) => (rollout ?? run.rollout) === run.rollout && (id ?? run.id) === run.id;
+  addReadRoute(app, LIST, async ({ seen: { hub }, query: { commit, rollout, run: id, phase, last } }) => {
+    const isWanted = (run: AnyRun) =>
+      (rollout ?? run.rollout) === run.rollout &&
+      (id ?? run.id) === run.id &&
+      (phase ?? run.phase.kind) === run.phase.kind;
     const snapshot = last === undefined ? await hub.readWithArchived(isWanted) : hub.read();
     return rolloutList(snapshot, { commit, isWanted, last });
   });

@@ -118,3 +118,16 @@ test("after the Git command of a revert, the next release lacks the bad change",
   await shops.finishRun(pos);
   await waitFor(async () => expect(await shops.till(pos, shop)).toMatchObject({ version: "1.0.0", printer: "other" }));
 }, 600_000);
+
+test("a release says that it ends a person's pause, and is silent about that of another bundle", async () => {
+  const release = (bundle: string): Promise<string> => {
+    shops.edit(bundle, "1.0.2");
+    return shops.operator.must(`skerry release ${bundle}`);
+  };
+  await shops.install("next-door", "old");
+  pos = "pos-paused";
+  await shops.install(pos, "old");
+  await play("While the run of 1.0.1 is paused");
+  expect(await release("next-door")).not.toContain("ends that pause");
+  expect(await release(pos)).toContain("ends that pause");
+}, 600_000);

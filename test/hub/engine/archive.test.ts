@@ -89,6 +89,8 @@ test("the API reads an archived run from the store, but not for a command", asyn
   const reads = vi.spyOn(lab.store, "run");
   expect(await list("rollout=pos&last=1")).toMatchObject([{ id: "pos-3" }]);
   expect(await list("rollout=other")).toEqual([]);
+  expect(await list("phase=rolling&last=1")).toMatchObject([{ id: "pos-3" }]);
+  expect(await list("phase=paused&last=1")).toEqual([]);
   const [summary] = await list("last=3");
   expect(reads).not.toHaveBeenCalled();
 
