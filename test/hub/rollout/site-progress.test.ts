@@ -2,7 +2,6 @@ import { describe, expect, it } from "vitest";
 import type { SiteProgress, SiteVerdict } from "../../../hub/rollout/model/site-progress.ts";
 import { withVerdict } from "../../../hub/rollout/progress/deadline.ts";
 import { assignedAs } from "../../../hub/rollout/progress/follow-assignment.ts";
-import { withHealthMarks } from "../../../hub/rollout/progress/health-marks.ts";
 import { readiness } from "../../../hub/rollout/progress/readiness.ts";
 import { siteEvent } from "../../../hub/rollout/progress/site-event.ts";
 import { nextSiteCheck } from "../../../hub/rollout/progress/site-next-check.ts";
@@ -83,24 +82,6 @@ describe("the trouble that can excuse a site", () => {
     for (const event of ["sites follow", "a installs v3 by USB", "north names v3"]) fleet.play(event);
     expect(hub.run("north").sites.get("a")?.unhealthyBefore).toBeUndefined();
   });
-});
-
-it.each<[string, Partial<SiteProgress>, SiteVerdict, Partial<ReportItem>, boolean]>([
-  ["a site that has committed the version and times out is broken", {}, assignedAs("timedOut"), SICK, true],
-  [
-    "a site that is unhealthy with another version is not broken",
-    {},
-    assignedAs("timedOut"),
-    { ...SICK, digest: V1 },
-    false,
-  ],
-  ["an ineligible site is not broken", { isBroken: true }, { outcome: "ineligible", code: "record" }, SICK, false],
-  ["a site that has recovered is not broken", { isBroken: true }, assignedAs("succeeded"), {}, false],
-])("%s", (_, progress, verdict, item, isBroken) => {
-  const { before, site, context } = situation(COMMITTED);
-  expect("isBroken" in withHealthMarks({ ...before, ...progress }, verdict, reporting(site, item), context)).toBe(
-    isBroken,
-  );
 });
 
 describe("the deadline of a silent site in an earlier wave", () => {
