@@ -75,6 +75,8 @@ function ofSite(site: string) {
 }
 
 test("a hub continues with runs, sites, events and tokens of release 0.1.0", async () => {
+  // A hub that has just started answers before it has evaluated its runs.
+  await waitUntil(async () => (await asked<FleetView>("/api/v1/fleet")).runs.length > 0, "the hub shows its runs");
   const { runs, sites, rollouts } = await asked<FleetView>("/api/v1/fleet");
   expect(sites.map(({ id }) => id)).toEqual(SITES);
   expect(rollouts).toMatchObject([{ name: "pos", version: "1.0.0", refused: null, deleted: false }]);

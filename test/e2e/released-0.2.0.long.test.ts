@@ -53,6 +53,8 @@ async function runIs(id: string, phase: string): Promise<void> {
 }
 
 async function expectAllThatWasStored(): Promise<void> {
+  // A hub that has just started answers before it has evaluated its runs.
+  await eventually(async () => expect((await get<FleetView>("fleet")).runs).not.toEqual([]));
   expect((await get<FleetView>("fleet")).sites).toMatchObject([
     { id: "s-1", bundles: [{ version: "1.3.0", record: 1 }] },
     { id: "s-2", bundles: [{ version: "1.2.0", record: 2 }] },

@@ -23,6 +23,7 @@ async function open(): Promise<void> {
 }
 
 async function expectAllThatWasStored(): Promise<void> {
+  await story.expectStoredEventsAndAudit();
   const pos = (version: string, state: string) => ({ bundle: "pos", version, state });
   const signage = (version: string) => ({ bundle: "signage", version, state: "committed" });
   expect((await story.get<FleetView>("fleet")).sites).toMatchObject([
@@ -35,7 +36,6 @@ async function expectAllThatWasStored(): Promise<void> {
     /^signage-3 .*ada: the prices are wrong.*^signage-2 +1\.1\.0, completed.*^signage-1 +1\.0\.0, completed/ms,
   );
   expect((await fleet.run("skerry rollout status pos --run pos-1")).out).toMatch(/^canary +passed +2 +2 succeeded/m);
-  await story.expectStoredEventsAndAudit();
 }
 
 /** Both runs end, and no site gets any other version on the way. */

@@ -43,6 +43,7 @@ const passwords = () => atEachSite(async (site) => atob(await dataOf(site, "loya
 const printer = () => dataOf("s-3", "stock/configmaps/printer", "address");
 
 async function expectAllThatWasStored(): Promise<void> {
+  await story.expectStoredEventsAndAudit();
   const { sites } = await story.get<FleetView>("fleet");
   expect(sites.map(({ id, bundles }) => [id, ...bundles.map(({ bundle, version }) => `${bundle} ${version}`)])).toEqual(
     [
@@ -61,7 +62,6 @@ async function expectAllThatWasStored(): Promise<void> {
   expect(await story.run("skerry rollout history signage")).toMatch(
     /^signage-3 .*ada: the prices are wrong.*^signage-2 +1\.1\.0, completed.*^signage-1 +1\.0\.0, completed/ms,
   );
-  await story.expectStoredEventsAndAudit();
 }
 
 /** s-4 was offline during the revert. Its rollback passes the freeze, and touches no other site. */
