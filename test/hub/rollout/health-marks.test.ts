@@ -1,18 +1,11 @@
 /** What the gates know of a site: docs/reference/rollout-rules.md#the-comparison */
 import { describe, expect, it } from "vitest";
-import type { SiteProgress, SiteVerdict } from "../../../hub/rollout/model/site-progress.ts";
+import { PENDING, type SiteProgress, type SiteVerdict } from "../../../hub/rollout/model/site-progress.ts";
 import { assignedAs } from "../../../hub/rollout/progress/follow-assignment.ts";
 import { withHealthMarks } from "../../../hub/rollout/progress/health-marks.ts";
-import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
-import { digestOf } from "./samples.ts";
-import { ON_V1, reporting, situation } from "./site-situation.ts";
+import { COMMITTED, NOTIFIED, reporting, SICK, situation, V1 } from "./site-situation.ts";
 
-const NOTIFIED = `${ON_V1}, north names v2`;
-const COMMITTED = `${NOTIFIED}, a commits`;
-const V1 = shortenDigest(digestOf(1));
-const SICK = { healthyFor: 0, objects: { total: 3, healthy: 2, drifted: 0 } };
-const UNASSIGNED: SiteVerdict = { outcome: "pending", code: null };
 /** This time is before all events. */
 const EARLIER = 1;
 
@@ -69,7 +62,7 @@ describe("a site", () => {
 
 describe("the time from which a site's trouble counts", () => {
   it("is forgotten if the site loses its assignment before it has begun", () => {
-    expect(marksAfter(`${NOTIFIED}, a accepts`, UNASSIGNED, { updatedAt: EARLIER })).not.toHaveProperty("updatedAt");
+    expect(marksAfter(`${NOTIFIED}, a accepts`, PENDING, { updatedAt: EARLIER })).not.toHaveProperty("updatedAt");
   });
 
   it("is not set if the site refuses the version", () => {
@@ -77,8 +70,8 @@ describe("the time from which a site's trouble counts", () => {
   });
 
   it.each<[string, string, SiteVerdict, Partial<SiteProgress>, Partial<ReportItem>]>([
-    ["waits for a retry", `${NOTIFIED}, a fails`, UNASSIGNED, { retriedAt: EARLIER }, {}],
-    ["runs the version without an assignment", COMMITTED, UNASSIGNED, {}, {}],
+    ["waits for a retry", `${NOTIFIED}, a fails`, PENDING, { retriedAt: EARLIER }, {}],
+    ["runs the version without an assignment", COMMITTED, PENDING, {}, {}],
     ["tries the version again", `${NOTIFIED}, a fails`, assignedAs("applying"), {}, {}],
     ["runs the version, and is about to apply a new record", COMMITTED, assignedAs("applying"), {}, { record: 0 }],
   ])("stays if the site %s", (_, events, verdict, progress, item) => {

@@ -9,15 +9,9 @@ import { troubleBefore } from "../../../hub/rollout/progress/unhealthy-before.ts
 import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
 import { digestOf } from "./samples.ts";
-import { ON_V1, reporting, situation, TIMEOUTS } from "./site-situation.ts";
+import { COMMITTED, NOTIFIED, ON_V1, reporting, SCALE, SICK, situation, TILL, TIMEOUTS, V1 } from "./site-situation.ts";
 
-const NOTIFIED = `${ON_V1}, north names v2`;
-const COMMITTED = `${NOTIFIED}, a commits`;
-const V1 = shortenDigest(digestOf(1));
 const UNKNOWN = shortenDigest(digestOf(5));
-const TILL = { digest: V1, workload: "apps/v1 Deployment shop/till", objects: 1 };
-const SCALE = { ...TILL, workload: "apps/v1 Deployment shop/scale" };
-const SICK = { unhealthy: SCALE.workload, healthyFor: 0, objects: { total: 3, healthy: 2, drifted: 0 } };
 
 describe("the trouble that can excuse a site", () => {
   function troubleAfter(

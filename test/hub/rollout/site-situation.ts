@@ -2,10 +2,18 @@ import { desiredVersion } from "../../../hub/rollout/desired/desired-version.ts"
 import type { SiteState } from "../../../hub/rollout/facts/evidence.ts";
 import { pendingProgress } from "../../../hub/rollout/model/site-progress.ts";
 import type { SiteContext } from "../../../hub/rollout/progress/site-context.ts";
+import { shortenDigest } from "../../../shared/documents/schema-types.ts";
 import type { ReportItem } from "../../../shared/messages/report.ts";
+import { digestOf } from "./samples.ts";
 import { fleetAfter } from "./tables/events.ts";
 
 export const ON_V1 = "a opens, b opens, north completes v1";
+export const NOTIFIED = `${ON_V1}, north names v2`;
+export const COMMITTED = `${NOTIFIED}, a commits`;
+export const V1 = shortenDigest(digestOf(1));
+export const TILL = { digest: V1, workload: "apps/v1 Deployment shop/till", objects: 1 };
+export const SCALE = { ...TILL, workload: "apps/v1 Deployment shop/scale" };
+export const SICK = { unhealthy: SCALE.workload, healthyFor: 0, objects: { total: 3, healthy: 2, drifted: 0 } };
 export const TIMEOUTS = { deadline: 1_800_000, offlineAfter: 300_000, reportEvery: 600_000 };
 
 /** Plays the events of a table row, and returns what a run then knows about the site `a`. */
