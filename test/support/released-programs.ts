@@ -29,6 +29,7 @@ export const RELEASE_COMMITS: Readonly<Record<string, string>> = {
   "0.9.0": "1d24f7e8c7a3a634c8abf4ca5e01d0b1214c5610",
   "0.10.0": "6920ce2803be0526a096cf982bb085b499328e58",
   "0.11.0": "607986e4b5b348f4b1fcb0dd2d6c2e615782535a",
+  "0.12.0": "7e98163252ca257a58c7bd03d19222c1fdf683c2",
 };
 
 /** Returns a temporary folder with the programs of a release, ready to run. */

@@ -81,7 +81,7 @@ describe("on the disk", () => {
     await store.close();
     expect(before).toMatchObject({ version: 1, tables: { meta: [{ only: 1, term: 1 }] } });
     expect(contentOf(file)).toEqual({
-      version: 20,
+      version: 21,
       tables: {
         ...before.tables,
         records: before.tables["records"]?.map((row) => Object.assign({}, row, { proof: null })),
@@ -97,7 +97,7 @@ describe("on the disk", () => {
         crashes: [],
         trouble: [],
         faults: [],
-        programs: [{ schema: 20, version: VERSION }],
+        programs: [{ schema: 21, version: VERSION }],
       },
     });
     expect([state.meta, state.sites.length]).toEqual([{ term: 1, restored: null, storedBefore: "0.6.0" }, 6]);
