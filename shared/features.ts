@@ -60,6 +60,14 @@ export const SINCE = {
   earlierRecords: "0.9.0",
 } as const;
 
+/** A hub serves agents from this release on. It asks people to upgrade an older one. */
+export const OLDEST_AGENT = "0.12.0";
+
+/** An agent that has not said its version yet is not too old. */
+export function isAgentTooOld(agent: string | null): boolean {
+  return agent !== null && !isAtLeast(agent, OLDEST_AGENT);
+}
+
 export type Feature = keyof typeof SINCE;
 
 /** A program of unknown version has none of the features. */
