@@ -114,6 +114,7 @@ build:
   - content/run-tool.ts
   - content/source-paths.ts
   - content/tool-output.ts
+  - content/unread-files.ts
   - error-list.ts
   - history-position.ts
   - images/cosign-rules.ts

@@ -10,6 +10,7 @@ import { isHigherVersion } from "../../shared/semver.ts";
 import { readBundle } from "../build/build-bundle.ts";
 import { MissingRights } from "../build/checks/missing-rights.ts";
 import { followedPaths } from "../build/content/hotfix-files.ts";
+import { requireCommittedSources } from "../build/content/unread-files.ts";
 import { combineErrors, ErrorList } from "../build/error-list.ts";
 import { imagesInFiles } from "../build/images/lock-file.ts";
 import type { Draft } from "../checkout/draft.ts";
@@ -17,7 +18,7 @@ import { rolloutRule } from "../checkout/half-signed.ts";
 import { refuseNewSecrets } from "../checkout/print-commit.ts";
 import type { SigningContext } from "../checkout/signing-context.ts";
 import { type PublishedVersion, readHistory, readSignedManifest } from "../git/bundle-history.ts";
-import { readCommittedText, requireClean } from "../git/repository.ts";
+import { readCommittedText } from "../git/repository.ts";
 import { gitTextOrNull } from "../git/run-git.ts";
 import type { ChangeLine } from "../inspect/field-changes.ts";
 import type { VersionContent } from "../inspect/versions.ts";
@@ -81,7 +82,7 @@ export async function compareBundle(fleet: Comparison, folder: SourceFolder, run
     const mayHaveChanged = touches(changed, paths) || unreadable.sorted().length > 0;
     if (!mayHaveChanged && (await isReleased(comparison, folder, sources, versions))) return;
     // Nothing may reach a site before it is on `main`, and that holds for shared files too.
-    if (!signing.dryRun) await requireClean(checkout.repository, sources);
+    if (!signing.dryRun) await requireCommittedSources(checkout.repository, path, sources);
     const tracked = await trackRollouts(checkout.repository.folder, path, rollouts, versions);
     const digests = earlierDigests(tracked, versions);
     const build = () => buildFolder(comparison, folder, sources, digests, runs);

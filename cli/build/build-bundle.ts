@@ -7,13 +7,7 @@ import { schemaError, validationIssues } from "../../shared/documents/validate.t
 import { AppError } from "../../shared/errors.ts";
 import { allVariables } from "../../shared/render/secret-variables.ts";
 import type { SignedHistory } from "../git/bundle-history.ts";
-import {
-  type BundleFolder,
-  type Repository,
-  readCommittedText,
-  repositoryName,
-  requireClean,
-} from "../git/repository.ts";
+import { type BundleFolder, type Repository, readCommittedText, repositoryName } from "../git/repository.ts";
 import { readActionJobs } from "./actions.ts";
 import { type BundleSource, readBundleSource } from "./bundle-source.ts";
 import { missingQuoteErrors } from "./checks/encodings.ts";
@@ -36,6 +30,7 @@ import { withSharedFiles } from "./content/hotfix-files.ts";
 import type { ObjectFile } from "./content/manifests.ts";
 import { readContent } from "./content/read-content.ts";
 import { sourcePaths } from "./content/source-paths.ts";
+import { requireCommittedSources } from "./content/unread-files.ts";
 import { type Variant, variantsToPatches } from "./content/variants.ts";
 import { combineErrors, ErrorList } from "./error-list.ts";
 import { positionInHistory, positionOfDraft, requireDelegation } from "./history-position.ts";
@@ -77,7 +72,7 @@ export async function buildBundle(
   version?: string,
 ): Promise<BuiltBundle> {
   const folder = { folder: repository.folder, treeish: repository.commit, path };
-  await requireClean(repository, await sourcePaths(folder));
+  await requireCommittedSources(repository, path, await sourcePaths(folder));
   const { built, faults } = await tryBuild(repository, folder, root, readHistory, version, positionInHistory);
   if (built === null) throw combineErrors(faults);
   return { ...built, warnings: [...(await workTreeWarnings(folder)), ...built.warnings] };

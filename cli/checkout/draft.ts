@@ -4,9 +4,11 @@ import { dirname, join } from "node:path";
 import { decodeText } from "../../shared/files/decode-text.ts";
 import type { Journal } from "../../shared/ports.ts";
 import { sourcePaths } from "../build/content/source-paths.ts";
+import { unreadNewFiles } from "../build/content/unread-files.ts";
 import { type BundleFolder, findBlobs, objectId, type Repository, treeAt } from "../git/repository.ts";
 import { writeEditedTree, writeWorkTree } from "../git/write-commit.ts";
 import { writeJournaled } from "../sign/signed-files.ts";
+import type { Checkout } from "./checkout.ts";
 
 /**
  * A draft is a bundle's folder with changes that are not on disk yet. It lets a release be built
@@ -17,6 +19,8 @@ export interface Draft extends BundleFolder {
   paths: readonly string[];
   /** The keys are paths from the top of the repository. A null value deletes the file. */
   edits: ReadonlyMap<string, string | Uint8Array | null>;
+  /** These new files are on disk, but are not part of the draft, and must not be committed. */
+  leftOut: readonly string[];
 }
 
 /** An uncommitted shared file can name further ones, so the tree grows until it has them all. */
@@ -33,8 +37,22 @@ export async function openDraft(repository: Repository, path: string): Promise<D
     const bundle = { folder, path, treeish: await writeWorkTree(repository, ...added) };
     const [paths, { size }] = [await sourcePaths(bundle), added];
     await add(paths);
-    if (added.size === size) return { ...bundle, paths, edits: new Map() };
+    if (added.size === size) return { ...bundle, paths, edits: new Map(), leftOut: [] };
   }
+}
+
+/** Leaves out the files that the build does not read, unless `commit` has them already. */
+export async function withoutUnreadFiles(draft: Draft, commit: string): Promise<Draft> {
+  const leftOut = await unreadNewFiles(draft, draft.paths, commit);
+  if (leftOut.length === 0) return draft;
+  const treeish = await writeEditedTree(draft.folder, draft.treeish, new Map(leftOut.map((file) => [file, null])));
+  return { ...draft, treeish, leftOut };
+}
+
+/** Returns the draft's files that differ on disk from the last commit. */
+export async function changedSources(checkout: Checkout, { paths, leftOut }: Draft): Promise<string[]> {
+  const skipped = new Set(leftOut);
+  return (await checkout.changedFiles(paths)).filter((file) => !skipped.has(file));
 }
 
 /** Returns true if the commit has exactly the draft's files. */

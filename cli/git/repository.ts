@@ -105,15 +105,11 @@ export function treeAt({ folder, treeish, path }: BundleFolder): Promise<string 
   return objectId(folder, `${treeish}:${path}`);
 }
 
-/** Throws if files are not committed, because a manifest names the commit of its sources. */
-export async function requireClean({ folder }: Repository, paths: readonly string[]): Promise<void> {
-  const status = await runGit(folder, ["status", "--porcelain", "-z", "--untracked-files=all", "--", ...paths]);
-  const [first = ""] = status.toString().split("\0");
-  if (first === "") return;
-  throw new AppError("config", "the bundle has uncommitted changes", {
-    where: first.slice(3),
-    fix: "commit them, or put them away with `git stash -u`; a bundle is built from a commit",
-  });
+/** Returns the files below these paths that differ from the last commit, or are new. */
+export async function uncommittedFiles({ folder }: Repository, paths: readonly string[]): Promise<string[]> {
+  const status = ["status", "--porcelain", "-z", "--no-renames", "--untracked-files=all"];
+  const lines = (await runGit(folder, [...status, "--", ...paths])).toString().split("\0");
+  return lines.filter((line) => line !== "").map((line) => line.slice(3));
 }
 
 const FOLDER_MODE = "040000";

@@ -104,7 +104,7 @@ function requireGroupKey(object: KubeObject, path: string): void {
 }
 
 /** `*` matches any part of one name. */
-function globPattern(glob: string): RegExp {
+export function globPattern(glob: string): RegExp {
   const parts = glob.split("*").map((part) => part.replaceAll(/[.+?^${}()|[\]\\]/g, String.raw`\$&`));
   return new RegExp(`^${parts.join("[^/]*")}$`);
 }

@@ -4,14 +4,14 @@
  */
 import { AppError } from "../../../shared/errors.ts";
 import type { BuiltBundle } from "../../build/build-bundle.ts";
-import { isDraftOf } from "../../checkout/draft.ts";
+import { changedSources, isDraftOf } from "../../checkout/draft.ts";
 import type { SigningContext } from "../../checkout/signing-context.ts";
 import { diffContent } from "../../inspect/diff-bundles.ts";
 import type { ReleasePlan } from "../plan-release.ts";
 import { hasSameContent } from "./choose-version.ts";
 
 export async function requireUnchangedFiles({ checkout }: SigningContext, { draft }: ReleasePlan): Promise<void> {
-  const files = await checkout.changedFiles(draft.paths);
+  const files = await changedSources(checkout, draft);
   if (files.length === 0) return;
   throw new AppError("config", "a Git hook or another program changed files during the commit, so nothing was signed", {
     where: [...new Set(files)].join(", "),

@@ -1,0 +1,115 @@
+/**
+ * A bundle's folder often has files that were never meant for Git, such as `.env` or a decrypted
+ * Secret. A push cannot be taken back, so commands commit a new file only if the build reads it.
+ */
+import { existsSync } from "node:fs";
+import { join, posix } from "node:path";
+import { AppError } from "../../../shared/errors.ts";
+import { type BundleFolder, filesBelow, type Repository, readFiles, uncommittedFiles } from "../../git/repository.ts";
+import { writeWorkTree } from "../../git/write-commit.ts";
+import type { BundleSource, FolderContent } from "../bundle-source.ts";
+import { ErrorList } from "../error-list.ts";
+import { globPattern } from "../secrets/encrypted-files.ts";
+import { LOCKED_GIT } from "./git-source.ts";
+import { boundedInputs } from "./kustomize-inputs.ts";
+import { LOCKED_CHARTS } from "./locked-chart.ts";
+import { MANIFEST } from "./read-content.ts";
+import { sourceAt } from "./source-paths.ts";
+
+/** Holds the content of files by their paths from the top of the repository. */
+type Files = ReadonlyMap<string, Buffer>;
+
+/** These files decide what Git stores, and so what every clone builds. */
+const GIT_SETTINGS: ReadonlySet<string> = new Set([".gitattributes", ".gitignore"]);
+/** Helm reads these paths in a chart and its subcharts. See https://helm.sh/docs/topics/charts/. */
+const CHART_PART =
+  /^(?:charts\/[^/]+\/)*(?:(?:Chart|requirements)\.(?:yaml|lock)|values\.(?:yaml|schema\.json)|\.helmignore|(?:templates|crds)\/.+|charts\/[^/]+\.tgz)$/;
+
+/**
+ * Returns the files below `paths` that `bundle` has and `commit` lacks, and that no build reads. It
+ * returns none if the folder has errors, because the build then refuses it anyway.
+ */
+export async function unreadNewFiles(
+  bundle: BundleFolder,
+  paths: readonly string[],
+  commit: string,
+): Promise<string[]> {
+  const files = await filesBelow(bundle, paths);
+  const committed = new Set((await filesBelow({ ...bundle, treeish: commit }, paths)).map(({ path }) => path));
+  // Links and submodules have no content that could leak, and the build explains what to do.
+  const regular = files.filter(({ mode }) => mode.startsWith("100"));
+  const added = regular.map(({ path }) => path).filter((path) => !committed.has(path));
+  if (added.length === 0) return [];
+  const source = await sourceAt(bundle);
+  if (source === null) return [];
+  const contents = new Map((await readFiles(bundle.folder, regular)).map(({ path, bytes }) => [path, bytes]));
+  const read = await new ErrorList().attempt(() => filesThatBuildReads(bundle.path, source, contents), added);
+  const isRead = new Set(read);
+  return added.filter((path) => !isRead.has(path));
+}
+
+/** Throws if a build of the work tree would read other files than a build of the last commit. */
+export async function requireCommittedSources(
+  repository: Repository,
+  path: string,
+  paths: readonly string[],
+): Promise<void> {
+  const changed = await uncommittedFiles(repository, paths);
+  if (changed.length === 0) return;
+  const { folder } = repository;
+  const present = paths.filter((each) => existsSync(join(folder, each)));
+  const workTree = { folder, path, treeish: await writeWorkTree(repository, ...present) };
+  const unread = await unreadNewFiles(workTree, paths, repository.commit);
+  const first = changed.find((file) => !unread.includes(file));
+  if (first === undefined) return;
+  throw new AppError("config", "the bundle has uncommitted changes", {
+    where: first,
+    fix: "commit them, or put them away with `git stash -u`; a bundle is built from a commit",
+  });
+}
+
+function filesThatBuildReads(bundle: string, source: BundleSource, files: Files): string[] {
+  const { content } = source;
+  const inBundle = (path: string): string => posix.join(bundle, path);
+  const charts = content.by === "helm" ? content.charts : [];
+  const folder = content.by === "helm" ? content.others : content;
+  const values = charts.flatMap((chart) => [...chart.values, ...chart.groupValues]).map(({ file }) => inBundle(file));
+  const named = [
+    "bundle.yaml",
+    "lock.yaml",
+    ...source.overlays.map(({ file }) => file),
+    ...source.actions.map(({ file }) => file),
+    ...source.cosign.flatMap(({ key }) => key ?? []),
+  ];
+  const secrets = source.secrets.map((glob) => globPattern(inBundle(glob)));
+  const paths = [...files.keys()];
+  return [
+    ...named.map(inBundle),
+    ...values,
+    ...paths.filter((path) => GIT_SETTINGS.has(posix.basename(path))),
+    ...paths.filter((path) => secrets.some((pattern) => pattern.test(path))),
+    ...pathsBelow(inBundle(LOCKED_GIT), files),
+    ...pathsBelow(inBundle(LOCKED_CHARTS), files),
+    ...(folder === undefined || folder.by === "nothing" ? [] : filesOfFolder(bundle, folder, files)),
+    ...charts.flatMap(({ chart }) => (typeof chart === "string" ? filesOfChart(inBundle(chart), values, files) : [])),
+  ];
+}
+
+function filesOfFolder(bundle: string, { by, folder }: FolderContent, files: Files): string[] {
+  const path = posix.join(bundle, folder);
+  if (by === "manifests") return pathsBelow(path, files).filter((file) => MANIFEST.test(file));
+  const bytes = (file: string): Buffer => files.get(file) ?? Buffer.alloc(0);
+  return [...boundedInputs({ has: (file) => files.has(file), bytes }, path)];
+}
+
+/** A template can read any file of its chart through `.Files`, also by a name that it computes. */
+function filesOfChart(chart: string, values: readonly string[], files: Files): string[] {
+  const all = pathsBelow(chart, files);
+  const parts = all.filter((path) => CHART_PART.test(posix.relative(chart, path)));
+  const usesFiles = [...parts, ...values].some((path) => files.get(path)?.includes(".Files"));
+  return usesFiles ? all : parts;
+}
+
+function pathsBelow(folder: string, files: Files): string[] {
+  return [...files.keys()].filter((path) => path.startsWith(`${folder}/`));
+}
